@@ -33,7 +33,7 @@ const SLOW = [
   'packages/chaos/src/runner/environment/containers/compose/example.docker.test.ts',
   'packages/chaos/src/runner/environment/containers/compose/one-shot-services.docker.test.ts',
   'packages/chaos/src/runner/environment/process/exits/container-exits.docker.test.ts',
-  'packages/chaos/src/runner/nemesis/disk/power-loss.docker.test.ts',
+  'packages/chaos/src/runner/nemesis/faults/disk/power-loss.docker.test.ts',
   'packages/chaos/src/seaworthy/live/live.browser.test.ts',
   'packages/kv-server/src/e2e/client/slow-link.cluster.test.ts',
   'packages/kv-server/src/e2e/copied.cluster.test.ts',

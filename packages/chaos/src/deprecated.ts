@@ -1,10 +1,10 @@
 // Former public names. Each stays as an alias, so that code written against an earlier release still compiles.
+import type { LinkTraffic, ProcessStatus, WipeResult } from './runner/environment/environment.ts';
+import type { WatchEvent, WatchRevision } from './runner/history/keys.ts';
+import type { AnalyzeOptions } from './runner/run/storing/analyze.ts';
 import type { RunRequirements } from './runner/verdict/efficacy.ts';
 import type { FinalState, LeaderTerm } from './runner/verdict/results.ts';
 import type { KeysCheckInput } from './seaworthy/ordered-keys/checker/check-keys.ts';
-import type { LinkTraffic, ProcessStatus, WipeResult } from './runner/environment/environment.ts';
-import type { WatchEvent, WatchRevision } from './runner/history/keys.ts';
-import type { AnalyzeOptions } from './runner/run/analyze.ts';
 import type { StoredFailure } from './seaworthy/simulation/failure-folder.ts';
 import type { FailureReport } from './seaworthy/simulation/run-seeds.ts';
 import type { ShrinkResult } from './seaworthy/simulation/shrink.ts';

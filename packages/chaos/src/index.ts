@@ -10,7 +10,7 @@
 export * from './runner/index.ts';
 
 export { runExperiment } from './seaworthy/system/run-experiment.ts';
-export type { Experiment } from './runner/run/experiment.ts';
+export type { Experiment } from './runner/run/setup/experiment.ts';
 export type {
   LinkShape,
   ShapedTraffic,
@@ -24,8 +24,8 @@ export type {
   FreezeCycle,
   PowerLoss,
 } from './runner/environment/controls/disk/disks.ts';
-export type { FaultPlan, LeftOutFault, ScheduledFault } from './runner/nemesis/fault-plan.ts';
-export { readFaultPlan } from './runner/run/read-fault-plan.ts';
+export type { FaultPlan, LeftOutFault, ScheduledFault } from './runner/nemesis/interface/fault-plan.ts';
+export { readFaultPlan } from './runner/run/storing/read-fault-plan.ts';
 export {
   shrinkFaults,
   type RunAgain,
@@ -33,15 +33,15 @@ export {
   type ShrunkFaults,
 } from './runner/run/shrink/shrink-faults.ts';
 export { analyzeRun } from './seaworthy/system/analyze-run.ts';
-export type { AnalyzeOptions } from './runner/run/analyze.ts';
-export { defaultStore, listRuns, RUN_FILES, RunFolder } from './runner/run/run-folder.ts';
+export type { AnalyzeOptions } from './runner/run/storing/analyze.ts';
+export { defaultStore, listRuns, RUN_FILES, RunFolder } from './runner/run/storing/run-folder.ts';
 export { EXIT, exitCodeOf } from './runner/run/exit-codes.ts';
 export { repeatTest, type RepeatOptions, type RepeatOutcome } from './runner/run/repeat-test.ts';
 export type { FinishedRun } from './runner/report/finished-run.ts';
 export { renderJunit } from './runner/report/junit.ts';
 export { renderMarkdown } from './runner/report/markdown.ts';
-export { summarize } from './runner/run/summary.ts';
-export type { Output } from './runner/run/progress.ts';
+export { summarize } from './runner/run/output/summary.ts';
+export type { Output } from './runner/run/output/progress.ts';
 
 export type {
   Bypass,
@@ -91,7 +91,7 @@ export {
   type PlanOptions,
   type Target,
 } from './runner/compat/schedule.ts';
-export type { OneWay } from './runner/nemesis/grudge.ts';
+export type { OneWay } from './runner/nemesis/faults/network/grudge.ts';
 
 export type {
   ClientContext,

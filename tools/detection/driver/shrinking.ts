@@ -1,5 +1,5 @@
 import { messageOf } from '../../../packages/chaos/src/errors.ts';
-import { readFaultPlan } from '../../../packages/chaos/src/runner/run/read-fault-plan.ts';
+import { readFaultPlan } from '../../../packages/chaos/src/runner/run/storing/read-fault-plan.ts';
 import type { Shrunk } from './subject.ts';
 
 const AIM = { seconds: 300, faults: 3 };

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { MakeClient } from '../../../packages/chaos/src/runner/clients/client.ts';
 import { createLocalEnvironment } from '../../../packages/chaos/src/runner/environment/local/local-environment.ts';
 import type { SystemUnderTest } from '../../../packages/chaos/src/runner/environment/system.ts';
-import type { Nemesis } from '../../../packages/chaos/src/runner/nemesis/nemesis.ts';
+import type { Nemesis } from '../../../packages/chaos/src/runner/nemesis/interface/nemesis.ts';
 import { exitCodeOf } from '../../../packages/chaos/src/runner/run/exit-codes.ts';
 import type { RunOutcome } from '../../../packages/chaos/src/runner/run/run-experiment.ts';
 import { naiveSystem } from '../../../packages/chaos/src/seaworthy/naive/naive-system.ts';

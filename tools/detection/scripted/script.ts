@@ -5,7 +5,10 @@ import type {
 } from '../../../packages/chaos/src/runner/environment/environment.ts';
 import type { FaultRecord } from '../../../packages/chaos/src/runner/history/event.ts';
 import type { Invocation } from '../../../packages/chaos/src/runner/history/recorder.ts';
-import type { Nemesis, NemesisContext } from '../../../packages/chaos/src/runner/nemesis/nemesis.ts';
+import type {
+  Nemesis,
+  NemesisContext,
+} from '../../../packages/chaos/src/runner/nemesis/interface/nemesis.ts';
 import { pauseFor } from '../../../packages/chaos/src/util/pause-for.ts';
 import { ScriptedClient } from './scripted-client.ts';
 

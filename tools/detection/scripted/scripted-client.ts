@@ -1,6 +1,6 @@
 import { toCompletion, toStoreOperation } from '../../../packages/chaos/src/runner/clients/client.ts';
 import type { Invocation } from '../../../packages/chaos/src/runner/history/recorder.ts';
-import type { NemesisContext } from '../../../packages/chaos/src/runner/nemesis/nemesis.ts';
+import type { NemesisContext } from '../../../packages/chaos/src/runner/nemesis/interface/nemesis.ts';
 import { HttpClient } from '../../../packages/chaos/src/seaworthy/system/http-client.ts';
 import { poll } from '../../../packages/chaos/src/util/retry.ts';
 

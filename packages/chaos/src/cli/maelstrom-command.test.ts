@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 import { afterAll, describe, expect, it } from 'vitest';
 
-import { readFaultPlan } from '../runner/run/read-fault-plan.ts';
+import { readFaultPlan } from '../runner/run/storing/read-fault-plan.ts';
 import { runCli } from './program.ts';
 
 const NODE = fileURLToPath(new URL('../runner/test-file/maelstrom-node.test.support.mjs', import.meta.url));

@@ -1,13 +1,13 @@
 import { z } from 'zod';
 
-import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
 import { ChaosError } from '../errors.ts';
+import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
 import { NEMESIS_NAMES, roleOfFault } from '../runner/nemesis/faults/index.ts';
-import { list, SETTINGS, whole } from '../runner/run/settings.ts';
-import { quoteForShell } from '../util/shell-words.ts';
-import { describeUnknown, nearestName } from '../util/unknown-names.ts';
+import { list, SETTINGS, whole } from '../runner/run/setup/settings.ts';
 import { isolationLevel } from '../runner/workloads/options.ts';
 import { WORKLOAD_NAMES, type WorkloadName } from '../runner/workloads/workload-names.ts';
+import { quoteForShell } from '../util/shell-words.ts';
+import { describeUnknown, nearestName } from '../util/unknown-names.ts';
 
 /** Each is a test file in `examples`. */
 export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres', 'mariadb'] as const;

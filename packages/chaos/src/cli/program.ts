@@ -7,12 +7,12 @@ import { resolve } from 'node:path';
 import { EVENT_ORDERS, HISTORY_FORMATS, NIL_MEANINGS } from '@seaworthy/porcupine';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 
-import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
 import { ChaosError, messageOf, printable } from '../errors.ts';
+import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
 import { EXIT, exitCodeOf } from '../runner/run/exit-codes.ts';
 import { listenForInterrupts } from '../runner/run/interrupt.ts';
-import type { Output } from '../runner/run/progress.ts';
-import { defaultStore, RunFolder } from '../runner/run/run-folder.ts';
+import type { Output } from '../runner/run/output/progress.ts';
+import { defaultStore, RunFolder } from '../runner/run/storing/run-folder.ts';
 import { DEFAULTS } from '../util/defaults.ts';
 import { printableOutput } from '../util/printable-output.ts';
 import { parseDuration } from '../util/temporal.ts';
@@ -210,7 +210,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .option('--isolation <level>', 'judge transactions by this level in place of that of the run')
     .action(async (path: string, flags: { test?: string; variant?: string; isolation?: string }) => {
       const { analyzeRun } = await import('../seaworthy/system/analyze-run.ts');
-      const { summarize } = await import('../runner/run/summary.ts');
+      const { summarize } = await import('../runner/run/output/summary.ts');
       const { loadTest } = await import('../runner/test-file/load-test.ts');
       const { workloadOf } = await import('../runner/test-file/to-experiment.ts');
       const { test, variant } = flags;

@@ -1,22 +1,22 @@
 import { randomInt } from 'node:crypto';
 
-import type { FaultPlan } from '../runner/nemesis/fault-plan.ts';
+import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
 import { exitCodeOf } from '../runner/run/exit-codes.ts';
 import { listenForInterrupts } from '../runner/run/interrupt.ts';
-import type { Output } from '../runner/run/progress.ts';
-import { readFaultPlan } from '../runner/run/read-fault-plan.ts';
+import type { Output } from '../runner/run/output/progress.ts';
+import { summarize } from '../runner/run/output/summary.ts';
 import { repeatTest } from '../runner/run/repeat-test.ts';
 import type { RunOutcome } from '../runner/run/run-experiment.ts';
-import { RunFolder } from '../runner/run/run-folder.ts';
 import { runsFor } from '../runner/run/shrink/search.ts';
 import { shrinkFaults } from '../runner/run/shrink/shrink-faults.ts';
-import { summarize } from '../runner/run/summary.ts';
+import { readFaultPlan } from '../runner/run/storing/read-fault-plan.ts';
+import { RunFolder } from '../runner/run/storing/run-folder.ts';
 import { isTestFile } from '../runner/test-file/load-test.ts';
+import { ownCommand } from '../util/own-command.ts';
 import { findPath, readJsonFile } from './files.ts';
 import { commandOf, FLAGS, omitSettings, readSettings, refuseSettings, type RunSettings } from './options.ts';
 import { experimentOf, OF_SERIES, SeriesRunner, type Series } from './series.ts';
 import { testOfSettings } from './test-of-settings.ts';
-import { ownCommand } from '../util/own-command.ts';
 
 /** The command that repeats a shrunk plan shows its violation with this probability. */
 const REGRESSION_CONFIDENCE = 0.99;

@@ -3,37 +3,37 @@ import { resolve } from 'node:path';
 
 import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
 
+import { ChaosError } from '../errors.ts';
 import { EtcdClient } from '../runner/clients/etcd-client.ts';
 import { programClient } from '../runner/clients/program-client.ts';
 import { chooseEnvironment } from '../runner/environment/choose-environment.ts';
 import { createSshEnvironment } from '../runner/environment/ssh/ssh-environment.ts';
 import type { SystemUnderTest } from '../runner/environment/system.ts';
-import { ChaosError } from '../errors.ts';
-import type { FaultPlan } from '../runner/nemesis/fault-plan.ts';
 import { faultsNamed, SINGLE } from '../runner/nemesis/faults/index.ts';
+import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
+import type { Nemesis } from '../runner/nemesis/interface/nemesis.ts';
 import { nemesis, thoroughNemesis } from '../runner/nemesis/make-nemesis.ts';
-import type { Nemesis } from '../runner/nemesis/nemesis.ts';
-import type { Experiment } from '../runner/run/experiment.ts';
-import { numberedNodes } from '../runner/run/settings.ts';
-import { Operators } from '../seaworthy/operators/operators.ts';
-import { TlsUpgradeConnector } from '../seaworthy/operators/tls-upgrade-connector.ts';
-import { naiveSystem } from '../seaworthy/naive/naive-system.ts';
-import { HttpClient } from '../seaworthy/system/http-client.ts';
-import { SeaworthyClient } from '../seaworthy/system/seaworthy-client.ts';
-import { seaworthyNemesis } from '../seaworthy/system/seaworthy-nemesis.ts';
-import { seaworthyServer } from '../seaworthy/system/server.ts';
-import { seaworthyWorkloadClient } from '../seaworthy/system/workload-client.ts';
-import { definedOf } from '../util/defined-of.ts';
-import { pauseFor } from '../util/pause-for.ts';
+import type { Experiment } from '../runner/run/setup/experiment.ts';
+import { numberedNodes } from '../runner/run/setup/settings.ts';
 import {
   isOrderedKeysName,
   SINGLE_KEY_WORKLOAD_NAMES,
   ORDERED_KEYS_WORKLOAD_NAMES,
 } from '../runner/workloads/workload-names.ts';
+import { naiveSystem } from '../seaworthy/naive/naive-system.ts';
+import { Operators } from '../seaworthy/operators/operators.ts';
+import { TlsUpgradeConnector } from '../seaworthy/operators/tls-upgrade-connector.ts';
+import { HttpClient } from '../seaworthy/system/http-client.ts';
+import { SeaworthyClient } from '../seaworthy/system/seaworthy-client.ts';
+import { seaworthyNemesis } from '../seaworthy/system/seaworthy-nemesis.ts';
+import { seaworthyServer } from '../seaworthy/system/server.ts';
+import { seaworthyWorkloadClient } from '../seaworthy/system/workload-client.ts';
+import { DEFAULTS } from '../util/defaults.ts';
+import { definedOf } from '../util/defined-of.ts';
+import { pauseFor } from '../util/pause-for.ts';
 import { faultsOf, refuseSettings, type RunSettings } from './options.ts';
 import { commandOfClient, sshOf } from './test-of-settings.ts';
 import { workloadOfSettings } from './workload-of-settings.ts';
-import { DEFAULTS } from '../util/defaults.ts';
 
 /** In seconds. */
 const TIME_LIMIT = 120;

@@ -6,7 +6,7 @@ import { extname, join, sep } from 'node:path';
 import { z } from 'zod';
 
 import { escapeHtml } from '../runner/report/html.ts';
-import { listRuns } from '../runner/run/run-folder.ts';
+import { listRuns } from '../runner/run/storing/run-folder.ts';
 import { formatInstant, fromFolderName } from '../util/temporal.ts';
 
 const TYPES: Readonly<Record<string, string>> = {

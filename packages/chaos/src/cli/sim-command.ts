@@ -2,12 +2,12 @@ import { writeFile } from 'node:fs/promises';
 import { createReadStream } from 'node:fs';
 import { join, resolve } from 'node:path';
 
-import { temporaryFolder } from '../runner/environment/process/cleanup/temporary-folder.ts';
 import { ChaosError, messageOf } from '../errors.ts';
+import { temporaryFolder } from '../runner/environment/process/cleanup/temporary-folder.ts';
 import { EXIT } from '../runner/run/exit-codes.ts';
 import { listenForInterrupts } from '../runner/run/interrupt.ts';
-import type { Output } from '../runner/run/progress.ts';
-import { defaultStore, RunFolder } from '../runner/run/run-folder.ts';
+import type { Output } from '../runner/run/output/progress.ts';
+import { defaultStore, RunFolder } from '../runner/run/storing/run-folder.ts';
 import { readPlan } from '../seaworthy/simulation/plan-schema.ts';
 import type { Plan } from '../seaworthy/simulation/plan.ts';
 import { SeedsProgressLine } from '../seaworthy/simulation/progress.ts';
@@ -15,11 +15,11 @@ import { renderSeedsPage } from '../seaworthy/simulation/report/page.ts';
 import { summarizeSeeds } from '../seaworthy/simulation/report/summary.ts';
 import { runSeeds, type RunSeedsOptions, type SeedsResults } from '../seaworthy/simulation/run-seeds.ts';
 import { countSeeds, type SeedRange } from '../simulator/engine/seed-range.ts';
+import { ownCommand } from '../util/own-command.ts';
 import { anchorNow, toIso } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
 import { readJsonFile, startFolder } from './files.ts';
 import { readSimSettings, type SimSettings } from './sim-options.ts';
-import { ownCommand } from '../util/own-command.ts';
 
 export interface SimCommandIo {
   readonly output: Output;

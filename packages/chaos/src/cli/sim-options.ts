@@ -1,11 +1,11 @@
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
-import { runName, whole } from '../runner/run/settings.ts';
+import { runName, whole } from '../runner/run/setup/settings.ts';
 import { parseSeeds, type SeedRange } from '../simulator/engine/seed-range.ts';
+import { DEFAULTS } from '../util/defaults.ts';
 import { parseDuration } from '../util/temporal.ts';
 import { flagOf, SIM_FLAGS } from './options.ts';
-import { DEFAULTS } from '../util/defaults.ts';
 
 /** Flags of `run` that the simulation shares with other environments. */
 const SHARED = ['env', 'nodes', 'seed', 'store', 'name', 'plan', 'shrinkRuns'] as const;

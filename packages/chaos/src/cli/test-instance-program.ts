@@ -1,7 +1,7 @@
 // The process of `test-instance.ts`. It ends with its channel to the command.
 import { ChaosError, messageOf } from '../errors.ts';
 import { listenForInterrupts } from '../runner/run/interrupt.ts';
-import { secondInstanceOf, type SecondInstance } from '../runner/run/second-instance.ts';
+import { secondInstanceOf, type SecondInstance } from '../runner/run/load/second-instance.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
 import { workloadOf } from '../runner/test-file/to-experiment.ts';
 import { pauseFor } from '../util/pause-for.ts';

@@ -6,12 +6,12 @@ import { fileURLToPath } from 'node:url';
 
 import { ChaosError, type ChaosErrorCode } from '../errors.ts';
 import { Child } from '../runner/environment/process/child.ts';
-import type { FaultPlan } from '../runner/nemesis/fault-plan.ts';
-import type { Output } from '../runner/run/progress.ts';
+import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
+import type { SecondInstance } from '../runner/run/load/second-instance.ts';
+import type { Output } from '../runner/run/output/progress.ts';
 import type { Attempt, AttemptFacts, Restrictions } from '../runner/run/repeat-run.ts';
 import type { RunOutcome } from '../runner/run/run-experiment.ts';
-import { RunFolder } from '../runner/run/run-folder.ts';
-import type { SecondInstance } from '../runner/run/second-instance.ts';
+import { RunFolder } from '../runner/run/storing/run-folder.ts';
 import { withDeadline } from '../util/deadline.ts';
 import type { RunSettings } from './options.ts';
 

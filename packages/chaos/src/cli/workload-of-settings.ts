@@ -1,5 +1,5 @@
 import { ChaosError } from '../errors.ts';
-import { atIsolation } from '../runner/run/recorded-workload.ts';
+import { atIsolation } from '../runner/run/storing/recorded-workload.ts';
 import { builtInWorkload } from '../runner/workloads/resolve-workload.ts';
 import { consistencyWorkloadNames } from '../runner/workloads/workload-names.ts';
 import type { Workload } from '../runner/workloads/workload.ts';

@@ -33,7 +33,7 @@ export { programClient } from './clients/program-client.ts';
 export type { Client, Connection, ConnectionContext } from './clients/connection.ts';
 export type { Json, Operation, Outcome } from './history/operation.ts';
 
-export type { Nemesis, NemesisContext, RunParameters } from './nemesis/nemesis.ts';
+export type { Nemesis, NemesisContext, RunParameters } from './nemesis/interface/nemesis.ts';
 export { nemesis, type NemesisOptions } from './nemesis/make-nemesis.ts';
 export {
   defineFault,
@@ -41,22 +41,22 @@ export {
   type ListedFault,
   type NodeFaultState,
   type ShortEvidence,
-} from './nemesis/define-fault.ts';
+} from './nemesis/interface/define-fault.ts';
 export type {
   Fault as NemesisFault,
   FaultContext,
   FaultState,
   PlanContext,
   TargetPlan,
-} from './nemesis/fault.ts';
+} from './nemesis/interface/fault.ts';
 export * as faults from './nemesis/faults/factories.ts';
-export type { JitterOptions } from './nemesis/faults/jitter.ts';
-export type { LatencyOptions } from './nemesis/faults/latency.ts';
-export type { LossOptions } from './nemesis/faults/loss.ts';
-export type { NarrowOptions } from './nemesis/faults/narrow.ts';
-export type { TrafficFaultOptions } from './nemesis/choose-links.ts';
-export type { DamageOptions } from './nemesis/disk/damage-fault.ts';
-export type { Evidence, Measured } from './nemesis/injection.ts';
+export type { JitterOptions } from './nemesis/faults/network/jitter.ts';
+export type { LatencyOptions } from './nemesis/faults/network/latency.ts';
+export type { LossOptions } from './nemesis/faults/network/loss.ts';
+export type { NarrowOptions } from './nemesis/faults/network/narrow.ts';
+export type { TrafficFaultOptions } from './nemesis/faults/network/choose-links.ts';
+export type { DamageOptions } from './nemesis/faults/disk/damage-fault.ts';
+export type { Evidence, Measured } from './nemesis/interface/injection.ts';
 
 export { workloads, type BuiltInWorkloadName } from './workloads/workloads.ts';
 export type { WorkloadName } from './workloads/workload-names.ts';

@@ -2,12 +2,12 @@ import { performance } from 'node:perf_hooks';
 
 import { MODEL_NAMES, readEventStream, readOrStop } from '@seaworthy/porcupine';
 
-import type { Results } from '../../runner/verdict/results.ts';
 import { ChaosError } from '../../errors.ts';
 import type { HistoryEvent } from '../../runner/history/event.ts';
 import { validate, type Numbered } from '../../runner/history/reader.ts';
 import type { RunStart } from '../../runner/history/run-notes.ts';
-import { judgeHistory } from '../../runner/run/judge-history.ts';
+import { judgeHistory } from '../../runner/run/storing/judge-history.ts';
+import type { Results } from '../../runner/verdict/results.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { checkModel, findTransactionCheck } from './check-model.ts';
 import type { HistorySource } from './history-source.ts';

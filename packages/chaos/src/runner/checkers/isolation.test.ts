@@ -1,16 +1,16 @@
 import type { IsolationLevel } from '@seaworthy/porcupine';
 import { describe, expect, it } from 'vitest';
 
-import { concludeRun } from '../verdict/conclude-run.ts';
-import { HistoryCheck } from '../verdict/history-check.ts';
-import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import type { OperationEvent } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import { Recorder, type Completion } from '../history/recorder.ts';
 import { renderJunit } from '../report/junit.ts';
 import { renderMarkdown } from '../report/markdown.ts';
-import { judge } from '../run/run-workload.test.support.ts';
-import { summarize } from '../run/summary.ts';
+import { judge } from '../run/load/run-workload.test.support.ts';
+import { summarize } from '../run/output/summary.ts';
+import { concludeRun } from '../verdict/conclude-run.ts';
+import { HistoryCheck } from '../verdict/history-check.ts';
+import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { workloads } from '../workloads/workloads.ts';
 import type { Checker } from './checker.ts';
 import { isolation } from './isolation.ts';

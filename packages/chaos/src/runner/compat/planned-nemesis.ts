@@ -1,8 +1,8 @@
-import { toPlay, type Plan } from '../nemesis/fault-plan.ts';
 import { FAULTS, faultsNamed } from '../nemesis/faults/index.ts';
-import { fitPlan, scheduleBy } from '../nemesis/fit-plan.ts';
 import { followPlan, requiredKinds } from '../nemesis/follow-plan.ts';
-import type { Nemesis } from '../nemesis/nemesis.ts';
+import { toPlay, type Plan } from '../nemesis/interface/fault-plan.ts';
+import type { Nemesis } from '../nemesis/interface/nemesis.ts';
+import { fitPlan, scheduleBy } from '../nemesis/planning/fit-plan.ts';
 import { planByRank } from './ranked-planner.ts';
 import { FAULT_KINDS, requestOf, type PlannedFault } from './schedule.ts';
 

@@ -2,9 +2,9 @@
 import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../util/random.ts';
-import type { ScheduledFault } from '../nemesis/fault-plan.ts';
-import type { Fault, PlanContext } from '../nemesis/fault.ts';
-import { shuffle } from '../nemesis/shuffle.ts';
+import type { ScheduledFault } from '../nemesis/interface/fault-plan.ts';
+import type { Fault, PlanContext } from '../nemesis/interface/fault.ts';
+import { shuffle } from '../nemesis/interface/shuffle.ts';
 import {
   assignTimes,
   hasNodesFor,
@@ -15,7 +15,7 @@ import {
   TAIL_MS,
   type TimetableOptions,
   type UnscheduledFault,
-} from '../nemesis/timetable.ts';
+} from '../nemesis/planning/timetable.ts';
 
 /** The faults of a full schedule, by priority: a short schedule has only the first of these. */
 const CORE: readonly { readonly kind: string; readonly preset?: PlanContext['preset'] }[] = [

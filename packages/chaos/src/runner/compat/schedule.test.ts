@@ -2,8 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { faultsNamed } from '../nemesis/faults/index.ts';
-import { lackingTime } from '../nemesis/fit-plan.ts';
-import type { TimetableOptions } from '../nemesis/timetable.ts';
+import { lackingTime } from '../nemesis/planning/fit-plan.ts';
+import type { TimetableOptions } from '../nemesis/planning/timetable.ts';
 import { planByRank } from './ranked-planner.ts';
 import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
 

@@ -1,14 +1,14 @@
 import { isDeepStrictEqual } from 'node:util';
 
-import type { ClockSetting } from '../environment/environment.ts';
 import { ChaosError } from '../../errors.ts';
 import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
-import type { LeftOutFault } from '../nemesis/fault-plan.ts';
-import type { Target } from '../nemesis/fault.ts';
+import type { ClockSetting } from '../environment/environment.ts';
 import { faultsNamed } from '../nemesis/faults/index.ts';
-import { findUnplanned } from '../nemesis/fit-plan.ts';
-import type { OneWay } from '../nemesis/grudge.ts';
-import type { TimetableOptions } from '../nemesis/timetable.ts';
+import type { OneWay } from '../nemesis/faults/network/grudge.ts';
+import type { LeftOutFault } from '../nemesis/interface/fault-plan.ts';
+import type { Target } from '../nemesis/interface/fault.ts';
+import { findUnplanned } from '../nemesis/planning/fit-plan.ts';
+import type { TimetableOptions } from '../nemesis/planning/timetable.ts';
 import { planByRank } from './ranked-planner.ts';
 
 export type { Target };

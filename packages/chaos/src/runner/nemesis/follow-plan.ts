@@ -1,13 +1,13 @@
 // Makes a `Nemesis` of whatever gives a plan: the planner, a stored plan, or `planFaults`.
 import { ChaosError } from '../../errors.ts';
 import type { Environment } from '../environment/environment.ts';
-import { FailoverWatch } from './failover.ts';
-import { toScheduled, type Plan } from './fault-plan.ts';
-import type { Fault } from './fault.ts';
-import { recordSkipped } from './injector.ts';
-import { OVERTIME_MS, type Nemesis, type RunParameters } from './nemesis.ts';
-import { playPlan } from './play-plan.ts';
-import { preflight } from './preflight.ts';
+import { toScheduled, type Plan } from './interface/fault-plan.ts';
+import type { Fault } from './interface/fault.ts';
+import { OVERTIME_MS, type Nemesis, type RunParameters } from './interface/nemesis.ts';
+import { preflight } from './planning/preflight.ts';
+import { FailoverWatch } from './playing/failover.ts';
+import { recordSkipped } from './playing/injector.ts';
+import { playPlan } from './playing/play-plan.ts';
 
 export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'isDefault' | 'depth'> {
   /** Every fault that a plan may have. */

@@ -1,14 +1,14 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { WITHOUT } from '../../util/heuristics.ts';
-import type { Environment } from '../environment/environment.ts';
-import type { FaultPlan } from './fault-plan.ts';
-import type { Target } from './fault.ts';
-import { nemesis, type NemesisOptions } from './make-nemesis.ts';
 import { FAULT_KINDS } from '../compat/schedule.ts';
-import type { RunParameters } from './nemesis.ts';
-import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
-import { ScriptedMembers } from './scripted-members.test.support.ts';
+import type { Environment } from '../environment/environment.ts';
+import type { FaultPlan } from './interface/fault-plan.ts';
+import type { Target } from './interface/fault.ts';
+import type { RunParameters } from './interface/nemesis.ts';
+import { nemesis, type NemesisOptions } from './make-nemesis.ts';
+import { addressOf, ScriptedEnvironment } from './testing/scripted-environment.test.support.ts';
+import { ScriptedMembers } from './testing/scripted-members.test.support.ts';
 
 async function planOf(
   options: NemesisOptions,

@@ -1,23 +1,23 @@
 import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 import { parseDefinition } from '../../util/parse-definition.ts';
 import { guessesLeader } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import { reachesMajority } from '../history/effects.ts';
-import type { ListedFault } from './define-fault.ts';
-import { parseFaultPlan, toPlay, type FaultPlan } from './fault-plan.ts';
-import type { Fault } from './fault.ts';
 import { faultsNamed } from './faults/index.ts';
-import { fitPlan, scheduleBy, type FittedPlan, type Planner } from './fit-plan.ts';
 import { followPlan } from './follow-plan.ts';
-import type { Nemesis, RunParameters } from './nemesis.ts';
-import { peersOf, targetsOf } from './nodes.ts';
-import { NOT_CHOSEN, schedulePaced } from './paced-plan.ts';
-import { durationOfOpenRun, planFromGoals } from './planner.ts';
-import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from './select-faults.ts';
-import { scheduleThorough } from './thorough-plan.ts';
-import { DEFAULTS } from '../../util/defaults.ts';
+import type { ListedFault } from './interface/define-fault.ts';
+import { parseFaultPlan, toPlay, type FaultPlan } from './interface/fault-plan.ts';
+import type { Fault } from './interface/fault.ts';
+import type { Nemesis, RunParameters } from './interface/nemesis.ts';
+import { peersOf, targetsOf } from './interface/nodes.ts';
+import { fitPlan, scheduleBy, type FittedPlan, type Planner } from './planning/fit-plan.ts';
+import { NOT_CHOSEN, schedulePaced } from './planning/paced-plan.ts';
+import { durationOfOpenRun, planFromGoals } from './planning/planner.ts';
+import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from './planning/select-faults.ts';
+import { scheduleThorough } from './planning/thorough-plan.ts';
 
 export interface NemesisOptions {
   /**

@@ -11,12 +11,12 @@ import type { Disks } from '../environment/controls/disk/disks.ts';
 import type { Aid } from '../environment/environment.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
-import { addressOf, ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import { addressOf, ScriptedEnvironment } from '../nemesis/testing/scripted-environment.test.support.ts';
 import type { Workload } from '../workloads/workload.ts';
-import type { Experiment } from './experiment.ts';
-import { MemoryStore, runInMemory } from './memory-store.test.support.ts';
+import { summarize } from './output/summary.ts';
 import type { RunOutcome } from './run-experiment.ts';
-import { summarize } from './summary.ts';
+import type { Experiment } from './setup/experiment.ts';
+import { MemoryStore, runInMemory } from './testing/memory-store.test.support.ts';
 
 useVirtualTime();
 

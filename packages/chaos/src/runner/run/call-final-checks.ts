@@ -1,7 +1,7 @@
 import { messageOf } from '../../errors.ts';
 import { finalChecksOf } from '../compat/experiment-fields.ts';
-import { CallGuard } from './call-guard.ts';
-import type { Experiment } from './experiment.ts';
+import { CallGuard } from './setup/call-guard.ts';
+import type { Experiment } from './setup/experiment.ts';
 
 /** Calls the experiment's own final checks, and returns the problems that they report or cause. */
 export async function callFinalChecks(experiment: Experiment, timeoutMs: number): Promise<string[]> {

@@ -5,18 +5,18 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
+import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
+import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Checker } from '../checkers/checker.ts';
-import type { Nemesis } from '../nemesis/nemesis.ts';
-import { pauseFor } from '../../util/pause-for.ts';
+import type { Nemesis } from '../nemesis/interface/nemesis.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
-import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
-import type { Experiment } from './experiment.ts';
-import { FakeCluster } from './fake-system.test.support.ts';
-import { recordOfWorkload } from './recorded-workload.ts';
+import { summarize } from './output/summary.ts';
 import { executeExperiment } from './run-experiment.ts';
-import { summarize } from './summary.ts';
+import type { Experiment } from './setup/experiment.ts';
+import { recordOfWorkload } from './storing/recorded-workload.ts';
+import { FakeCluster } from './testing/fake-system.test.support.ts';
 
 useVirtualTime();
 

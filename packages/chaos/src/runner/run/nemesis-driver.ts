@@ -6,16 +6,21 @@ import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
-import { deprecatedFeedback } from '../nemesis/deprecated-feedback.ts';
-import type { FaultPlan } from '../nemesis/fault-plan.ts';
-import { OVERTIME_MS, type Nemesis, type NemesisContext, type LiveRun } from '../nemesis/nemesis.ts';
-import { servicesOf } from '../nemesis/services-of.ts';
+import type { FaultPlan } from '../nemesis/interface/fault-plan.ts';
+import {
+  OVERTIME_MS,
+  type Nemesis,
+  type NemesisContext,
+  type LiveRun,
+} from '../nemesis/interface/nemesis.ts';
+import { servicesOf } from '../nemesis/planning/services-of.ts';
+import { deprecatedFeedback } from '../nemesis/playing/deprecated-feedback.ts';
 import { byReason } from '../report/by-reason.ts';
-import { CallGuard } from './call-guard.ts';
-import type { Experiment } from './experiment.ts';
-import type { Progress } from './progress.ts';
-import type { RunFolder } from './run-folder.ts';
-import { untilView } from './until-view.ts';
+import type { Progress } from './output/progress.ts';
+import { CallGuard } from './setup/call-guard.ts';
+import type { Experiment } from './setup/experiment.ts';
+import { untilView } from './setup/until-view.ts';
+import type { RunFolder } from './storing/run-folder.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
 
 interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'recoveryMs' | 'idleMs'> {

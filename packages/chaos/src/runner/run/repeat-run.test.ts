@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
-import { ScriptedEnvironment } from '../nemesis/scripted-environment.test.support.ts';
+import { ScriptedEnvironment } from '../nemesis/testing/scripted-environment.test.support.ts';
 import { workloads } from '../workloads/workloads.ts';
-import { clientOf, faultAfter, MemoryStore, runInMemory } from './memory-store.test.support.ts';
+import { clientOf, faultAfter, MemoryStore, runInMemory } from './testing/memory-store.test.support.ts';
 
 useVirtualTime();
 

@@ -6,7 +6,7 @@ import { hasReason, type Reason } from '../history/reason.ts';
 import { hasWrongAnswer } from '../verdict/all-checks.ts';
 import { fatalErrorsOf, logsOf, quoteAidError } from './aid-errors.ts';
 import type { RunOptions, RunOutcome } from './run-experiment.ts';
-import { RunFolder } from './run-folder.ts';
+import { RunFolder } from './storing/run-folder.ts';
 
 /** What a run does otherwise than its experiment says. */
 export interface Restrictions {

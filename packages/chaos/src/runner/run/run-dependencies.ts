@@ -1,11 +1,11 @@
 import type { Environment } from '../environment/environment.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
-import type { CallGuard } from './call-guard.ts';
-import type { Groups } from './plan-groups.ts';
-import type { Output } from './progress.ts';
-import type { RunFolder } from './run-folder.ts';
-import type { SecondInstance } from './second-instance.ts';
+import type { Groups } from './load/plan-groups.ts';
+import type { SecondInstance } from './load/second-instance.ts';
+import type { Output } from './output/progress.ts';
+import type { CallGuard } from './setup/call-guard.ts';
+import type { RunFolder } from './storing/run-folder.ts';
 
 /** Starts a system-specific recording once the nodes run. Returns the function that ends the recording. */
 export type RunObserver = (

@@ -4,17 +4,17 @@ import { join } from 'node:path';
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
+import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
+import { checkRaftLogs } from '../../seaworthy/system/raft-log/invariants.ts';
+import { runExperiment } from '../../seaworthy/system/run-experiment.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { readHistoryFile } from '../history/reader.ts';
-import { runExperiment } from '../../seaworthy/system/run-experiment.ts';
-import { checkRaftLogs } from '../../seaworthy/system/raft-log/invariants.ts';
-import { analyzeRun } from '../../seaworthy/system/analyze-run.ts';
-import type { Experiment } from './experiment.ts';
-import { FakeClient, FakeCluster, killTheLeader } from './fake-system.test.support.ts';
-import type { Output } from './progress.ts';
+import type { Output } from './output/progress.ts';
+import { summarize } from './output/summary.ts';
 import { executeExperiment } from './run-experiment.ts';
-import { RunFolder } from './run-folder.ts';
-import { summarize } from './summary.ts';
+import type { Experiment } from './setup/experiment.ts';
+import { RunFolder } from './storing/run-folder.ts';
+import { FakeClient, FakeCluster, killTheLeader } from './testing/fake-system.test.support.ts';
 
 useVirtualTime();
 

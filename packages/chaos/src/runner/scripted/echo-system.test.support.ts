@@ -5,8 +5,8 @@ import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { SystemDescription } from '../environment/define-system.ts';
-import type { Fault } from '../nemesis/fault.ts';
 import * as faults from '../nemesis/faults/factories.ts';
+import type { Fault } from '../nemesis/interface/fault.ts';
 import type { RunningSystem } from './running-system.ts';
 
 export const ECHO_SERVICE: string = fileURLToPath(

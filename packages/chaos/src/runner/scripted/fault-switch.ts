@@ -4,12 +4,12 @@ import { ChaosError } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { TEST } from '../environment/controls/network/link-rules.ts';
 import type { Environment } from '../environment/environment.ts';
-import { callFault, findUnsupported } from '../nemesis/call-fault.ts';
-import { Cuts } from '../nemesis/cuts.ts';
-import type { Fault, FaultContext, FaultState } from '../nemesis/fault.ts';
-import { chooseNode, idsOf } from '../nemesis/nodes.ts';
-import { isOfNetwork, mayOverlap, mayRestart } from '../nemesis/occupancy.ts';
-import { decide } from '../nemesis/timetable.ts';
+import { Cuts } from '../nemesis/faults/network/cuts.ts';
+import { callFault, findUnsupported } from '../nemesis/interface/call-fault.ts';
+import type { Fault, FaultContext, FaultState } from '../nemesis/interface/fault.ts';
+import { chooseNode, idsOf } from '../nemesis/interface/nodes.ts';
+import { isOfNetwork, mayOverlap, mayRestart } from '../nemesis/planning/occupancy.ts';
+import { decide } from '../nemesis/planning/timetable.ts';
 
 /** A fault in force. */
 export interface Injection {

@@ -6,9 +6,9 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 
 import { hasNamespaces } from '../environment/testing/has-namespaces.test.support.ts';
 import { runShop } from '../environment/testing/shop.test.support.ts';
-import { connectionReset } from '../nemesis/faults/connection-reset.ts';
 import * as faults from '../nemesis/faults/factories.ts';
-import type { Fault } from '../nemesis/fault.ts';
+import { connectionReset } from '../nemesis/faults/network/connection-reset.ts';
+import type { Fault } from '../nemesis/interface/fault.ts';
 import { connectSystem } from './connect-system.ts';
 import {
   ANSWERED,

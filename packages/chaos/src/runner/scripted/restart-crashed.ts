@@ -2,7 +2,7 @@ import { ChaosError } from '../../errors.ts';
 import { poll } from '../../util/retry.ts';
 import { warn } from '../../util/unknown-names.ts';
 import type { Environment } from '../environment/environment.ts';
-import { awaitNodes, fateOf, type AbsentNode } from '../run/await-nodes.ts';
+import { awaitNodes, fateOf, type AbsentNode } from '../run/monitoring/await-nodes.ts';
 
 const POLL_MS = 100;
 

@@ -1,7 +1,7 @@
 import { showValue } from '../../util/show-value.ts';
 import { warn } from '../../util/unknown-names.ts';
 import type { Endpoint } from '../environment/endpoint.ts';
-import type { ListedFault } from '../nemesis/define-fault.ts';
+import type { ListedFault } from '../nemesis/interface/define-fault.ts';
 import type { FaultTarget } from './aim-fault.ts';
 
 export interface InjectedFault extends AsyncDisposable {

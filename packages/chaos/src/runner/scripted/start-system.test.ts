@@ -1,11 +1,11 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { Environment } from '../environment/environment.ts';
-import { partition } from '../nemesis/faults/partition-links.ts';
-import { FakeCluster } from '../run/fake-system.test.support.ts';
+import { partition } from '../nemesis/faults/network/partition-links.ts';
+import { FakeCluster } from '../run/testing/fake-system.test.support.ts';
 import { connectSystem } from './connect-system.ts';
-import { ScriptedSystem } from './start-system.ts';
 import type { RunningSystem } from './running-system.ts';
+import { ScriptedSystem } from './start-system.ts';
 
 async function startFake(members: Partial<Environment> = {}): Promise<RunningSystem> {
   const cluster = Object.assign(await FakeCluster.create(), members);

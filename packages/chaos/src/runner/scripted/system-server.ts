@@ -10,9 +10,9 @@ import { ChaosError, messageOf, type ChaosErrorCode } from '../../errors.ts';
 import type { ClientNetwork } from '../clients/network/client-network.ts';
 import { LOOPBACK_ADDRESS, type Endpoint } from '../environment/endpoint.ts';
 import type { NodeAddress, Route } from '../environment/environment.ts';
-import type { ListedFault } from '../nemesis/define-fault.ts';
 import * as factories from '../nemesis/faults/factories.ts';
-import type { Recipe } from '../nemesis/faults/recipes.ts';
+import type { ListedFault } from '../nemesis/interface/define-fault.ts';
+import type { Recipe } from '../nemesis/interface/recipes.ts';
 import type { FaultTarget } from './aim-fault.ts';
 import type { InjectedFault, RunningSystem } from './running-system.ts';
 

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 
-import type { ListedFault } from '../nemesis/define-fault.ts';
 import * as faults from '../nemesis/faults/factories.ts';
+import type { ListedFault } from '../nemesis/interface/define-fault.ts';
 import type { FaultTarget } from './aim-fault.ts';
 import {
   ANSWERED,

@@ -3,9 +3,9 @@
 import { AssertionError } from 'node:assert';
 import { randomInt } from 'node:crypto';
 
+import { summarize } from '../run/output/summary.ts';
 import { executeExperiment, type RunOptions, type RunOutcome } from '../run/run-experiment.ts';
-import { defaultStore } from '../run/run-folder.ts';
-import { summarize } from '../run/summary.ts';
+import { defaultStore } from '../run/storing/run-folder.ts';
 import type { TestDefinition } from './test-definition.ts';
 import { toExperiment } from './to-experiment.ts';
 

@@ -7,10 +7,10 @@ import { afterAll, describe, expect, it } from 'vitest';
 
 import { gen } from '../generators/gen.ts';
 import type { Json } from '../history/operation.ts';
-import type { FaultPlan } from '../nemesis/fault-plan.ts';
+import type { FaultPlan } from '../nemesis/interface/fault-plan.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
-import { judgeHistory } from '../run/judge-history.ts';
 import type { RunOutcome } from '../run/run-experiment.ts';
+import { judgeHistory } from '../run/storing/judge-history.ts';
 import { describeFigures } from '../verdict/figures.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import type { Workload } from '../workloads/workload.ts';

@@ -13,8 +13,8 @@ import { isClient } from '../environment/stdio/message.ts';
 import { SERVICE_NAMES } from '../environment/stdio/services.ts';
 import { createStdioEnvironment } from '../environment/stdio/stdio-environment.ts';
 import { RULES } from '../history/run-notes.ts';
-import type { Experiment } from '../run/experiment.ts';
-import { whole } from '../run/settings.ts';
+import type { Experiment } from '../run/setup/experiment.ts';
+import { whole } from '../run/setup/settings.ts';
 
 /** A program that exchanges Maelstrom's messages on its standard input and output. */
 export interface MaelstromOptions {

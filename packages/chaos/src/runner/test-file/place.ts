@@ -5,7 +5,7 @@ import { defineSystem, type SystemDescription } from '../environment/define-syst
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
 import { createSshEnvironment } from '../environment/ssh/ssh-environment.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
-import type { Experiment } from '../run/experiment.ts';
+import type { Experiment } from '../run/setup/experiment.ts';
 import { withRoles, type Roles } from './roles.ts';
 import type { Placement } from './test-definition.ts';
 

@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest';
 
 import type { Environment } from '../environment/environment.ts';
 import { shop, shopClient } from '../environment/testing/shop.test.support.ts';
-import type { FaultContext } from '../nemesis/fault.ts';
 import { faultsNamed } from '../nemesis/faults/index.ts';
+import type { FaultContext } from '../nemesis/interface/fault.ts';
 import { readRoles, withRoles } from './roles.ts';
 import { parseTest, type TestDefinition } from './test-definition.ts';
 import { toExperiment } from './to-experiment.ts';

@@ -1,11 +1,11 @@
 // The nodes of a test with their roles, and which of them have clients and suffer faults.
 import { ChaosError } from '../../errors.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
 import type { Environment } from '../environment/environment.ts';
 import { roleOfFault } from '../nemesis/faults/index.ts';
-import { numberedNodes } from '../run/settings.ts';
+import { numberedNodes } from '../run/setup/settings.ts';
 import type { ParsedTest } from './test-definition.ts';
-import { DEFAULTS } from '../../util/defaults.ts';
 
 export interface Roles {
   readonly nodes: readonly string[];

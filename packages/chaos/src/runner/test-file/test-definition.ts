@@ -1,22 +1,22 @@
 import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
+import { ChaosError } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
+import { parseDefinition } from '../../util/parse-definition.ts';
 import type { Client } from '../clients/connection.ts';
 import { ENVIRONMENT_CHOICES, type EnvironmentChoice } from '../environment/choose-environment.ts';
 import type { SystemDescription } from '../environment/define-system.ts';
 import type { SshOptions } from '../environment/ssh/ssh-options.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
-import { ChaosError } from '../../errors.ts';
 import type { Rule } from '../history/run-notes.ts';
+import type { Nemesis } from '../nemesis/interface/nemesis.ts';
 import type { NemesisOptions } from '../nemesis/make-nemesis.ts';
-import type { Nemesis } from '../nemesis/nemesis.ts';
-import { nodesUpTo, SETTINGS, whole } from '../run/settings.ts';
-import { parseDefinition } from '../../util/parse-definition.ts';
+import { nodesUpTo, SETTINGS, whole } from '../run/setup/settings.ts';
+import type { MaelstromWorkloadName } from '../workloads/maelstrom/index.ts';
 import { isolationLevel } from '../workloads/options.ts';
 import type { Workload } from '../workloads/workload.ts';
 import type { BuiltInWorkloadName } from '../workloads/workloads.ts';
-import type { MaelstromWorkloadName } from '../workloads/maelstrom/index.ts';
 import { maelstromSchema, MAX_PROGRAMS, type MaelstromOptions } from './maelstrom.ts';
 
 /** A number of seconds, or a text such as `'90s'` or `'6h'`. */

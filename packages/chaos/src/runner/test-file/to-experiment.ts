@@ -1,14 +1,15 @@
-import type { Client } from '../clients/connection.ts';
-import { programClient, serviceClient } from '../clients/program-client.ts';
 import { ChaosError } from '../../errors.ts';
-import type { FaultPlan } from '../nemesis/fault-plan.ts';
-import { nemesis, thoroughNemesis } from '../nemesis/make-nemesis.ts';
-import type { Nemesis } from '../nemesis/nemesis.ts';
-import { checkExperiment } from '../run/check-experiment.ts';
-import type { Experiment } from '../run/experiment.ts';
-import { atIsolation } from '../run/recorded-workload.ts';
+import { DEFAULTS } from '../../util/defaults.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { describeUnknown } from '../../util/unknown-names.ts';
+import type { Client } from '../clients/connection.ts';
+import { programClient, serviceClient } from '../clients/program-client.ts';
+import type { FaultPlan } from '../nemesis/interface/fault-plan.ts';
+import type { Nemesis } from '../nemesis/interface/nemesis.ts';
+import { nemesis, thoroughNemesis } from '../nemesis/make-nemesis.ts';
+import { checkExperiment } from '../run/setup/check-experiment.ts';
+import type { Experiment } from '../run/setup/experiment.ts';
+import { atIsolation } from '../run/storing/recorded-workload.ts';
 import { parseIsolation } from '../workloads/options.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import { isOrderedKeysName } from '../workloads/workload-names.ts';
@@ -18,7 +19,6 @@ import { maelstromNodes, maelstromParts } from './maelstrom.ts';
 import { place } from './place.ts';
 import { readRoles, type Roles } from './roles.ts';
 import { parseTest, type ParsedTest, type TestDefinition } from './test-definition.ts';
-import { DEFAULTS } from '../../util/defaults.ts';
 
 /** One run of a test, with the faults of `plan` if there is one. Starts nothing; throws `bad_arguments`. */
 export function toExperiment(definition: TestDefinition, seed: number, plan?: FaultPlan): Experiment {

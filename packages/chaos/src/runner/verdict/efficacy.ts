@@ -1,10 +1,10 @@
+import { nearestName } from '../../util/unknown-names.ts';
 import { attemptsByName } from '../compat/required-names.ts';
 import { aimsAtLeader, findingsOf } from '../compat/stored/fault-names.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import { FAULTS } from '../nemesis/faults/index.ts';
-import { nearestName } from '../../util/unknown-names.ts';
-import { isPartition, showsNoTraffic } from '../nemesis/partition-evidence.ts';
+import { isPartition, showsNoTraffic } from '../nemesis/faults/network/partition-evidence.ts';
 import type { FaultWindow } from '../view/fault-windows.ts';
 import type { RunView } from '../view/run-view.ts';
 

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import type { Connection } from '../clients/connection.ts';
 import { gen } from '../generators/gen.ts';
 import type { Json } from '../history/operation.ts';
-import { judge, runWorkload } from '../run/run-workload.test.support.ts';
+import { judge, runWorkload } from '../run/load/run-workload.test.support.ts';
 import { defineWorkload, type Workload } from './workload.ts';
 
 const page = ManualPage.read('guides/write-a-workload.md');

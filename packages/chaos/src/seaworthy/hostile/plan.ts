@@ -1,6 +1,6 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 
-import { shuffle } from '../../runner/nemesis/shuffle.ts';
+import { shuffle } from '../../runner/nemesis/interface/shuffle.ts';
 import { KIND_NAMES, type KindName } from './kinds/index.ts';
 
 /** Estimates of the time to start the servers, and to check them at the end. */

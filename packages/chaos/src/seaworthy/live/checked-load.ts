@@ -7,11 +7,11 @@ import type { Environment } from '../../runner/environment/environment.ts';
 import type { OperationSource } from '../../runner/generators/generator.ts';
 import { isOfKeys, type HistoryEvent } from '../../runner/history/event.ts';
 import { Recorder } from '../../runner/history/recorder.ts';
-import { WorkloadRunner } from '../../runner/run/workload-runner.ts';
-import { StaleReadClient } from '../system/stale-read-client.ts';
+import { WorkloadRunner } from '../../runner/run/load/workload-runner.ts';
 import { storeSource } from '../../runner/workloads/single-key/store-workload.ts';
 import type { Workload } from '../../runner/workloads/workload.ts';
 import { workloads } from '../../runner/workloads/workloads.ts';
+import { StaleReadClient } from '../system/stale-read-client.ts';
 
 /** A key whose history is not linearizable. */
 export interface KeyViolation {

@@ -5,12 +5,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { createClient, type Client, type ClientTlsOptions } from '@seaworthy/client';
 
-import type { MakeClient } from '../../runner/clients/client.ts';
-import { removeFolderAtExit } from '../../runner/environment/process/cleanup/remove-at-exit.ts';
-import type { Environment, NodeAddress } from '../../runner/environment/environment.ts';
-import type { NodeCommand, NodeContext, SystemUnderTest } from '../../runner/environment/system.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
-import type { Nemesis, NemesisContext } from '../../runner/nemesis/nemesis.ts';
+import type { MakeClient } from '../../runner/clients/client.ts';
+import type { Environment, NodeAddress } from '../../runner/environment/environment.ts';
+import { removeFolderAtExit } from '../../runner/environment/process/cleanup/remove-at-exit.ts';
+import type { NodeCommand, NodeContext, SystemUnderTest } from '../../runner/environment/system.ts';
+import type { Nemesis, NemesisContext } from '../../runner/nemesis/interface/nemesis.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { retry } from '../../util/retry.ts';
 import { findBackupProblem } from './backup-check.ts';

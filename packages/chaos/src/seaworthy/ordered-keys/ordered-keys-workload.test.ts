@@ -1,9 +1,9 @@
 import { afterEach, expect, it, vi } from 'vitest';
 
-import type { Operation } from '../../runner/history/operation.ts';
 import type { CompletedOperation } from '../../runner/history/completed-operation.ts';
+import type { Operation } from '../../runner/history/operation.ts';
 import type { KeysInvocation } from '../../runner/history/recorder.ts';
-import { CompletionValidator } from '../../runner/run/completion-validator.ts';
+import { CompletionValidator } from '../../runner/run/load/completion-validator.ts';
 import { RunningWorkload } from '../../runner/workloads/running-workload.ts';
 import { KeysWorkload } from './keys-workload.ts';
 import { orderedKeysWorkload } from './ordered-keys-workload.ts';

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
-import type { Experiment } from '../../runner/run/experiment.ts';
-import { planGroups } from '../../runner/run/plan-groups.ts';
+import { planGroups } from '../../runner/run/load/plan-groups.ts';
+import type { Experiment } from '../../runner/run/setup/experiment.ts';
 import { planOrderedKeys } from './plan-group.ts';
 
 /** The name, the processes and the rate of each group. */

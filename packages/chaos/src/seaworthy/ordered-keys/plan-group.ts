@@ -1,6 +1,6 @@
 import { extraWorkloadsOf } from '../../runner/compat/experiment-fields.ts';
-import type { Experiment } from '../../runner/run/experiment.ts';
-import type { SystemGroup } from '../../runner/run/plan-groups.ts';
+import type { SystemGroup } from '../../runner/run/load/plan-groups.ts';
+import type { Experiment } from '../../runner/run/setup/experiment.ts';
 import { resolveWorkload } from '../../runner/workloads/resolve-workload.ts';
 import type { OrderedKeysWorkloadName } from '../../runner/workloads/workload.ts';
 import { warn } from '../../util/unknown-names.ts';

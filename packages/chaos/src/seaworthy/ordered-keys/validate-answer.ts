@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { KeysCompletion } from '../../runner/clients/client.ts';
 import type { KeysRequest } from '../../runner/history/keys.ts';
 import type { Completion, KeysInvocation } from '../../runner/history/recorder.ts';
-import { mistake } from '../../runner/run/completion-validator.ts';
+import { mistake } from '../../runner/run/load/completion-validator.ts';
 
 const number = z.number();
 const text = z.string();

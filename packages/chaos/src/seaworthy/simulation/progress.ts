@@ -1,4 +1,4 @@
-import type { Output } from '../../runner/run/progress.ts';
+import type { Output } from '../../runner/run/output/progress.ts';
 import { formatDuration } from '../../util/temporal.ts';
 import type { SeedsProgress } from './run-seeds.ts';
 

@@ -1,5 +1,5 @@
-import { analyzeFolder, type AnalyzeOptions } from '../../runner/run/analyze.ts';
-import type { RunFolder } from '../../runner/run/run-folder.ts';
+import { analyzeFolder, type AnalyzeOptions } from '../../runner/run/storing/analyze.ts';
+import type { RunFolder } from '../../runner/run/storing/run-folder.ts';
 import type { ExperimentRecord, Results } from '../../runner/verdict/results.ts';
 import { SEAWORTHY_CHECKS } from './seaworthy-checks.ts';
 

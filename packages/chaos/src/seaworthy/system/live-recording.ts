@@ -1,7 +1,7 @@
 import type { Environment } from '../../runner/environment/environment.ts';
 import { displayText } from '../../runner/history/display-text.ts';
 import { fileSink, type Recorder } from '../../runner/history/recorder.ts';
-import type { RunFolder } from '../../runner/run/run-folder.ts';
+import type { RunFolder } from '../../runner/run/storing/run-folder.ts';
 import { createLiveFeed } from './live-feed.ts';
 
 /** A longer recording would be of no use to a browser. */

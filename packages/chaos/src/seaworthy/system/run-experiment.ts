@@ -1,10 +1,10 @@
-import type { Experiment } from '../../runner/run/experiment.ts';
 import {
   executeExperiment,
   type RunExtensions,
   type RunOptions,
   type RunOutcome,
 } from '../../runner/run/run-experiment.ts';
+import type { Experiment } from '../../runner/run/setup/experiment.ts';
 import { planOrderedKeys } from '../ordered-keys/plan-group.ts';
 import { recordLiveFeed } from './live-recording.ts';
 import { SEAWORTHY_CHECKS } from './seaworthy-checks.ts';

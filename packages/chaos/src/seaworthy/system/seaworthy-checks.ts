@@ -1,4 +1,4 @@
-import type { SystemChecks } from '../../runner/run/check-and-report.ts';
+import type { SystemChecks } from '../../runner/run/storing/check-and-report.ts';
 import { orderedKeysChecker } from '../ordered-keys/run-checker.ts';
 import { checkRaftLogs } from './raft-log/invariants.ts';
 

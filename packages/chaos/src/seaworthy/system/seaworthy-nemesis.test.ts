@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 
+import type { Nemesis } from '../../runner/nemesis/interface/nemesis.ts';
 import { nemesis, thoroughNemesis } from '../../runner/nemesis/make-nemesis.ts';
-import type { Nemesis } from '../../runner/nemesis/nemesis.ts';
-import { Cluster, run } from '../../runner/run/scripted-cluster.test.support.ts';
+import { Cluster, run } from '../../runner/run/testing/scripted-cluster.test.support.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import { seaworthyNemesis } from './seaworthy-nemesis.ts';
 

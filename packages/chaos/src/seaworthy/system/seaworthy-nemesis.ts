@@ -1,6 +1,6 @@
 import { SINGLE } from '../../runner/nemesis/faults/index.ts';
+import type { Nemesis } from '../../runner/nemesis/interface/nemesis.ts';
 import { makeNemesis, type NemesisOptions } from '../../runner/nemesis/make-nemesis.ts';
-import type { Nemesis } from '../../runner/nemesis/nemesis.ts';
 import { DEFAULTS } from '../../util/defaults.ts';
 
 /** The nemesis of Seaworthy's own runs: unless faults are named, two of them overlap. */

@@ -8,11 +8,11 @@ import { freePorts, until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { EtcdClient } from '../../runner/clients/etcd-client.ts';
+import { testClientConnector } from '../../runner/compat/test-client.ts';
 import { gen } from '../../runner/generators/gen.ts';
 import { Recorder } from '../../runner/history/recorder.ts';
-import { judge } from '../../runner/run/run-workload.test.support.ts';
-import { testClientConnector } from '../../runner/compat/test-client.ts';
-import { WorkloadRunner } from '../../runner/run/workload-runner.ts';
+import { judge } from '../../runner/run/load/run-workload.test.support.ts';
+import { WorkloadRunner } from '../../runner/run/load/workload-runner.ts';
 import { workloads } from '../../runner/workloads/workloads.ts';
 import { SeaworthyClient } from './seaworthy-client.ts';
 

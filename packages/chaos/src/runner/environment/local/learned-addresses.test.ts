@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { isolate } from '../../nemesis/grudge.ts';
-import { pollRoles } from '../role-poller.ts';
 import { seaworthyServer } from '../../../seaworthy/system/server.ts';
+import { isolate } from '../../nemesis/faults/network/grudge.ts';
 import type { Environment } from '../environment.ts';
+import { pollRoles } from '../role-poller.ts';
 import { createLocalEnvironment } from './local-environment.ts';
 
 const NODES = ['n1', 'n2', 'n3'];

@@ -6,12 +6,12 @@ import {
 } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Leadership } from '../../environment/system.ts';
 import type { FaultRecord } from '../../history/event.ts';
-import type { ScheduledFault } from '../fault-plan.ts';
-import { contextOf, LEADER, play } from '../play.test.support.ts';
-import type { PlayerOptions } from '../play-plan.ts';
-import { addressOf, ScriptedEnvironment } from '../scripted-environment.test.support.ts';
-import { partitionFlapping } from './partition-flapping.ts';
-import { partitionMajoritiesRing } from './partition-majorities-ring.ts';
+import type { ScheduledFault } from '../interface/fault-plan.ts';
+import type { PlayerOptions } from '../playing/play-plan.ts';
+import { contextOf, LEADER, play } from '../testing/play.test.support.ts';
+import { addressOf, ScriptedEnvironment } from '../testing/scripted-environment.test.support.ts';
+import { partitionFlapping } from './network/partition-flapping.ts';
+import { partitionMajoritiesRing } from './network/partition-majorities-ring.ts';
 
 useVirtualTime();
 

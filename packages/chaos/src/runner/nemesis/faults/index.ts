@@ -1,38 +1,42 @@
 import { ChaosError } from '../../../errors.ts';
 import { describeUnknown } from '../../../util/unknown-names.ts';
-import type { Fault } from '../fault.ts';
-import { bitFlip } from './bit-flip.ts';
-import { clientLatency, clientPartition } from './client-links.ts';
-import { clockDrift } from './clock-drift.ts';
-import { clockJump } from './clock-jump.ts';
-import { clockShift } from './clock-shift.ts';
-import { connectionReset } from './connection-reset.ts';
-import { cpuStarve } from './cpu-starve.ts';
-import { gracefulStop, rollingRestart } from './deployments.ts';
-import { diskFreeze } from './disk-freeze.ts';
-import { diskFull } from './disk-full.ts';
-import { diskSlow } from './disk-slow.ts';
-import { dnsFailure } from './dns-failure.ts';
-import { duplicate } from './duplicate.ts';
-import { jitter } from './jitter.ts';
-import { kill } from './kill.ts';
-import { latency } from './latency.ts';
-import { loss } from './loss.ts';
-import { memberAdd } from './member-add.ts';
-import { memberEmpty } from './member-empty.ts';
-import { memberRemove } from './member-remove.ts';
-import { memberReplace } from './member-replace.ts';
-import { narrow } from './narrow.ts';
-import { newAddress } from './new-address.ts';
-import { partitionBridge } from './partition-bridge.ts';
-import { partitionFlapping } from './partition-flapping.ts';
-import { partitionHalves } from './partition-halves.ts';
-import { partitionLeader } from './partition-leader.ts';
-import { partitionMajoritiesRing } from './partition-majorities-ring.ts';
-import { partitionOneWay } from './partition-one-way.ts';
-import { partitionOne } from './partition-one.ts';
-import { pause } from './pause.ts';
-import { powerLoss } from './power-loss.ts';
+import type { Fault } from '../interface/fault.ts';
+import { clockDrift } from './clock/clock-drift.ts';
+import { clockJump } from './clock/clock-jump.ts';
+import { clockShift } from './clock/clock-shift.ts';
+import { bitFlip } from './disk/bit-flip.ts';
+import { diskFreeze } from './disk/disk-freeze.ts';
+import { diskFull } from './disk/disk-full.ts';
+import { diskSlow } from './disk/disk-slow.ts';
+import { powerLoss } from './disk/power-loss.ts';
+import { powerLossAll, powerLossOn, powerLossOnRole } from './disk/several-power-losses.ts';
+import { truncate } from './disk/truncate.ts';
+import { memberAdd } from './members/member-add.ts';
+import { memberEmpty } from './members/member-empty.ts';
+import { memberRemove } from './members/member-remove.ts';
+import { memberReplace } from './members/member-replace.ts';
+import { clientLatency, clientPartition } from './network/client-links.ts';
+import { connectionReset } from './network/connection-reset.ts';
+import { dnsFailure } from './network/dns-failure.ts';
+import { duplicate } from './network/duplicate.ts';
+import { jitter } from './network/jitter.ts';
+import { latency } from './network/latency.ts';
+import { loss } from './network/loss.ts';
+import { narrow } from './network/narrow.ts';
+import { newAddress } from './network/new-address.ts';
+import { partitionBridge } from './network/partition-bridge.ts';
+import { partitionFlapping } from './network/partition-flapping.ts';
+import { partitionHalves } from './network/partition-halves.ts';
+import { partitionLeader } from './network/partition-leader.ts';
+import { partitionMajoritiesRing } from './network/partition-majorities-ring.ts';
+import { partitionOneWay } from './network/partition-one-way.ts';
+import { partitionOne } from './network/partition-one.ts';
+import { vanish } from './network/vanish.ts';
+import { cpuStarve } from './process/cpu-starve.ts';
+import { gracefulStop, rollingRestart } from './process/deployments.ts';
+import { kill } from './process/kill.ts';
+import { pause } from './process/pause.ts';
+import { killAll, onRole, onShare } from './process/several-processes.ts';
 import {
   sequenceClock,
   sequenceDelays,
@@ -43,17 +47,13 @@ import {
   sequencePowerLosses,
   sequenceRestarts,
   sequenceSlowClock,
-} from './sequences.ts';
-import { powerLossAll, powerLossOn, powerLossOnRole } from './several-power-losses.ts';
-import { killAll, onRole, onShare } from './several-processes.ts';
+} from './sequences/sequences.ts';
 import {
   sequenceBareMajority,
   sequenceCatchUp,
   sequenceClockRestarts,
   sequenceSlowElections,
-} from './thorough-sequences.ts';
-import { truncate } from './truncate.ts';
-import { vanish } from './vanish.ts';
+} from './sequences/thorough-sequences.ts';
 
 interface Listing {
   readonly fault: Fault;

@@ -7,10 +7,10 @@ import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { findError } from '../../environment/process/exits/find-error.ts';
-import type { FaultPlan, ScheduledFault } from '../../nemesis/fault-plan.ts';
-import type { Target } from '../../nemesis/fault.ts';
-import { readFaultPlan } from '../read-fault-plan.ts';
-import type { RunFolder } from '../run-folder.ts';
+import type { FaultPlan, ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
+import type { Target } from '../../nemesis/interface/fault.ts';
+import { readFaultPlan } from '../storing/read-fault-plan.ts';
+import type { RunFolder } from '../storing/run-folder.ts';
 
 const report = z.object({ verdict: z.string() });
 const named = report.extend({ name: z.string() });

@@ -6,10 +6,10 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { SeededRandom } from '@seaworthy/core';
 
-import type { FaultPlan } from '../../nemesis/fault-plan.ts';
-import { keepFaults } from '../../nemesis/keep-faults.ts';
-import { readFaultPlan } from '../read-fault-plan.ts';
-import { RunFolder } from '../run-folder.ts';
+import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
+import { keepFaults } from '../../nemesis/planning/keep-faults.ts';
+import { readFaultPlan } from '../storing/read-fault-plan.ts';
+import { RunFolder } from '../storing/run-folder.ts';
 import { shrinkFaults, type RunAgain } from './shrink-faults.ts';
 
 /** Twelve faults of 3 s, 2 s apart. */

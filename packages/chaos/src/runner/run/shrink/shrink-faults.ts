@@ -2,12 +2,12 @@ import { existsSync } from 'node:fs';
 
 import { z } from 'zod';
 
+import { printable } from '../../../errors.ts';
 import { DEFAULTS } from '../../../util/defaults.ts';
 import { parseDefinition } from '../../../util/parse-definition.ts';
-import { printable } from '../../../errors.ts';
-import type { FaultPlan } from '../../nemesis/fault-plan.ts';
-import type { Output } from '../progress.ts';
-import type { RunFolder } from '../run-folder.ts';
+import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
+import type { Output } from '../output/progress.ts';
+import type { RunFolder } from '../storing/run-folder.ts';
 import { describePlan } from './candidates.ts';
 import { readFailedRun } from './failure.ts';
 import { measure, reduce, reproduce } from './search.ts';

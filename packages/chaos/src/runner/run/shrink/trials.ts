@@ -1,7 +1,7 @@
 import { formatDuration } from '../../../util/temporal.ts';
-import type { FaultPlan } from '../../nemesis/fault-plan.ts';
+import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
 import type { Results } from '../../verdict/results.ts';
-import type { RunFolder } from '../run-folder.ts';
+import type { RunFolder } from '../storing/run-folder.ts';
 import { describePlan, planOf, type Candidate } from './candidates.ts';
 import { isSameKind, toFailure, type Failure } from './failure.ts';
 

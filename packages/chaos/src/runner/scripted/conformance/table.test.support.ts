@@ -1,11 +1,11 @@
 // For each built-in fault: what the nodes must feel, and which environments must refuse it.
 import type { ClockSetting } from '../../environment/environment.ts';
-import type { Fault } from '../../nemesis/fault.ts';
-import { clientLatency, clientPartition } from '../../nemesis/faults/client-links.ts';
-import { clockDrift } from '../../nemesis/faults/clock-drift.ts';
-import { clockJump } from '../../nemesis/faults/clock-jump.ts';
-import { diskSlow } from '../../nemesis/faults/disk-slow.ts';
+import { clockDrift } from '../../nemesis/faults/clock/clock-drift.ts';
+import { clockJump } from '../../nemesis/faults/clock/clock-jump.ts';
+import { diskSlow } from '../../nemesis/faults/disk/disk-slow.ts';
 import * as faults from '../../nemesis/faults/factories.ts';
+import { clientLatency, clientPartition } from '../../nemesis/faults/network/client-links.ts';
+import type { Fault } from '../../nemesis/interface/fault.ts';
 import type { FaultTarget } from '../aim-fault.ts';
 import { PLACES, type Place } from './places.test.support.ts';
 import * as feel from './senses.test.support.ts';

@@ -1,11 +1,11 @@
 import type { CheckerResult } from '../../checkers/checker.ts';
-import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { RunStart } from '../../history/run-notes.ts';
-import { isPartition } from '../../nemesis/partition-evidence.ts';
-import { describeUnmet } from '../../nemesis/unmet-goals.ts';
-import { countFailovers } from '../timeline.ts';
+import { isPartition } from '../../nemesis/faults/network/partition-evidence.ts';
+import { describeUnmet } from '../../nemesis/planning/unmet-goals.ts';
 import type { RunView } from '../../view/run-view.ts';
+import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { CheckReport, Exposure } from '../results.ts';
+import { countFailovers } from '../timeline.ts';
 
 /** Faults that come before the first write, or after the last operation, can destroy nothing that the run would miss. */
 export function judgeExposure({

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Client } from '../../clients/connection.ts';
 import type { Json } from '../../history/operation.ts';
-import { judge, runWorkload } from '../../run/run-workload.test.support.ts';
+import { judge, runWorkload } from '../../run/load/run-workload.test.support.ts';
 import { lockWorkload } from './lock-workload.ts';
 
 useVirtualTime();

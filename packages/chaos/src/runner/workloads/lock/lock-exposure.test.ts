@@ -3,8 +3,8 @@ import { expect, it } from 'vitest';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import { nemesis } from '../../nemesis/make-nemesis.ts';
-import { addressOf, ScriptedEnvironment } from '../../nemesis/scripted-environment.test.support.ts';
-import { clientOf, MemoryStore, runInMemory } from '../../run/memory-store.test.support.ts';
+import { addressOf, ScriptedEnvironment } from '../../nemesis/testing/scripted-environment.test.support.ts';
+import { clientOf, MemoryStore, runInMemory } from '../../run/testing/memory-store.test.support.ts';
 import { workloads } from '../workloads.ts';
 
 useVirtualTime();

@@ -7,8 +7,8 @@ import { isolation as isolationChecker } from '../../checkers/isolation.ts';
 import type { Client } from '../../clients/connection.ts';
 import { TransactionGenerator } from '../../generators/transaction-generator.ts';
 import type { Json, Outcome } from '../../history/operation.ts';
-import { recordOfWorkload } from '../../run/recorded-workload.ts';
-import { judge, runWorkload } from '../../run/run-workload.test.support.ts';
+import { judge, runWorkload } from '../../run/load/run-workload.test.support.ts';
+import { recordOfWorkload } from '../../run/storing/recorded-workload.ts';
 import { workloads } from '../workloads.ts';
 
 useVirtualTime();

@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { monitored, type Monitored } from '../../../run/crash-monitor.test.support.ts';
+import { monitored, type Monitored } from '../../../run/monitoring/crash-monitor.test.support.ts';
 import type { Environment, NodeAddress } from '../../environment.ts';
 import { runIn } from '../../shell.ts';
 import { docker, dockerQuietly } from '../docker/docker-cli.ts';

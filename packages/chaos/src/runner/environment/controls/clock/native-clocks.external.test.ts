@@ -4,10 +4,10 @@ import { readFile } from 'node:fs/promises';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { clockDrift } from '../../../nemesis/faults/clock-drift.ts';
-import { clockJump } from '../../../nemesis/faults/clock-jump.ts';
-import { clockShift } from '../../../nemesis/faults/clock-shift.ts';
-import { contextOf, LEADER } from '../../../nemesis/play.test.support.ts';
+import { clockDrift } from '../../../nemesis/faults/clock/clock-drift.ts';
+import { clockJump } from '../../../nemesis/faults/clock/clock-jump.ts';
+import { clockShift } from '../../../nemesis/faults/clock/clock-shift.ts';
+import { contextOf, LEADER } from '../../../nemesis/testing/play.test.support.ts';
 import type { SystemDefinition } from '../../define-system.ts';
 import type { Environment } from '../../environment.ts';
 import { findProgram, pathWithSbin } from '../../find-program.ts';

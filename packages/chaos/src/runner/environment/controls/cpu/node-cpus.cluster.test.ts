@@ -3,8 +3,8 @@ import { existsSync } from 'node:fs';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { cpuStarve } from '../../../nemesis/faults/cpu-starve.ts';
-import { contextOf, LEADER } from '../../../nemesis/play.test.support.ts';
+import { cpuStarve } from '../../../nemesis/faults/process/cpu-starve.ts';
+import { contextOf, LEADER } from '../../../nemesis/testing/play.test.support.ts';
 import { LOCAL_SHELL } from '../../shell.ts';
 import { HAS_CPU_QUOTAS } from '../../testing/has-facilities.test.support.ts';
 import { hasNamespaces } from '../../testing/has-namespaces.test.support.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { monitored, type Monitored } from '../../../run/crash-monitor.test.support.ts';
 import { seaworthyServer } from '../../../../seaworthy/system/server.ts';
+import { monitored, type Monitored } from '../../../run/monitoring/crash-monitor.test.support.ts';
 import { createComposeEnvironment } from '../../containers/compose/compose-environment.ts';
 import { createDockerEnvironment } from '../../containers/docker/docker-environment.ts';
 import { prepareImage } from '../../containers/docker/image.ts';

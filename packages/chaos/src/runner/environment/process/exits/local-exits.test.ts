@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished } from 'vitest';
 
-import { monitored, type Monitored } from '../../../run/crash-monitor.test.support.ts';
+import { monitored, type Monitored } from '../../../run/monitoring/crash-monitor.test.support.ts';
 import { defineSystem } from '../../define-system.ts';
 import { createLocalEnvironment } from '../../local/local-environment.ts';
 import { FRAGILE, IN_A_LOOP, tell } from '../../testing/fragile.test.support.ts';

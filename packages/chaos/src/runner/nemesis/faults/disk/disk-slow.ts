@@ -1,0 +1,15 @@
+import type { Fault } from '../../interface/fault.ts';
+import { FREEZE_FAULT, type FreezePlan, type FreezeState } from './freeze-fault.ts';
+
+const THAWED_MS = 20;
+
+/** A node's writes stall for 50 to 500 ms at a time. Short freezes need no cgroup, and delay buffered writes too. */
+export const diskSlow: Fault<FreezePlan, FreezeState> = {
+  ...FREEZE_FAULT,
+  name: 'disk-slow',
+  colour: '#6b9ab8',
+  plan: (context) => ({
+    target: context.target(0.5),
+    cycle: { frozenMs: 50 * (1 + context.random.below(10)), thawedMs: THAWED_MS },
+  }),
+};

@@ -1,0 +1,84 @@
+import { messageOf } from '../../../../errors.ts';
+import { pauseFor } from '../../../../util/pause-for.ts';
+import { warn } from '../../../../util/unknown-names.ts';
+import type { Bypass, Environment } from '../../../environment/environment.ts';
+
+const MIN_PAUSE_MS = 250;
+/** Keeps the searches below a tenth of the time, where they are slow. */
+const PAUSE_PER_SEARCH = 10;
+
+/** What is known about paths round a cut. */
+export interface BypassFindings {
+  /** One that was seen at any time in the run: nodes that have found a way round one cut can take it round any other. */
+  readonly seen?: Bypass | undefined;
+  /** Why a search during this partition could not rule one out. */
+  readonly uncertainty?: string | undefined;
+  /** False in an environment without `bypasses`. */
+  readonly wasSearched: boolean;
+}
+
+const seenIn = new WeakMap<Environment, Bypass>();
+const warned = new WeakSet<Environment>();
+
+/** Searches for bypasses throughout one partition. */
+export class BypassWatch {
+  readonly #environment: Environment;
+  readonly #over = new AbortController();
+  #uncertainty: string | undefined;
+  #polling: Promise<void> = Promise.resolve();
+
+  constructor(environment: Environment) {
+    this.#environment = environment;
+  }
+
+  async start(): Promise<void> {
+    if (this.#environment.bypasses === undefined) return;
+    await this.#search();
+    this.#polling = this.#poll();
+  }
+
+  /** Ends the watch with a last search. */
+  async finish(): Promise<BypassFindings> {
+    const environment = this.#environment;
+    this.cancel();
+    if (environment.bypasses === undefined) {
+      if (!warned.has(environment))
+        warn(
+          'this environment cannot look for paths round a cut, such as a relay or a second network; the verdict assumes that the nodes have none',
+        );
+      warned.add(environment);
+      return { wasSearched: false };
+    }
+    await Promise.all([this.#polling, this.#search()]);
+    return { wasSearched: true, seen: seenIn.get(environment), uncertainty: this.#uncertainty };
+  }
+
+  cancel(): void {
+    this.#over.abort();
+  }
+
+  async #poll(): Promise<void> {
+    const { signal } = this.#over;
+    for (await pauseFor(MIN_PAUSE_MS, signal, { ref: false }); !signal.aborted;) {
+      const begin = performance.now();
+      await this.#search();
+      // More searches would change nothing.
+      if (this.#uncertainty !== undefined || seenIn.has(this.#environment)) return;
+      await pauseFor(Math.max(MIN_PAUSE_MS, PAUSE_PER_SEARCH * (performance.now() - begin)), signal, {
+        ref: false,
+      });
+    }
+  }
+
+  async #search(): Promise<void> {
+    const environment = this.#environment;
+    if (seenIn.has(environment)) return;
+    try {
+      const found = await environment.bypasses?.();
+      if (found === undefined) this.#uncertainty ??= 'the environment cannot look for one here';
+      else if (found[0] !== undefined) seenIn.set(environment, found[0]);
+    } catch (error) {
+      this.#uncertainty ??= messageOf(error);
+    }
+  }
+}

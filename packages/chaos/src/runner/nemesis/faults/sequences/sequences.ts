@@ -1,0 +1,324 @@
+// Bugs of consensus and of recovery need a second fault while the system recovers from the first.
+import type { CrashPoint } from '../../../environment/controls/disk/disks.ts';
+import { settleAll } from '../../../environment/controls/network/settle-all.ts';
+import type { Fault } from '../../interface/fault.ts';
+import { lacking } from '../../interface/lacking.ts';
+import { CLOCK_FAULT } from '../clock/clock-fault.ts';
+import { POWER_CUT } from '../disk/power-cut.ts';
+import { latency } from '../network/latency.ts';
+import { sequenceFault, type Round } from './sequence-fault.ts';
+import type { SequenceSteps } from './sequence-steps.ts';
+
+/** Clients get this long to write, and to read what was lost. */
+export const WORK_MS = 700;
+/** When the power losses are repeated, only one round in this many has more than a crash, which leaves time for many crashes. */
+const CRASHES_PER_ROUND = 5;
+/** The crash at a `write` is a kill, which keeps the half-done change that the power loss at the others undoes. */
+const CRASH_POINTS: readonly CrashPoint[] = ['append', 'write', 'stall'];
+/** A longer delay would only break the connections. */
+export const MAX_DELAY_MS = 3000;
+
+/**
+ * Each leader is left with entries that no other node has, and comes back while its successor is cut off. Of three leaders, the
+ * first works until all clients are free, and so is left with many such entries. The second is cut off at its first acknowledged
+ * write while the clients wait, so that its predecessor's log is still the longer one. The third is cut off with writes in flight,
+ * or before its first write.
+ */
+export const sequenceLeaders: Fault = sequenceFault({
+  name: 'sequence-leaders',
+  description: 'each new leader cut off as it appears',
+  thoroughRounds: 12,
+  leastRounds: 5,
+  optionalSteps: ['delays', 'one-way-cuts'],
+  extraMs: 10_000,
+  repeatMs: 7000,
+  effects: ['cuts-links'],
+  reach: 'minority',
+  minNodes: 3,
+  unsupported: (environment) => lacking(environment, 'partition'),
+  async play(steps, rounds) {
+    let absent: string[] = [];
+    /** How many leaders were cut off since the cluster was last whole. */
+    let deposed = 0;
+    await steps.delayLinks();
+    for (const { draw } of rounds) {
+      const awaitsWrite = deposed < 2 || (deposed === 2 && draw > 1 / 4);
+      const lacksWrite = awaitsWrite && !(await steps.awaitWrite());
+      // A leader that takes no write may be stuck for good, which its replacement would hide.
+      if (deposed === 3 || (deposed === 2 && lacksWrite)) {
+        deposed = 0;
+        absent = [];
+        await steps.recover();
+        if (steps.isStuck) return;
+        await steps.wait(WORK_MS);
+        await steps.awaitLeader();
+      }
+      const holdsClients = deposed === 1;
+      await steps.withholdEntries(absent, holdsClients);
+      deposed++;
+      absent = [...absent, steps.leader].slice(-steps.minority);
+      await steps.isolate(absent);
+      await steps.awaitLeader(absent);
+    }
+  },
+});
+
+/**
+ * In the majority that remains, only a node that has just restarted has the latest writes. In every second round the node that
+ * falls behind is the leader, so that only the restarted node can tell it of the latest term.
+ */
+export const sequenceLagging: Fault = sequenceFault({
+  name: 'sequence-lagging',
+  description: 'a node falls behind, another restarts, and the leader is cut off',
+  thoroughRounds: 6,
+  optionalSteps: ['delays', 'restarts'],
+  leastRounds: 2,
+  repeatMs: 5000,
+  effects: ['cuts-links', 'restarts'],
+  reach: 'majority',
+  minNodes: 3,
+  unsupported: (environment) => lacking(environment, 'partition', 'kill'),
+  async play(steps, rounds) {
+    let leaderLags = false;
+    await steps.delayLinks();
+    for (const round of rounds) {
+      // The leader is cut off while it may still wait for the lagging node, or be about to go on without it.
+      await restartWhileOthersLag(steps, round, { leaderLags, lagMs: 100 + round.delayMs / 2 });
+      leaderLags = !leaderLags;
+    }
+  },
+});
+
+async function restartWhileOthersLag(
+  steps: SequenceSteps,
+  { draw }: Round,
+  { losesPower, leaderLags, lagMs }: { losesPower?: boolean; leaderLags?: boolean; lagMs: number },
+): Promise<void> {
+  const lagging = [...(leaderLags ? [steps.leader] : []), ...steps.followers(draw)].slice(0, steps.minority);
+  await steps.isolate(lagging);
+  if (leaderLags) await steps.awaitLeader(lagging);
+  // A deposed leader should return before it steps down by itself.
+  await (leaderLags ? steps.awaitWrite() : steps.wait(lagMs));
+  const others = [steps.leader, ...steps.followers(draw)].filter((node) => !lagging.includes(node));
+  // The successor of a deposed leader has learned its term in another way than the voters, so both kinds are restarted.
+  const [restarted = '', ...rest] = leaderLags && draw < 0.5 ? others : others.toReversed();
+  const ahead = rest.slice(-steps.minority);
+  if (losesPower) await steps.stopAt(restarted, 'write');
+  await steps.isolate([...lagging, ...ahead]);
+  await steps.restart(restarted, losesPower);
+  await steps.isolate(ahead);
+  await steps.awaitLeader(ahead);
+  await steps.wait(WORK_MS);
+}
+
+/** A node is back before its peers have missed it, and must recover from what its last recovery has left. */
+export const sequenceRestarts: Fault = sequenceFault({
+  name: 'sequence-restarts',
+  description: 'the leader and other nodes restarted at once, again and again',
+  thoroughRounds: 6,
+  repeatMs: 6000,
+  effects: ['restarts'],
+  reach: 'majority',
+  unsupported: (environment) => lacking(environment, 'kill'),
+  async play(steps, rounds) {
+    for (const { draw, delayMs } of rounds) {
+      await steps.restart(steps.leader);
+      await steps.awaitLeader();
+      await steps.wait(delayMs);
+      await steps.restart(steps.followers(draw)[0] ?? steps.leader);
+      await steps.wait(delayMs);
+    }
+  },
+});
+
+/** Files are inconsistent for a millisecond at a time, which a crash at a random moment hardly ever hits. */
+export const sequencePowerLosses: Fault = sequenceFault({
+  name: 'sequence-power-losses',
+  description: 'nodes crash or lose power in the middle of their writes, and restart at once',
+  thoroughRounds: 12,
+  optionalSteps: ['cuts', 'power-losses', 'crash-points'],
+  effects: ['restarts', 'loses-unsynced-data'],
+  reach: 'majority',
+  extraMs: 13_000,
+  repeatMs: 10_000,
+  facilities: ['disk'],
+  unsupported: (environment) => POWER_CUT.unsupported?.(environment),
+  async play(steps, rounds, isRepeat) {
+    // The repetition begins with another crash than the first time, which may have had only one.
+    let crashCount = Number(isRepeat);
+    for (const round of rounds) {
+      const point = CRASH_POINTS[crashCount++ % CRASH_POINTS.length] as CrashPoint;
+      const isShort = isRepeat && (crashCount - 1) % CRASHES_PER_ROUND !== 0;
+      const victim =
+        (isShort && round.draw > 2 / 3 ? steps.followers(round.draw)[0] : undefined) ?? steps.leader;
+      await steps.stopAt(victim, point);
+      await steps.restart(victim, point !== 'write');
+      await steps.awaitLeader();
+      if (isShort) continue;
+      const former = steps.leader;
+      if (steps.canIsolateMinority)
+        await restartWhileOthersLag(steps, round, { losesPower: true, lagMs: WORK_MS + round.delayMs });
+      // The former leader is reconnected now, and may get a snapshot.
+      const victims = [...new Set([former, steps.leader, ...steps.followers(round.draw)])].slice(0, 2);
+      const crashes = victims.map(async (node) => {
+        if (await steps.stopAt(node, 'replacement')) await steps.restart(node, true);
+      });
+      await settleAll([...crashes, ...(steps.canIsolateMinority ? [steps.isolate([])] : [])]);
+      await steps.awaitLeader();
+    }
+  },
+});
+
+/**
+ * A node has acted on a request, and its peer never learns of it. The leader in turn loses what it receives, for long enough
+ * to give up on its followers, and what it sends.
+ */
+export const sequenceMessages: Fault = sequenceFault({
+  name: 'sequence-messages',
+  description: 'the messages to or from the leader are lost, and it restarts',
+  thoroughRounds: 6,
+  optionalSteps: ['restarts', 'delays', 'one-way-cuts'],
+  leastRounds: 2,
+  repeatMs: 6000,
+  effects: ['cuts-links', 'restarts'],
+  reach: 'majority',
+  minNodes: 2,
+  unsupported: (environment) => lacking(environment, 'one-way-partition', 'kill'),
+  async play(steps, rounds) {
+    await steps.delayLinks(0.025);
+    let isInbound = true;
+    for (const { delayMs } of rounds) {
+      await steps.wait(WORK_MS);
+      await steps.cutOneWay(steps.leader, isInbound ? 'deaf' : 'mute');
+      await steps.wait(isInbound ? 1000 + delayMs : 400);
+      await steps.restart(steps.leader);
+      await steps.isolate([]);
+      await steps.awaitLeader();
+      isInbound = !isInbound;
+    }
+  },
+});
+
+/**
+ * A leader resumes with requests in its sockets, and has not noticed that it was replaced. It is resumed early, since a long pause
+ * lets its own timers tell it: as soon as its successor is elected or, in every second round, has taken a write.
+ */
+export const sequencePauses: Fault = sequenceFault({
+  name: 'sequence-pauses',
+  description: 'each new leader paused until it is replaced',
+  thoroughRounds: 8,
+  leastRounds: 3,
+  effects: ['pauses'],
+  reach: 'minority',
+  minNodes: 3,
+  extraMs: 3000,
+  repeatMs: 4000,
+  unsupported: (environment) => lacking(environment, 'pause'),
+  async play(steps, rounds) {
+    for (const { delayMs } of rounds) {
+      const { leader } = steps;
+      await steps.pause(leader, async () => {
+        await steps.awaitLeader([leader]);
+        if (delayMs > 0) await steps.awaitWrite();
+      });
+      await steps.awaitWrite();
+      await steps.wait(200);
+    }
+  },
+});
+
+/** A leader that times its lease by the wall clock believes in it long after it was replaced. */
+export const sequenceClock: Fault = sequenceFault({
+  name: 'sequence-clock',
+  description: 'the leader cut off while its wall clock goes back',
+  thoroughRounds: 2,
+  optionalSteps: ['clock-jumps'],
+  leastRounds: 2,
+  effects: ['cuts-links', 'moves-clocks'],
+  reach: 'minority',
+  minNodes: 3,
+  extraMs: 0,
+  facilities: ['clock'],
+  unsupported: async (environment) =>
+    (environment.system.leadership ?? 'elected') !== 'elected'
+      ? `${environment.system.name} elects no leader that the runner knows of`
+      : (lacking(environment, 'partition') ?? (await CLOCK_FAULT.unsupported(environment))),
+  async play(steps, rounds) {
+    let offsetMs = 0;
+    for (const { delayMs } of rounds) {
+      const absent = [steps.leader];
+      offsetMs -= 30_000;
+      // A lease that is renewed after the jump is not prolonged.
+      await steps.isolate(absent);
+      await steps.setClock(steps.leader, offsetMs);
+      await steps.awaitLeader(absent);
+      await steps.wait(2 * WORK_MS + delayMs);
+    }
+  },
+});
+
+/** A leader that steps down after an election timeout without a majority then stays for ten. */
+const SLOW_RATE = 0.1;
+
+/**
+ * A leader is replaced long before its own timers tell it, and must not answer reads meanwhile. The largest minority is cut off
+ * together, so that followers still answer it.
+ */
+export const sequenceSlowClock: Fault = sequenceFault({
+  name: 'sequence-slow-clock',
+  description: 'the leader cut off with a minority, whose clocks run slowly',
+  thoroughRounds: 4,
+  leastRounds: 2,
+  effects: ['cuts-links', 'moves-clocks'],
+  reach: 'minority',
+  minNodes: 3,
+  extraMs: 3000,
+  facilities: ['clock'],
+  unsupported: async (environment) =>
+    (await sequenceClock.unsupported?.(environment)) ?? lacking(environment, 'clock-monotonic'),
+  async play(steps, rounds) {
+    for (const { draw } of rounds) {
+      const minority = [steps.leader, ...steps.followers(draw)].slice(0, steps.minority);
+      // Either step alone soon ends the leadership.
+      await settleAll([steps.setClockRate(minority, SLOW_RATE), steps.separate(minority)]);
+      await steps.awaitLeader(minority);
+      await steps.awaitWrite();
+      await steps.wait(2 * WORK_MS);
+      await steps.resetClocks();
+      await steps.recover();
+    }
+  },
+});
+
+/**
+ * A node gives up on a request, sends another, and then gets the answer to the first. Where a leader is elected, the delay is
+ * about an election timeout, and the clients wait at first, since only a candidate whose log is current gets a vote. Elsewhere it
+ * is shorter, as the timeouts of requests are.
+ */
+export const sequenceDelays: Fault = sequenceFault({
+  name: 'sequence-delays',
+  description: 'one node after another gets its answers too late',
+  thoroughRounds: 8,
+  leastRounds: 2,
+  effects: ['degrades-links'],
+  reach: 'minority',
+  minNodes: 3,
+  extraMs: 6000,
+  repeatMs: 3000,
+  unsupported: (environment) => latency().unsupported?.(environment),
+  async play(steps, rounds) {
+    for (const { draw } of rounds) {
+      const share = steps.elects ? 0.8 + draw : 0.2 + 0.2 * draw;
+      const delayMs = Math.min(Math.round(share * steps.electionTimeoutMs), MAX_DELAY_MS);
+      const node = (steps.elects ? steps.followers(draw)[0] : undefined) ?? steps.leader;
+      await steps.holdClients(async () => {
+        await steps.delayInbound(node, delayMs);
+        if (steps.elects) await steps.wait(0.7 * delayMs);
+      });
+      await steps.wait(Math.max(1.3 * delayMs + 300, 2 * WORK_MS));
+      await steps.endDelay();
+      await steps.awaitLeader();
+      await steps.awaitWrite();
+    }
+  },
+});

@@ -1,0 +1,223 @@
+// The sequences that need more patience than a default run has.
+import { ChaosError } from '../../../../errors.ts';
+import { settleAll } from '../../../environment/controls/network/settle-all.ts';
+import type { Fault } from '../../interface/fault.ts';
+import { lacking } from '../../interface/lacking.ts';
+import { CLOCK_FAULT, CLOCK_JUMP_MS } from '../clock/clock-fault.ts';
+import { disksOf } from '../disk/disks-of.ts';
+import { restartIfExited } from '../disk/node-state.ts';
+import { isolate } from '../network/grudge.ts';
+import { sequenceFault } from './sequence-fault.ts';
+import type { SequenceSteps } from './sequence-steps.ts';
+import { MAX_DELAY_MS, WORK_MS } from './sequences.ts';
+
+/** etcd keeps 5,000 entries for a follower that is behind. */
+export const LONG_LAG_WRITES = 6000;
+/** Enough for a system that is set to take snapshots often, and quick enough for many crashes. */
+const SHORT_LAG_WRITES = 500;
+/** The wait for writes is given up after a period with fewer, as the workload or the system then sets the pace. */
+const LEAST_PROGRESS = { writes: 250, ms: 10_000 };
+
+/**
+ * A node misses so many writes that it needs a snapshot. It crashes as it replaces a file, or once it has served from what it
+ * received. Then the majority needs it.
+ */
+export const sequenceCatchUp: Fault = sequenceFault({
+  name: 'sequence-catch-up',
+  description: 'a node falls far behind, and crashes while it catches up',
+  optionalSteps: ['crash-points'],
+  leastRounds: 3,
+  thoroughRounds: 6,
+  timeoutMs: 600_000,
+  effects: ['causes-lag', 'cuts-links', 'restarts'],
+  reach: 'majority',
+  minNodes: 3,
+  facilities: ['disk'],
+  unsupported: (environment) => lacking(environment, 'partition', 'kill'),
+  async play(steps, rounds) {
+    let writes = LONG_LAG_WRITES;
+    for (const { draw, delayMs } of rounds) {
+      // A deposed leader also has entries that the snapshot must replace.
+      const node = (steps.elects && draw < 1 / 3 ? undefined : steps.followers(draw)[0]) ?? steps.leader;
+      // After a long cut, TCP may wait for many seconds before it sends again.
+      const isDown = writes === LONG_LAG_WRITES;
+      await (isDown ? steps.kill(node) : steps.isolate([node]));
+      await steps.awaitLeader([node]);
+      await awaitLag(steps, node, writes);
+      if (isDown) {
+        await steps.isolate([node]);
+        await start(steps, node);
+      }
+      if (delayMs > 400 || !(await hasDisks(steps))) {
+        await steps.isolate([]);
+        await steps.wait(delayMs > 400 ? 5 * delayMs : 300 * draw + delayMs);
+      } else await settleAll([steps.stopAt(node, 'replacement'), steps.isolate([])]);
+      await steps.restart(node);
+      await steps.awaitLeader();
+      await steps.wait(WORK_MS);
+      const absent = [steps.leader, ...steps.followers(draw)]
+        .filter((one) => one !== node)
+        .slice(0, steps.minority);
+      await steps.isolate(absent);
+      await steps.awaitLeader(absent);
+      await steps.wait(WORK_MS);
+      await steps.recover();
+      writes = SHORT_LAG_WRITES;
+    }
+  },
+});
+
+async function awaitLag(steps: SequenceSteps, node: string, writes: number): Promise<void> {
+  const { run, signal } = steps.context;
+  if (run === undefined) return;
+  const { service } = run.view;
+  const before = service.takenWrites;
+  const wait = async (): Promise<void> => {
+    for (let seen = -Infinity; service.takenWrites - seen >= LEAST_PROGRESS.writes;) {
+      seen = service.takenWrites;
+      if (await run.until(() => service.takenWrites - before >= writes, LEAST_PROGRESS.ms)) return;
+    }
+  };
+  // The workers of an application would need many minutes for such a backlog.
+  await ((run.work === undefined ? run.clients.raiseRateDuring?.(wait) : undefined) ?? wait());
+  signal.throwIfAborted();
+  const missed = service.takenWrites - before;
+  steps.measured['missedWrites'] = Math.max(missed, steps.measured['missedWrites'] ?? 0);
+  steps.note(`${node} has missed ${missed} writes`);
+}
+
+/**
+ * Each election needs the vote of every running node. In every second round, one of them comes from an isolation, with a shorter log
+ * and perhaps a higher term than the others.
+ */
+export const sequenceBareMajority: Fault = sequenceFault({
+  name: 'sequence-bare-majority',
+  description: 'a minority stays down, and the others lose their leader',
+  optionalSteps: ['restarts'],
+  leastRounds: 2,
+  thoroughRounds: 3,
+  effects: ['leaves-bare-majority', 'cuts-links', 'restarts'],
+  reach: 'majority',
+  minNodes: 3,
+  unsupported: (environment) => lacking(environment, 'partition', 'kill'),
+  async play(steps, rounds) {
+    const isolateUntilTimeout = async (node: string): Promise<void> => {
+      await steps.isolate([node]);
+      await steps.wait(Math.min(3 * steps.electionTimeoutMs, 4 * MAX_DELAY_MS));
+    };
+    for (const { draw, delayMs } of rounds) {
+      const [stale = '', ...rest] = steps.followers(draw);
+      const down = (steps.elects && draw < 1 / 2 ? [steps.leader, ...rest] : rest).slice(0, steps.minority);
+      if (delayMs > 0) await isolateUntilTimeout(stale);
+      for (const node of down) await steps.kill(node);
+      for (const depose of [isolateUntilTimeout, (node: string) => steps.restart(node), undefined]) {
+        await steps.recover();
+        await steps.awaitLeader(down);
+        if (steps.isStuck) return;
+        await depose?.(steps.leader);
+      }
+      for (const node of down) await start(steps, node);
+      await steps.wait(WORK_MS);
+      await steps.awaitLeader();
+    }
+  },
+});
+
+/**
+ * The leader is paused until its followers campaign, while the clients wait so that all logs are current. Either the candidates
+ * cannot reach each other, and their requests meet at a voter whose disk is slow, or all disks and messages are so slow that
+ * elections overlap.
+ */
+export const sequenceSlowElections: Fault = sequenceFault({
+  name: 'sequence-slow-elections',
+  description: 'rival candidates, slow disks and late messages',
+  optionalSteps: ['delays', 'slow-disks'],
+  leastRounds: 3,
+  thoroughRounds: 8,
+  effects: ['slows-elections', 'cuts-links', 'pauses'],
+  reach: 'majority',
+  minNodes: 3,
+  facilities: ['disk'],
+  unsupported: (environment) => lacking(environment, 'partition', 'pause'),
+  async play(steps, rounds) {
+    const timeoutMs = Math.min(steps.electionTimeoutMs, MAX_DELAY_MS);
+    const slowsDisks = steps.has('slow-disks') && (await hasDisks(steps));
+    let count = 0;
+    for (const { draw } of rounds) {
+      const isLate = ++count % 3 === 0;
+      const [leader, followers] = [steps.leader, steps.followers(draw)];
+      const slow = !slowsDisks ? [] : isLate ? steps.nodes : [leader];
+      const cycle = { frozenMs: Math.ceil(timeoutMs / 5), thawedMs: 10 };
+      const slowDown = async (node: string): Promise<void> => {
+        await disksOf(steps.context).freeze(node, cycle);
+        steps.note(`the disk of ${node} stalls for ${cycle.frozenMs} ms at a time`);
+      };
+      try {
+        await steps.holdClients(async () => {
+          if (isLate) await steps.delayLinks(((0.3 + draw / 2) * timeoutMs) / steps.electionTimeoutMs);
+          else await separate(steps, followers);
+          await settleAll(slow.map(slowDown));
+          await steps.pause(leader, () => steps.wait((1 + 1.2 * draw) * steps.electionTimeoutMs));
+          if (isLate) await steps.wait(2 * timeoutMs);
+        });
+        await steps.wait(isLate ? 3 * timeoutMs : timeoutMs / 2);
+      } finally {
+        await settleAll(slow.map((node) => disksOf(steps.context).thaw(node)));
+      }
+      await steps.endDelay();
+      await settleAll(slow.map((node) => restartIfExited(steps.context, node)));
+      await steps.wait(WORK_MS);
+      await steps.recover();
+      await steps.awaitLeader();
+    }
+  },
+});
+
+async function separate(steps: SequenceSteps, nodes: readonly string[]): Promise<void> {
+  const half = nodes.slice(0, nodes.length >> 1);
+  await steps.cut(isolate(nodes, half));
+  steps.note(`${half.join(', ')} cut off from ${nodes.slice(half.length).join(', ')}`);
+}
+
+/** A node compares what it has stored with a wall clock that is behind or ahead: first the leader, then every node. */
+export const sequenceClockRestarts: Fault = sequenceFault({
+  name: 'sequence-clock-restarts',
+  description: 'nodes restart with a wrong wall clock',
+  leastRounds: 4,
+  thoroughRounds: 4,
+  effects: ['restarts-with-skew', 'restarts', 'moves-clocks'],
+  reach: 'majority',
+  facilities: ['clock'],
+  unsupported: async (environment) =>
+    lacking(environment, 'kill') ?? (await CLOCK_FAULT.unsupported(environment)),
+  async play(steps, rounds) {
+    let count = 0;
+    for (const { draw } of rounds) {
+      const offsetMs = count % 2 === 0 ? -CLOCK_JUMP_MS : CLOCK_JUMP_MS;
+      for (const node of [...(count++ % 4 < 2 ? [] : steps.followers(draw)), steps.leader]) {
+        await steps.setClock(node, offsetMs);
+        await steps.restart(node);
+        await assertSkewed(steps, node, offsetMs);
+        await steps.awaitLeader();
+        await steps.awaitWrite();
+      }
+      await steps.wait(2 * WORK_MS);
+    }
+  },
+});
+
+/** The sequence counts only if a new process reads the wrong time. */
+async function assertSkewed({ context }: SequenceSteps, node: string, offsetMs: number): Promise<void> {
+  const { wallOffsetMs } = await context.environment.readClock(node);
+  if (Math.abs(wallOffsetMs - offsetMs) > CLOCK_JUMP_MS / 2)
+    throw new ChaosError('fault_unsupported', `the clock of ${node} did not stay wrong through its restart`);
+}
+
+async function start(steps: SequenceSteps, node: string): Promise<void> {
+  steps.note(`${node} started`);
+  await steps.start(node);
+}
+
+async function hasDisks({ context: { environment } }: SequenceSteps): Promise<boolean> {
+  return environment.disks !== undefined && (await environment.disks.unavailable('device')) === undefined;
+}

@@ -1,0 +1,35 @@
+import type { WriteOutcome } from '../../history/writes.ts';
+import type { FaultContext } from './fault.ts';
+import type { LiveRun } from './nemesis.ts';
+import { idsOf } from './nodes.ts';
+
+/**
+ * The one wait for a write: until the system takes one that begins from now on. Otherwise `failed` if writes still failed towards
+ * the end, `refused` if the system answered them, and `none` if none ended. A generator that writes seldom, or has ended, shows
+ * nothing either way, so the wait also ends once no write has failed for a while.
+ */
+export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<WriteOutcome | 'none'> {
+  const { writes, endedAt } = run.view.service;
+  const since = run.now();
+  const isIdle = (): boolean => run.now() - Math.max(since, endedAt.failed) > run.idleMs * 1e6;
+  await run.until(() => writes.takenAt >= since || isIdle(), timeoutMs);
+  if (writes.takenAt >= since) return 'taken';
+  const hasTimedOut = run.now() - since >= timeoutMs * 1e6;
+  if (hasTimedOut && endedAt.failed > (since + run.now()) / 2) return 'failed';
+  return endedAt.refused > since ? 'refused' : 'none';
+}
+
+/**
+ * Whether, within `timeoutMs`, a write is taken through every node that took writes at first. Only a paced plan may rely on that: in a
+ * system whose data is only in memory, a restarted node may forward writes while it still copies that data.
+ */
+export async function awaitService(
+  { run, environment }: Pick<FaultContext, 'run' | 'environment'>,
+  timeoutMs: number,
+): Promise<boolean> {
+  if (run === undefined) return false;
+  const writers = run.view.writers().filter((node) => idsOf(environment).includes(node));
+  const streaks = [...run.view.service.subjects(writers, []).values()];
+  const since = run.now();
+  return await run.until(() => streaks.every(({ takenAt }) => takenAt >= since), timeoutMs);
+}

@@ -1,0 +1,93 @@
+import { z } from 'zod';
+
+import { parseDefinition } from '../../../util/parse-definition.ts';
+
+/** A fault of any kind that is going to be injected; times are milliseconds since the start. */
+export interface ScheduledFault {
+  readonly id: string;
+  readonly startMs: number;
+  readonly stopMs: number;
+  /** The name of the fault, and what its `plan` returned. */
+  readonly action: { readonly kind: string };
+  /** The goal of the run that it serves. */
+  readonly goal?: string | undefined;
+  /** Set if the run can be valid although it has no effect. */
+  readonly isOptional?: boolean | undefined;
+}
+
+/** A kind of fault that a plan does not have. */
+export interface LeftOutFault {
+  readonly kind: string;
+  readonly reason: string;
+  /** Set if a longer run would have it. */
+  readonly lacksTime?: boolean;
+  /** @internal Set if a system of this shape cannot have it in any environment. */
+  readonly neverApplies?: boolean;
+}
+
+/** The contents of `plan.json`: the faults of a run, and what is needed to inject them again. */
+export interface FaultPlan {
+  readonly seed: number;
+  readonly nodes: readonly string[];
+  readonly timeLimitSeconds: number;
+  /** Set if the faults are held, and the recoveries awaited, as in a thorough run. */
+  readonly isThorough?: boolean | undefined;
+  readonly faults: readonly ScheduledFault[];
+  /** The default faults that did not fit the system, the environment or the time. */
+  readonly leftOut: readonly LeftOutFault[];
+}
+
+/** The planner sets `need`, and everything else only reads it. A run is inconclusive unless each required kind takes effect. */
+export interface FaultToPlay extends Omit<ScheduledFault, 'isOptional'> {
+  readonly need: 'required' | 'optional';
+}
+
+/** What the player gets. */
+export interface Plan {
+  readonly faults: readonly FaultToPlay[];
+  readonly leftOut: readonly LeftOutFault[];
+  /** The kinds that the test asks for itself. They are required even if they were left out. */
+  readonly named: readonly string[];
+  readonly durationMs?: number;
+  /** Set if the gap after a fault may end as soon as the system serves again. */
+  readonly isPaced?: boolean;
+  /** The least time between two faults, if the plan is not paced. */
+  readonly gapMs?: number | undefined;
+  /** Set if it was not drawn for this run. Each of its faults must then be injected, and for its whole length. */
+  readonly isStored?: boolean;
+}
+
+export function toPlay({ isOptional, ...fault }: ScheduledFault): FaultToPlay {
+  return { ...fault, need: isOptional === true ? 'optional' : 'required' };
+}
+
+export function toScheduled({ need, ...fault }: FaultToPlay): ScheduledFault {
+  return need === 'optional' ? { ...fault, isOptional: true } : fault;
+}
+
+const faultSchema = z
+  .object({
+    id: z.string().min(1),
+    startMs: z.number().nonnegative(),
+    stopMs: z.number(),
+    action: z.looseObject({ kind: z.string() }),
+    goal: z.string().optional(),
+    isOptional: z.boolean().optional(),
+  })
+  .refine(({ startMs, stopMs }) => stopMs > startMs, 'expected stopMs after startMs');
+
+const schema = z.strictObject({
+  seed: z.number(),
+  nodes: z.array(z.string()).min(1),
+  timeLimitSeconds: z.number().positive(),
+  isThorough: z.boolean().optional(),
+  faults: z
+    .array(faultSchema)
+    .refine((faults) => new Set(faults.map(({ id }) => id)).size === faults.length, 'expected each id once'),
+  leftOut: z.array(z.object({ kind: z.string(), reason: z.string() })).default([]),
+});
+
+/** Validates a stored or edited plan. Throws `bad_arguments`, with `source` in the message. */
+export function parseFaultPlan(source: string, given: unknown): FaultPlan {
+  return parseDefinition(source, schema, given);
+}

@@ -1,0 +1,122 @@
+// The interface of all faults, built in or not. `plan` makes the random choices before the run; the other functions act
+// during it. A fault counts toward a verdict only if its `evidence` shows that the system felt it.
+import type { Random } from '../../../util/random.ts';
+import type { Environment, Facility } from '../../environment/environment.ts';
+import type { Effect, Reach } from '../../history/effects.ts';
+import type { DeprecatedFaultFields } from './deprecated-fields.ts';
+import type { Evidence } from './injection.ts';
+import type { LiveRun } from './nemesis.ts';
+
+/** The target of a fault, resolved at injection time. `draw`, in [0, 1), picks among the eligible nodes. */
+export interface Target {
+  readonly prefer: 'leader' | 'follower' | 'anybody';
+  readonly draw: number;
+  /** The node whose turn it is. It is taken if it is among the eligible ones. */
+  readonly node?: string | undefined;
+}
+
+/** @internal A kind of step that a sequence can do without. */
+export type OptionalStep =
+  | 'delays'
+  | 'cuts'
+  | 'one-way-cuts'
+  | 'restarts'
+  | 'crash-points'
+  | 'power-losses'
+  | 'clock-jumps'
+  | 'slow-disks';
+
+export interface PlanContext {
+  readonly random: Random;
+  readonly nodes: readonly string[];
+  readonly electionTimeoutMs: number;
+  /** What the schedule has already decided, so that a short run has each variant of a built-in fault. */
+  readonly preset?: Readonly<Record<string, unknown>> | undefined;
+  /** Draws a target that is the leader with this probability, and else any node. */
+  target(leaderShare?: number): Target;
+}
+
+/** How a fault steers the clients of its run. */
+export interface ClientControl {
+  /** No operation begins while `step` runs. */
+  holdDuring(step: () => Promise<void>): Promise<void>;
+  /** The main workload runs at a multiple of its rate while `step` runs. */
+  raiseRateDuring?(step: () => Promise<void>): Promise<void>;
+}
+
+export interface FaultContext extends DeprecatedFaultFields {
+  /** Unique among the faults of a run. */
+  readonly id: string;
+  readonly environment: Environment;
+  /** Aborted when the run is interrupted. */
+  readonly signal: AbortSignal;
+  /** The node that a target means now. `note` is ` (the leader)`, ` (the primary)` or empty. */
+  choose(target: Target): Promise<{ readonly node: string; readonly note: string }>;
+  /** @internal Missing outside a run. */
+  readonly run?: LiveRun | undefined;
+  /** Records the start of the fault now, for a `start` that goes on after the fault is in force. */
+  begins(): void;
+  /** Whether another fault has been in force together with this one so far. */
+  overlapped(): boolean;
+  /** Resolves after `milliseconds`, or when `signal` is aborted. */
+  wait(milliseconds: number): Promise<void>;
+}
+
+/** One injection of a fault. A fault may add fields of its own, which `start` fills for `evidence` and `stop`. */
+export interface FaultState {
+  readonly nodes: readonly string[];
+  /** For people: "n2 separated from all others". */
+  readonly description: string;
+}
+
+/** A kind of fault. `Plan` is what the seed decides before the run; it must be JSON. */
+export interface Fault<Plan extends object = object, State extends FaultState = FaultState> {
+  readonly name: string;
+  /** What it does to its nodes. Default: what the calls of the environment in `start` show. */
+  readonly effects?: readonly Effect[];
+  /** @internal Default `node`. */
+  readonly reach?: Reach;
+  /** @internal How much longer than a usual fault it is planned for. */
+  readonly extraMs?: number;
+  /** @internal Set if it finds enough bugs for a default run to inject it twice: the length of the second time. */
+  readonly repeatMs?: number;
+  /** @internal Set for a sequence: the kinds of steps that shrinking may leave out. */
+  readonly optionalSteps?: readonly OptionalStep[];
+  /** Its colour in the report, such as `#c8401f`. */
+  readonly colour?: string;
+  /** Default 1. */
+  readonly minNodes?: number;
+  /** What the environment must set up before the nodes start. */
+  readonly facilities?: readonly Facility[];
+  /**
+   * What it occupies: `traffic`, `loss`, `links`, `clock`, `cpu`, `disk`, `process`, or a word of its own. Faults that
+   * share one of these never overlap, and `*` overlaps with nothing. Default: its name.
+   */
+  readonly occupies?: readonly string[];
+  /** Set if the system needs long to recover from it, as from a change of members: the schedule leaves more time. */
+  readonly isSlow?: boolean;
+  /** The deadline of each of its functions. Default: the experiment's `callTimeoutMs`. */
+  readonly timeoutMs?: number;
+  /** Why it cannot be injected here; undefined if it can. Called once the nodes run. */
+  unsupported?(environment: Environment): string | undefined | Promise<string | undefined>;
+  plan(context: PlanContext): Plan;
+  /** Fits a drawn plan to the environment. Not called for a plan that was written or stored. */
+  adapt?(plan: Plan, environment: Environment): Plan;
+  /** Picks the nodes when the fault is due, and changes nothing. If it throws, the fault is skipped with that reason. */
+  prepare(plan: Plan, context: FaultContext): State | Promise<State>;
+  /** Resolves when the fault is in force. Fails with `fault_refused` if the system rejected it and nothing changed. */
+  start(state: State, context: FaultContext): Promise<void>;
+  /** @internal Resolves when a fault of several steps has made its last. What that has done stays in force. */
+  finishSteps?(state: State): Promise<void>;
+  /** Whether the system felt the fault. Called at its end, before `stop`. */
+  evidence(state: State, context: FaultContext): Evidence | Promise<Evidence>;
+  /** Undoes the fault. Also called after a `start` that failed, and a second time if it fails itself. */
+  stop(state: State, context: FaultContext): Promise<void>;
+  /** Called after `stop`: describes anything that was not restored, for a note in the history. */
+  leftOver?(state: State, context: FaultContext): Promise<string | undefined>;
+}
+
+/** The plan of a fault that hits one node. */
+export interface TargetPlan {
+  readonly target: Target;
+}

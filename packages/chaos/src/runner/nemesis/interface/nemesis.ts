@@ -1,0 +1,116 @@
+import type { Environment, Facility } from '../../environment/environment.ts';
+import type { Application } from '../../history/application.ts';
+import type { ReasonCode } from '../../history/reason.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { Depth } from '../../history/run-notes.ts';
+import type { RunView } from '../../view/run-view.ts';
+import type { RunFeedback } from './deprecated-fields.ts';
+import type { FaultPlan } from './fault-plan.ts';
+import type { ClientControl } from './fault.ts';
+
+/** The resources and limits of a nemesis. */
+export interface NemesisContext {
+  readonly environment: Environment;
+  readonly recorder: Recorder;
+  /** The current leader, as the nodes report it. */
+  readonly leader: () => string | undefined;
+  /**
+   * The nodes through which a write was taken that began after this time of the recorder. Undefined if the clients have
+   * tried none since, or choose their nodes themselves.
+   */
+  readonly writers?: (since: number) => readonly string[] | undefined;
+  /** To be called just before a fault is injected, so that the workload keeps what the fault could destroy. */
+  readonly beforeFault?: () => void;
+  /** Milliseconds since the start of the main phase. */
+  readonly elapsedMs: () => number;
+  /** Aborted when no further fault is to begin. */
+  readonly signal: AbortSignal;
+  /** The time limit of the run, which {@link Nemesis.overtimeMs} does not change. */
+  readonly timeLimitMs?: number;
+  /** @internal */
+  readonly run?: LiveRun | undefined;
+  /** @internal @deprecated */
+  readonly feedback?: RunFeedback;
+}
+
+/** The waits for the jobs that an application has accepted. Each describes what is not done after a time without progress. */
+export interface WorkWaits {
+  /** Set if the workload does not declare when a job is done. */
+  readonly isInferred: boolean;
+  /** Until some jobs that are accepted from now on are done. */
+  awaitNew(timeoutMs: number): Promise<string | undefined>;
+  /** Until all are done, if the run has the time for that. */
+  awaitAll(): Promise<string | undefined>;
+}
+
+/** The run as the player sees it. */
+export interface LiveRun {
+  readonly view: RunView;
+  readonly clients: ClientControl;
+  /** Missing for a cluster, and if a write needs no further work. */
+  readonly work?: WorkWaits | undefined;
+  /** Set if the run has no time limit, or is thorough, and so has the time to wait for each recovery. */
+  readonly isOpenEnded: boolean;
+  /** How long the system may take to recover. */
+  readonly recoveryMs: number;
+  /** An operation has ended after this time, unless the generator gives none. */
+  readonly idleMs: number;
+  /** The time of the view. */
+  now(): number;
+  /** Waits for a condition on the view. False after `timeoutMs`, or when the run is stopped. */
+  until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
+  /** Whether the run is to go on because too few operations have succeeded. */
+  lacksOperations(): boolean;
+  /** These kinds turned out not to fit the system. */
+  leaveOut(faults: FaultPlan['leftOut']): void;
+  /** Makes the run inconclusive. */
+  report(code: ReasonCode, message: string): void;
+}
+
+/** What a nemesis needs to know about a run in order to plan it. */
+export interface RunParameters {
+  readonly seed: number;
+  readonly timeLimitSeconds: number;
+  /** The deadline of each call of a fault. Default 60,000. */
+  readonly callTimeoutMs?: number;
+  /** @internal Set if the plan may take longer than `timeLimitSeconds`, to meet the goals of the run. */
+  readonly isOpenEnded?: boolean;
+  /** @internal Why a majority of the nodes must keep running, if it must. */
+  readonly keepsMajority?: string | undefined;
+  /** @internal */
+  readonly application?: Application | undefined;
+}
+
+/** Injects faults while the clients run. */
+export interface Nemesis {
+  /** The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. */
+  readonly names: readonly string[];
+  /** What the environment must set up for these faults before the nodes start. */
+  readonly facilities?: readonly Facility[];
+  /** @internal Set if the test names no faults. The run then goes without an aid with which the system does not work. */
+  readonly isDefault?: boolean;
+  /** @internal */
+  readonly depth?: Depth | undefined;
+  /** @internal The same nemesis for a thorough run. */
+  thorough?(): Nemesis;
+  /** @internal The nemesis that follows a stored plan, with the same faults of the test's own. */
+  following?(plan: FaultPlan): Nemesis;
+  /** The faults that it cannot inject, as far as that is known before the nodes start. The run prints them. */
+  preflight?(environment: Environment): Promise<FaultPlan['leftOut']>;
+  /** The plan that it will follow, which is stored with the run. Called once the nodes are up, before `namesIn`. */
+  planIn?(environment: Environment, run: RunParameters): Promise<FaultPlan>;
+  /** Replaces `names` where the kinds depend on what the environment and its system support. Called once the nodes are up. */
+  namesIn?(environment: Environment): Promise<readonly string[]>;
+  /**
+   * Its signal is aborted this long after the time limit; the clients continue until `run` resolves. Default
+   * 0.
+   */
+  readonly overtimeMs?: number;
+  /** @internal The same for a run without a time limit. Default: `overtimeMs`. */
+  readonly openEndedOvertimeMs?: number;
+  /** Runs its schedule and undoes every fault of it; resolves early once the signal is aborted. */
+  run(context: NemesisContext): Promise<void>;
+}
+
+/** The longest that late and repeated faults prolong a run: one with a time limit, one without, and a thorough one. */
+export const OVERTIME_MS = { limited: 180_000, openEnded: 600_000, thorough: 7_200_000 } as const;

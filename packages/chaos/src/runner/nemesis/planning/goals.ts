@@ -1,0 +1,146 @@
+// What a run shall achieve. The plan, the length of a run without a time limit, and `Untested` all follow from this list.
+import type { Leadership } from '../../environment/system.ts';
+import { isCluster, type Application } from '../../history/application.ts';
+import type { Effect } from '../../history/effects.ts';
+import { CLOCK_JUMP_MS } from '../faults/clock/clock-fault.ts';
+import { LONG_LAG_WRITES } from '../faults/sequences/thorough-sequences.ts';
+import type { PlanContext } from '../interface/fault.ts';
+import { dependencyGoals, serviceGoals } from './application-goals.ts';
+
+/** A fault with a certain effect has hit certain nodes. */
+export interface Goal {
+  readonly effect: Effect;
+  readonly on: 'the leader' | 'a majority' | 'all nodes' | 'any node' | { readonly node: string };
+  /** Set if `on` stands for an unknown leader, so that a fault on any of these nodes meets the goal. */
+  readonly among?: readonly string[];
+  /** What is done to the nodes, such as `kill`. */
+  readonly what: string;
+  /** How long the fault must last, if longer than usual. */
+  readonly leastMs?: number;
+  /** How many writes a node must miss. */
+  readonly leastWrites?: number;
+  /** Set if only a thorough run has it. */
+  readonly isThorough?: boolean;
+  /** Set if it only repeats the fault of another goal, on another node or later. */
+  readonly isRepetition?: boolean;
+  /** Set if the links and a disk are slow meanwhile. */
+  readonly isSlowedDown?: boolean;
+  /** Set if the fault must come as soon as the replicas have caught up. */
+  readonly isEarly?: boolean;
+  /** Set if it stands for its class in the first round of a default run. */
+  readonly isFirst?: boolean;
+  /** Of an application: whether it comes before or after the goals of its clusters. */
+  readonly stage?: 'dependencies' | 'services';
+  /** Set if the node's links are slowed down first, so that the fault finds requests under way. */
+  readonly isInMidWork?: boolean;
+  /** The plan has one fault for each of these. */
+  readonly presets?: readonly PlanContext['preset'][];
+}
+
+/** `guessed`: the runner infers the leader from the messages of the nodes, and may find none. */
+export type KnownLeadership = Leadership | 'guessed';
+
+/** Where no leader is known, the nodes that stand for it. */
+export interface StandIns {
+  /** The nodes of a cluster in the order in which goals name them. The first stands for the leader. */
+  readonly order: (nodes: readonly string[]) => readonly string[];
+  /** Whether the early isolation goes to the first node that the test lists all the same, which is the usual first primary. */
+  readonly isolatesFirst: boolean;
+}
+
+const AS_LISTED: StandIns = { order: (nodes) => nodes, isolatesFirst: true };
+
+/** Elections of 10 to 12 s are a common default. */
+const SLOW_ELECTION_MS = 12_000;
+
+/** The goals of a thorough run on these nodes, the most telling first. Other runs lack those with `isThorough`. */
+export function goalsOf(
+  nodes: readonly string[],
+  leadership: KnownLeadership,
+  application?: Application,
+  standIns = AS_LISTED,
+): Goal[] {
+  if (application === undefined) return clusterGoals(nodes, leadership, standIns);
+  const ofReplicas = application.services.flatMap((service) => {
+    const replicas = service.nodes.filter((node) => nodes.includes(node));
+    return replicas.length < 2 || !isCluster(application, service)
+      ? []
+      : clusterGoals(replicas, service.hasLeader === true ? leadership : 'none', standIns);
+  });
+  return [...dependencyGoals(application, nodes), ...ofReplicas, ...serviceGoals(application, nodes)];
+}
+
+function clusterGoals(nodes: readonly string[], leadership: KnownLeadership, standIns: StandIns): Goal[] {
+  const isKnown = leadership === 'elected' || leadership === 'fixed';
+  const each = (isKnown ? nodes : standIns.order(nodes)).map((node) => ({ node }));
+  const standIn = leadership === 'none' ? each[0] : undefined;
+  const isEarly = standIn !== undefined;
+  const leader: Goal['on'] = standIn ?? 'the leader';
+  const isolated = isEarly && standIns.isolatesFirst ? { node: nodes[0] as string } : leader;
+  const others = each.filter(({ node }) => typeof isolated === 'string' || node !== isolated.node);
+  // Every node is killed and isolated, but only one suffers the other faults for a leader.
+  const once = { on: leader, ...(isEarly && { among: nodes }) };
+  const kill = { effect: 'stops', what: 'kill' } as const;
+  const isolation = { effect: 'isolates', what: 'isolation' } as const;
+  // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.
+  const longIsolation = { ...isolation, what: 'long isolation', leastMs: SLOW_ELECTION_MS };
+  const powerLoss = { effect: 'loses-unsynced-data', what: 'power loss', on: 'all nodes' } as const;
+  const jumps = [CLOCK_JUMP_MS, -CLOCK_JUMP_MS].map((offsetMs) => ({ clocks: 'wall', offsetMs }));
+  const first = (...goals: Goal[]): Goal[] => goals.map((goal) => ({ ...goal, isFirst: true }));
+  return [
+    ...first(
+      { ...isolation, on: isolated, isEarly },
+      { ...kill, on: leader },
+      ...(isKnown ? [] : [{ ...longIsolation, on: isolated, isEarly }]),
+      powerLoss,
+      { ...kill, on: 'all nodes' },
+      // A plan needs a first fault that leaves the presumed primary in place.
+      ...(isEarly ? others.slice(-1).map((on) => ({ ...kill, on })) : []),
+      { effect: 'pauses', what: 'pause', ...once },
+    ),
+    { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' },
+    ...first(
+      { effect: 'moves-clocks', what: 'clock fault', ...once, presets: jumps },
+      { effect: 'interrupts-recovery', what: 'quick sequence', on: 'any node' },
+    ),
+    ...each.flatMap((on) => [
+      { ...kill, on, isRepetition: true },
+      { ...isolation, on, isRepetition: true },
+    ]),
+    // Only a second recovery shows what the first has left on the disk.
+    { ...powerLoss, presets: [{ isSecond: true }], isRepetition: true },
+    { ...kill, on: 'a majority' },
+    { effect: 'shuts-down', what: 'graceful stop', ...once, isFirst: true },
+    ...(isKnown ? each.slice(-1) : others).map((on) => ({ ...longIsolation, on })),
+    { effect: 'changes-members', what: 'change of members', on: 'any node' },
+    { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node', isFirst: true },
+    // The first faults come alone. A node that another fault has cut off writes nothing.
+    { effect: 'impairs-disk', what: 'disk fault', on: 'any node', isFirst: true },
+    ...thoroughGoals(nodes),
+  ];
+}
+
+function thoroughGoals(nodes: readonly string[]): Goal[] {
+  const goal = { on: 'any node', isThorough: true } as const;
+  const ofMajority: Goal[] = [
+    { ...goal, effect: 'causes-lag', what: 'crash after a long lag', leastWrites: LONG_LAG_WRITES },
+    { ...goal, effect: 'leaves-bare-majority', what: 'election by a bare majority' },
+    { ...goal, effect: 'slows-elections', what: 'slow election' },
+    { ...goal, effect: 'changes-members', what: 'slow change of members', isSlowedDown: true },
+  ];
+  return [
+    ...(nodes.length >= 3 ? ofMajority : []),
+    { ...goal, effect: 'restarts-with-skew', what: 'restart with a wrong clock' },
+  ];
+}
+
+export function victimOf({ on, among, stage }: Goal): string {
+  if (among !== undefined) return among.join(' or ');
+  if (on === 'all nodes' && stage !== undefined) return 'all services';
+  return typeof on === 'string' ? on : on.node;
+}
+
+/** Such as `kill: n2`. */
+export function nameOfGoal(goal: Goal): string {
+  return `${goal.what}: ${victimOf(goal)}`;
+}

@@ -1,0 +1,30 @@
+import type { Fault } from '../interface/fault.ts';
+
+/** Overlapping faults begin in this order and end in the reverse one, so that each finds its nodes running. */
+const NESTING = ['traffic', 'loss', 'clients', 'links', 'clock', 'cpu', 'disk', 'other', 'process'];
+
+function occupiedBy({ name, occupies = [name] }: Fault): readonly string[] {
+  return occupies;
+}
+
+export function mayOverlap(a: Fault, b: Fault): boolean {
+  const [first, second] = [occupiedBy(a), occupiedBy(b)];
+  return a !== b && ![...first, ...second].includes('*') && !first.some((what) => second.includes(what));
+}
+
+export function nestingDepth(fault: Fault): number {
+  return Math.max(
+    0,
+    ...occupiedBy(fault).map((what) => NESTING.indexOf(NESTING.includes(what) ? what : 'other')),
+  );
+}
+
+/** Whether it acts only between the nodes, and so leaves each of them to other faults. */
+export function isOfNetwork(fault: Fault): boolean {
+  return occupiedBy(fault).every((what) => ['traffic', 'loss', 'clients', 'links'].includes(what));
+}
+
+/** Whether it may end and restart nodes, which lose their packet filters and counters with that. */
+export function mayRestart(fault: Fault): boolean {
+  return occupiedBy(fault).some((what) => what === 'process' || what === '*');
+}

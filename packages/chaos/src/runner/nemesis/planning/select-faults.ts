@@ -1,0 +1,129 @@
+import { ChaosError } from '../../../errors.ts';
+import { isSwitchedOff } from '../../../util/heuristics.ts';
+import type { Environment } from '../../environment/environment.ts';
+import { isCluster, isReplicated, type Application } from '../../history/application.ts';
+import type { Effect, Reach } from '../../history/effects.ts';
+import { FAULTS, faultsNamed } from '../faults/index.ts';
+import { findUnsupported } from '../interface/call-fault.ts';
+import { defineFault, type FaultDefinition, type ListedFault } from '../interface/define-fault.ts';
+import type { Fault } from '../interface/fault.ts';
+import { servicesOf } from './services-of.ts';
+
+/** The faults that the options of a nemesis stand for. */
+export interface FaultSelection {
+  readonly faults: readonly Fault[];
+  /** Those that the test lists one by one. */
+  readonly named: readonly Fault[];
+  /** Those of each group that it lists. `single` is planned like the default, and is not among these. */
+  readonly groups: readonly (readonly Fault[])[];
+  /** The default faults that a correct system may not feel, or not recover from by itself. */
+  readonly harsh: readonly Fault[];
+}
+
+/** Throws `bad_arguments` for an unknown name or an invalid fault. */
+export function selectFaults(
+  given: readonly (string | ListedFault)[] | undefined,
+  except: readonly string[],
+  { isThorough = false, isStrict = false } = {},
+): FaultSelection {
+  const excepted = faultsNamed(except);
+  const isAllowed = (fault: Fault): boolean => !excepted.some((one) => one === fault || isPartOf(one, fault));
+  if (given === undefined) {
+    const listed = FAULTS.filter(
+      ({ fault, isSingle, isHarsh, isOfThoroughRuns = false, isOfStrictRuns = false }) =>
+        isAllowed(fault) &&
+        !isSwitchedOff(fault.name) &&
+        (isSingle ?? isHarsh ?? ((isThorough && isOfThoroughRuns) || (isStrict && isOfStrictRuns))),
+    );
+    const harsh = listed.filter(
+      ({ fault, isSingle }) => isSingle !== true || fault.effects?.includes('moves-clocks'),
+    );
+    return {
+      faults: listed.map(({ fault }) => fault),
+      named: [],
+      groups: [],
+      harsh: harsh.map(({ fault }) => fault),
+    };
+  }
+  const names = given.map((each) => (typeof each === 'string' ? each : each.name));
+  const listed = readFaults(given).filter((fault) => !excepted.includes(fault));
+  // What the test names stays, be it a fault or a whole group.
+  const groups = given.map((name) => {
+    const members = listed.filter((fault) => FAULTS.some((one) => one.fault === fault && one.group === name));
+    return members.some(isAllowed) ? members.filter(isAllowed) : members;
+  });
+  const faults = listed.filter(
+    (fault) => isAllowed(fault) || names.includes(fault.name) || groups.flat().includes(fault),
+  );
+  return { faults, named: faults.filter(({ name }) => names.includes(name)), groups, harsh: [] };
+}
+
+/** By each effect on a process: those that include it. */
+const INCLUDING: Partial<Record<Effect, readonly Effect[]>> = {
+  stops: ['stops', 'restarts', 'shuts-down'],
+  pauses: ['pauses'],
+  'loses-unsynced-data': ['loses-unsynced-data'],
+};
+const WIDTH: Readonly<Record<Reach, number>> = {
+  node: 0,
+  leader: 0,
+  minority: 1,
+  majority: 2,
+  role: 3,
+  all: 3,
+};
+
+/** Whether `whole` does all that `part` does, to at least as many nodes. */
+function isPartOf(part: Fault, whole: Fault): boolean {
+  if (FAULTS.some(({ fault, steps }) => fault === whole && steps?.includes(part))) return true;
+  const { effects = [], reach = 'node' } = part;
+  const isIncluded = (effect: Effect) => INCLUDING[effect]?.some((one) => whole.effects?.includes(one));
+  return effects.length > 0 && effects.every(isIncluded) && WIDTH[whole.reach ?? 'node'] >= WIDTH[reach];
+}
+
+function readFaults(given: readonly (string | ListedFault)[]): Fault[] {
+  const builtIn = faultsNamed(given.filter((each) => typeof each === 'string'));
+  const own = [...new Set(given.filter((each) => typeof each !== 'string'))];
+  const faults = [...builtIn, ...own.map((definition) => defineFault(definition as FaultDefinition))];
+  const twice = faults.find(({ name }, at) => faults.findIndex((other) => other.name === name) < at);
+  if (twice === undefined) return faults;
+  throw new ChaosError('bad_arguments', `nemesis.faults: two faults are named ${twice.name}`);
+}
+
+/**
+ * The default faults that suit the system. A cluster has none of an application's, and an application has those for a leader or a
+ * majority only if a service is a cluster. Without `application`, any replicas may be one.
+ */
+export function suitedTo(
+  environment: Environment,
+  faults: readonly Fault[],
+  application?: Application,
+): Fault[] {
+  const services = application?.services ?? servicesOf(environment);
+  if (services === undefined)
+    return faults.filter((fault) => !FAULTS.some((one) => one.fault === fault && one.isOfApplications));
+  const replicated = services.filter(isReplicated);
+  if (replicated.some((service) => application === undefined || isCluster(application, service)))
+    return [...faults];
+  return faults.filter(
+    ({ minNodes = 1, reach = 'node', effects = [] }) =>
+      minNodes < 3 &&
+      !['leader', 'minority', 'majority'].includes(reach) &&
+      !effects.includes('changes-members') &&
+      (replicated.length > 0 || !effects.includes('restarts-in-turn')),
+  );
+}
+
+/** The faults without those that only stand in for another one that can be injected here. */
+export async function withoutFallbacks(
+  faults: readonly Fault[],
+  environment: Environment,
+  callTimeoutMs: number | undefined,
+): Promise<Fault[]> {
+  const preferred = faults.filter((fault) => FAULTS.some(({ fallbackFor }) => fallbackFor === fault));
+  const unsupported = await findUnsupported(preferred, environment, callTimeoutMs);
+  const needless = FAULTS.filter(({ fallbackFor }) =>
+    preferred.some((fault) => fault === fallbackFor && !unsupported.has(fault.name)),
+  );
+  return faults.filter((fault) => !needless.some((listing) => listing.fault === fault));
+}

@@ -1,0 +1,79 @@
+import { hasEffect } from '../../compat/stored/fault-names.ts';
+import { reachesMajority, type Effect } from '../../history/effects.ts';
+import type { FaultWindow as Window } from '../../view/fault-windows.ts';
+import type { RunView } from '../../view/run-view.ts';
+import { goalsOf, victimOf, type Goal } from './goals.ts';
+
+/** The goals that no fault has met so far, less those that a system of this shape rules out. */
+export function findUnmetGoals(view: RunView, installed: readonly Window[] = view.faults.installed): Goal[] {
+  return findAllUnmet(view, installed).filter(
+    ({ isThorough }) => isThorough !== true || view.run?.depth === 'thorough',
+  );
+}
+
+function findAllUnmet({ run, leaderTerms, application }: RunView, installed: readonly Window[]): Goal[] {
+  if (run === undefined) return [];
+  const { nodes, spared = [], leadership, hasFixedMembers = false } = run;
+  const targets = nodes.filter((node) => !spared.includes(node));
+  const isSlowedDown = ({ from }: Window): boolean =>
+    installed.some(
+      (other) => hasEffect(other, 'degrades-links') && other.from <= from && from < (other.to ?? Infinity),
+    );
+  const hits = ({ on, among }: Goal, fault: Window): boolean => {
+    switch (on) {
+      case 'any node':
+        return true;
+      case 'all nodes':
+        return fault.reach === 'all' || targets.every((node) => fault.nodes.includes(node));
+      case 'a majority':
+        return reachesMajority(fault) || 2 * fault.nodes.length > targets.length;
+      case 'the leader':
+        return (
+          fault.reach === 'leader' ||
+          fault.nodes.includes(leaderTerms.findLast(({ from }) => from <= fault.from)?.node ?? '')
+        );
+      default:
+        return (among ?? [on.node]).some((node) => fault.nodes.includes(node));
+    }
+  };
+  const meets = (goal: Goal, fault: Window): boolean =>
+    hasEffect(fault, goal.effect) &&
+    ((fault.to ?? Infinity) - fault.from) / 1e6 >= (goal.leastMs ?? 0) &&
+    Number(fault.measured?.['missedWrites'] ?? Infinity) >= (goal.leastWrites ?? 0) &&
+    (goal.isSlowedDown !== true || isSlowedDown(fault)) &&
+    // A sequence lists all nodes that it may hit.
+    (goal.on === 'any node' || !hasEffect(fault, 'interrupts-recovery')) &&
+    hits(goal, fault);
+  const applies = ({ effect }: Goal): boolean =>
+    effect === 'changes-members'
+      ? !hasFixedMembers
+      : nodes.length > 1 || !['isolates', 'degrades-links'].includes(effect);
+  const hasGuess = leaderTerms.some(({ isGuess }) => isGuess);
+  return goalsOf(targets, hasGuess ? 'guessed' : leadership, application).filter(
+    (goal) => applies(goal) && !installed.some((fault) => meets(goal, fault)),
+  );
+}
+
+/** One phrase for each class of fault that missed some nodes, and one for all classes that were not tried. Steps of faults count too. */
+export function describeUnmet(view: RunView): string[] {
+  const { faults, hits } = view;
+  const installed = [
+    ...faults.installed,
+    ...hits.all.filter(({ id }) => faults.get(id)?.status === 'installed'),
+  ];
+  const missed = new Map<string, Set<string>>();
+  const untried = new Map<Effect, string>();
+  for (const goal of findUnmetGoals(view, installed)) {
+    const { effect, what } = goal;
+    if ([...installed, ...faults.all].some((fault) => fault.status !== 'skipped' && hasEffect(fault, effect)))
+      missed.set(what, (missed.get(what) ?? new Set<string>()).add(victimOf(goal)));
+    else if (!untried.has(effect)) untried.set(effect, what);
+  }
+  const further = view.run?.depth === 'default' ? findAllUnmet(view, installed) : [];
+  const thorough = new Set(further.filter(({ isThorough }) => isThorough).map(({ what }) => what));
+  return [
+    ...[...missed].map(([what, victims]) => `no ${what} hit ${[...victims].join(', ')}`),
+    ...(untried.size === 0 ? [] : [`not tried: ${[...untried.values()].join(', ')}`]),
+    ...(thorough.size === 0 ? [] : [`only with --thorough: ${[...thorough].join(', ')}`]),
+  ];
+}

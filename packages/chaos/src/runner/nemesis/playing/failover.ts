@@ -1,0 +1,118 @@
+import { pollRoles } from '../../environment/role-poller.ts';
+import { removesNodes, type Effect } from '../../history/effects.ts';
+import type { FaultRecord } from '../../history/event.ts';
+import { awaitWrite } from '../interface/await-write.ts';
+import type { FaultContext } from '../interface/fault.ts';
+import type { Measured } from '../interface/injection.ts';
+import type { NemesisContext } from '../interface/nemesis.ts';
+import { peersOf } from '../interface/nodes.ts';
+
+/** The longest that a fault is held, in election timeouts of the system; shorter if it is not known to have elections. */
+const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
+/** The new leader needs time to take writes that conflict with those of the old one. */
+const AFTER_FAILOVER_MS = 2000;
+/** The clients of a deposed leader mostly wait for their writes, so their stale reads are few. They get a multiple of the fault's length. */
+const TWO_LEADERS = { lengths: 4, mostMs: 12_000 };
+/**
+ * How long a new leader, and the drivers that must find it, get for their first write. Until then it may still fetch what only the
+ * old one has, as MongoDB's does, and a heal would let it.
+ */
+const FIRST_WRITE_MS = 8000;
+/** A failover within this many election timeouts, of at least a second each, is quick. */
+const QUICK_TIMEOUTS = 2.5;
+/** After a quick failover, the clients of both leaders get this long. */
+const AFTER_QUICK_FAILOVER_MS = 300;
+const POLL_MS = 100;
+
+type Victims = Pick<FaultRecord, 'kind' | 'nodes' | 'reach'>;
+
+/** Holds a fault beyond its planned end; returns what it measured. */
+export type Hold = (
+  context: FaultContext,
+  effects: readonly Effect[],
+  plannedMs?: number,
+) => Promise<Measured>;
+
+/**
+ * Makes faults last long enough for a failover. A fault that has taken the leader away is held until another node leads
+ * or, in a system without `status`, until another node takes writes. Once a kind has caused a failover, it is held only
+ * for a quick one. If no new leader appears in time, later faults end as planned.
+ */
+export class FailoverWatch {
+  readonly #run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>;
+  readonly #seen = new Set<string>();
+  #hasTimedOut = false;
+  /** Once is enough to see what a deposed leader answers. */
+  #hasSeenTwoLeaders = false;
+
+  constructor(run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>) {
+    this.#run = run;
+  }
+
+  /** Called just before a fault begins. Undefined if no failover is to be expected of it. */
+  expect({ kind, nodes, reach }: Victims): Hold | undefined {
+    const { environment, recorder, leader } = this.#run;
+    const { leadership = 'elected', electionTimeoutMs } = environment.system;
+    const mayFailOver =
+      leadership !== 'fixed' &&
+      nodes.some((node) => {
+        const peers = peersOf(environment, node);
+        return 2 * peers.filter((peer) => nodes.includes(peer)).length <= peers.length;
+      });
+    if (!mayFailOver) return undefined;
+    // One slow answer to `status` leaves the leader unknown, and the victim may then be the leader all the same.
+    const known = leader();
+    const hitsLeader = reach === 'leader' || nodes.includes(known ?? '');
+    if (leadership === 'elected' && !hitsLeader && known !== undefined) return undefined;
+    const begin = recorder.now();
+    const elapsedMs = (): number => (recorder.now() - begin) / 1e6;
+    const quickMs = QUICK_TIMEOUTS * Math.max(1000, electionTimeoutMs);
+    const isKnown = this.#seen.has(kind);
+    const patienceMs = isKnown
+      ? quickMs
+      : Math.min(PATIENCE[leadership] * electionTimeoutMs, PATIENCE.mostMs);
+    return async (context, effects, plannedMs = Infinity): Promise<Measured> => {
+      if (!removesNodes(effects) || (isKnown && elapsedMs() >= quickMs)) return {};
+      // A write that began as the fault did may still have got through.
+      const isReplaced = (): Promise<boolean> => this.#isReplaced(nodes, begin + 1e9);
+      const wasOver = await isReplaced();
+      for (let isDone = wasOver; !isDone; isDone = await isReplaced()) {
+        const isLate = context.signal.aborted || elapsedMs() >= patienceMs;
+        this.#hasTimedOut ||= isLate && !isKnown;
+        if (isLate || (this.#hasTimedOut && elapsedMs() >= quickMs)) return {};
+        await context.wait(POLL_MS);
+      }
+      const failoverMs = Math.round(elapsedMs());
+      const wasQuick = wasOver || failoverMs < quickMs;
+      const hasLostLeader = leadership === 'elected' && hitsLeader;
+      if (hasLostLeader || (leadership === 'none' && !wasQuick)) this.#seen.add(kind);
+      if (!wasQuick) await context.wait(AFTER_FAILOVER_MS);
+      else if (leadership === 'elected' && effects.includes('isolates') && !isKnown)
+        await this.#awaitOneLeader(context, Math.min(TWO_LEADERS.lengths * plannedMs, TWO_LEADERS.mostMs));
+      if (hasLostLeader && context.run !== undefined)
+        await awaitWrite(context.run, isKnown ? quickMs : FIRST_WRITE_MS);
+      if (wasQuick && elapsedMs() < quickMs) await context.wait(AFTER_QUICK_FAILOVER_MS);
+      return hasLostLeader && !wasQuick ? { failoverMs } : {};
+    };
+  }
+
+  async #awaitOneLeader(context: FaultContext, withinMs: number): Promise<void> {
+    const { environment, recorder } = this.#run;
+    const end = recorder.now() + withinMs * 1e6;
+    while (
+      !this.#hasSeenTwoLeaders &&
+      !context.signal.aborted &&
+      (await pollRoles(environment)).leaders.length > 1
+    ) {
+      await context.wait(POLL_MS);
+      this.#hasSeenTwoLeaders = recorder.now() >= end;
+    }
+  }
+
+  async #isReplaced(victims: readonly string[], since: number): Promise<boolean> {
+    const { environment, writers } = this.#run;
+    const nodes =
+      environment.system.leadership === 'none' ? writers?.(since) : (await pollRoles(environment)).leaders;
+    return nodes === undefined || nodes.some((node) => !victims.includes(node));
+  }
+}

@@ -1,0 +1,90 @@
+// The one player of plans: inject, wait for the system's reaction, heal, wait for its recovery, take the next.
+import { pauseFor } from '../../../util/pause-for.ts';
+import type { FaultToPlay, Plan } from '../interface/fault-plan.ts';
+import { Injector, type InjectorOptions } from './injector.ts';
+import { findDropped, roundsOf } from './rounds.ts';
+import { dueMsOf, stepsOf } from './steps.ts';
+import { SystemWaits, type WaitOptions } from './system-waits.ts';
+
+export interface PlayerOptions extends InjectorOptions, WaitOptions {
+  readonly plan: Pick<Plan, 'faults' | 'named' | 'isPaced' | 'isStored' | 'gapMs'>;
+  /** How often a required kind that was refused or left no evidence is tried again after the plan. Default 0. */
+  readonly repeats?: number;
+  /** A fault that could not end by this time is skipped. Default: there is no such time. */
+  readonly untilMs?: number;
+  /** The plan ends with the faults that are in force at this time. */
+  readonly lastStartMs?: number;
+}
+
+/** Between the end of a fault and the next one, at the least. A system may also accept later what it has just refused. */
+const QUIET_MS = 1000;
+/** In a paced plan, it is this short if the system serves again by then. */
+const QUIET_IN_SERVICE_MS = 300;
+
+/**
+ * A fault that cannot be injected is recorded and does not end the run. All faults are undone before this settles; it
+ * rejects only if that fails, or if a function of a fault did not return.
+ */
+export async function playPlan(options: PlayerOptions): Promise<void> {
+  const { plan, signal, elapsedMs, wait = pauseFor, untilMs = Infinity, lastStartMs = Infinity } = options;
+  const injector = new Injector(options);
+  const system = new SystemWaits(options, injector);
+  const activeOf = (fault: FaultToPlay) => injector.active.find(({ planned }) => planned === fault);
+  let quietUntilMs = 0;
+  try {
+    await injector.check(plan.faults);
+    for (const round of roundsOf(options, injector))
+      for (const step of stepsOf(round)) {
+        const { fault, what } = step;
+        const active = activeOf(fault);
+        if (what === 'stop' && active === undefined) continue;
+        const restMs = dueMsOf(step, injector.active, quietUntilMs) - elapsedMs();
+        if (restMs > 0 && !signal.aborted) await wait(restMs, signal);
+        if (signal.aborted) return;
+        if (active === undefined) {
+          if (elapsedMs() >= lastStartMs && injector.active.length === 0)
+            return leaveOutRest(options, injector);
+          if (!(await system.awaitTurn(round.filter((other) => overlaps(other, fault))))) return;
+          if (!(await system.awaitLoad(fault)) || signal.aborted) return;
+          if (elapsedMs() + fault.stopMs - fault.startMs <= untilMs)
+            await injector.start(fault, system.expect);
+          else injector.skip(fault, 'earlier faults took too long');
+          if (activeOf(fault) === undefined) quietUntilMs = elapsedMs() + QUIET_MS;
+        } else {
+          await injector.stop(active, await system.awaitReaction(active));
+          if (!(await system.awaitRestart(active))) return;
+          const healedMs = elapsedMs();
+          const serves = plan.isPaced === true && (await system.awaitService(QUIET_MS));
+          quietUntilMs = healedMs + (serves ? QUIET_IN_SERVICE_MS : (plan.gapMs ?? QUIET_MS));
+          if (!(await system.awaitRecovery(active))) return;
+        }
+      }
+  } finally {
+    await injector.healAll();
+    reportDropped(options, findDropped(options, injector));
+  }
+}
+
+/** A kind that the test names stays required. */
+function leaveOutRest({ plan, run }: PlayerOptions, { ended }: Injector): void {
+  const rest = [...new Set(plan.faults.map(({ action }) => action.kind))].filter(
+    (kind) => !plan.named.includes(kind) && ended.every((fault) => fault.kind !== kind),
+  );
+  if (ended.some(({ status }) => status === 'installed'))
+    run?.leaveOut(rest.map((kind) => ({ kind, reason: 'the time limit came first', lacksTime: true })));
+}
+
+function reportDropped({ run }: PlayerOptions, dropped: readonly FaultToPlay[]): void {
+  const [first] = dropped;
+  if (run === undefined || first === undefined) return;
+  const { reason = 'the faults ended before its time' } = run.view.faults.get(first.id) ?? {};
+  const more = dropped.length > 1 ? `, nor were ${dropped.length - 1} more` : '';
+  run.report(
+    'fault_without_effect',
+    `the plan's fault ${first.id} (${first.action.kind}) was not injected${more}: ${reason}`,
+  );
+}
+
+function overlaps(a: FaultToPlay, b: FaultToPlay): boolean {
+  return a.startMs < b.stopMs && b.startMs < a.stopMs;
+}

@@ -1,0 +1,64 @@
+// What the player injects next. Each round is drawn only when the one before is over, and so depends on what it achieved.
+import { hasEffect } from '../../compat/stored/fault-names.ts';
+import { isPartition, showsNoTraffic } from '../faults/network/partition-evidence.ts';
+import type { FaultToPlay } from '../interface/fault-plan.ts';
+import { targetsOf } from '../interface/nodes.ts';
+import { nameOfGoal } from '../planning/goals.ts';
+import { laterTurn } from '../planning/turns.ts';
+import { findUnmetGoals } from '../planning/unmet-goals.ts';
+import type { Injector } from './injector.ts';
+import type { PlayerOptions } from './play-plan.ts';
+
+/** The plan, then one by one what has not taken effect or met its goal, and then mild faults while operations are lacking. */
+export function* roundsOf(options: PlayerOptions, injector: Injector): Generator<readonly FaultToPlay[]> {
+  const { repeats = 0, run, environment, elapsedMs } = options;
+  const attempts = new Map<string, number>();
+  const again = (fault: FaultToPlay, startMs = elapsedMs()): FaultToPlay[] => {
+    const attempt = (attempts.get(fault.id) ?? 1) + 1;
+    attempts.set(fault.id, attempt);
+    return [
+      { ...fault, id: `${fault.id}.${attempt}`, startMs, stopMs: startMs + fault.stopMs - fault.startMs },
+    ];
+  };
+  // A kind that never took effect would not meet its goal either.
+  const hasWorked = ({ action }: FaultToPlay): boolean =>
+    injector.ended.some(({ kind, status }) => kind === action.kind && status === 'installed');
+  const isUnmet = ({ goal }: FaultToPlay): boolean =>
+    run?.isOpenEnded === true && findUnmetGoals(run.view).some((one) => nameOfGoal(one) === goal);
+
+  yield options.plan.faults;
+  const faults = leaveOutUnfit(options, injector);
+  for (let repeat = 1; repeat <= repeats; repeat++) {
+    for (const fault of new Map(faults.map((each) => [each.action.kind, each])).values())
+      if (fault.need === 'required' && !hasWorked(fault) && injector.mayWork(fault))
+        yield again({ ...fault, action: laterTurn(fault.action, targetsOf(environment), repeat) });
+    for (const fault of faults.filter(hasWorked)) if (isUnmet(fault)) yield again(fault);
+    for (const fault of findDropped(options, injector)) if (injector.mayWork(fault)) yield again(fault);
+  }
+  // Operations without faults would prove little.
+  const mild = faults.filter((fault) => hasWorked(fault) && injector.faultOf(fault)?.isSlow !== true);
+  for (let at = 0; mild.length > 0 && run?.lacksOperations() === true; at++) {
+    const fault = mild[at % mild.length] as FaultToPlay;
+    yield again(fault, elapsedMs() + fault.stopMs - fault.startMs);
+  }
+}
+
+/** The faults of a stored plan that have not been injected, in any attempt. */
+export function findDropped({ plan }: PlayerOptions, { ended }: Injector): FaultToPlay[] {
+  const wasInjected = (id: string): boolean =>
+    ended.some((one) => one.id === id || one.id.startsWith(`${id}.`));
+  return plan.isStored === true ? plan.faults.filter(({ id }) => !wasInjected(id)) : [];
+}
+
+/** Faults on the links do not fit nodes that never talk to each other, unless the test names them. Returns the other faults. */
+function leaveOutUnfit({ plan, run }: PlayerOptions, { ended }: Injector): readonly FaultToPlay[] {
+  const cuts = ended.filter(isPartition);
+  const isTested = ended.some(({ status }) => status === 'installed');
+  if (!isTested || cuts.length === 0 || !cuts.every(showsNoTraffic)) return plan.faults;
+  const ofLinks = ended.filter(
+    (fault) => hasEffect(fault, 'cuts-links') || hasEffect(fault, 'degrades-links'),
+  );
+  const kinds = new Set(ofLinks.map(({ kind }) => kind).filter((kind) => !plan.named.includes(kind)));
+  run?.leaveOut([...kinds].map((kind) => ({ kind, reason: 'the nodes sent each other nothing' })));
+  return plan.faults.filter(({ action }) => !kinds.has(action.kind));
+}

@@ -1,0 +1,32 @@
+import type { FaultToPlay } from '../interface/fault-plan.ts';
+import type { ActiveFault } from './injector.ts';
+
+interface Step {
+  readonly atMs: number;
+  readonly fault: FaultToPlay;
+  readonly what: 'start' | 'stop';
+}
+
+/** The starts and the ends of these faults, in their order. */
+export function stepsOf(faults: readonly FaultToPlay[]): Step[] {
+  return faults
+    .flatMap((fault): Step[] => [
+      { atMs: fault.startMs, fault, what: 'start' },
+      { atMs: fault.stopMs, fault, what: 'stop' },
+    ])
+    .sort((a, b) => a.atMs - b.atMs || (a.what === 'stop' ? -1 : 1));
+}
+
+/**
+ * A slow step delays the later ones. Each fault keeps its length from when it is in force, a quiet period before it, and its
+ * distance from the start of those that it overlaps.
+ */
+export function dueMsOf(
+  { atMs, fault, what }: Step,
+  active: readonly ActiveFault[],
+  quietUntilMs: number,
+): number {
+  const bounding = what === 'start' ? active : active.filter(({ planned }) => planned === fault);
+  const delayed = bounding.map(({ planned, begunMs = 0 }) => begunMs + atMs - planned.startMs);
+  return Math.max(atMs, what === 'start' ? quietUntilMs : 0, ...delayed);
+}

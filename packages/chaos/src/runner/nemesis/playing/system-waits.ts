@@ -1,0 +1,167 @@
+// The system's speed sets the pace of the player. Each of these waits is given up for good once it has been in vain.
+import { formatDuration } from '../../../util/temporal.ts';
+import { reachesMajority } from '../../history/effects.ts';
+import type { RunView } from '../../view/run-view.ts';
+import { awaitService, awaitWrite } from '../interface/await-write.ts';
+import type { FaultToPlay } from '../interface/fault-plan.ts';
+import type { Measured } from '../interface/injection.ts';
+import { awaitAnswers, idsOf } from '../interface/nodes.ts';
+import type { FailoverWatch, Hold } from './failover.ts';
+import type { ActiveFault, FaultHead, Injector, InjectorOptions } from './injector.ts';
+import { extraRecoveryMs, ServiceWaits } from './service-waits.ts';
+
+/** Between faults, a node gets this many times the time for a recovery, since a run that ends early has tested less. */
+const RECOVERY_FACTOR = 2;
+
+export interface WaitOptions {
+  /** Holds faults until a failover was seen. Default: each lasts as planned. */
+  readonly failover?: FailoverWatch | undefined;
+  /** Whether the fault after a kill waits until the nodes answer again. Default false. */
+  readonly awaitsRestart?: boolean;
+  /** Set if the system is known to recover from every fault by itself. */
+  readonly isStrict?: boolean;
+  /** Called just before a fault is injected. */
+  readonly beforeFault?: (() => void) | undefined;
+}
+
+/** A method that returns false ends the faults. */
+export class SystemWaits {
+  readonly #options: WaitOptions & InjectorOptions;
+  readonly #injector: Injector;
+  readonly #holds = new Map<string, Hold | undefined>();
+  /** The waits that have not been in vain. */
+  readonly #awaits: Record<'load' | 'service' | 'restart', boolean>;
+  /** Whether a node was restarted, perhaps during another fault, and has not been waited for. */
+  #hasRestarted = false;
+  readonly #services: ServiceWaits | undefined;
+  /** Of faults that overlap, the one that ended first, which is the harshest. */
+  #healed: ActiveFault | undefined;
+
+  constructor(options: WaitOptions & InjectorOptions, injector: Injector) {
+    this.#options = options;
+    this.#injector = injector;
+    this.#services = ServiceWaits.of(options, injector);
+    this.#awaits = { load: true, service: true, restart: options.awaitsRestart ?? false };
+  }
+
+  /** Called when the nodes of a fault are chosen. */
+  readonly expect = (head: FaultHead): void => {
+    this.#holds.set(head.id, this.#options.failover?.expect(head));
+    this.#options.beforeFault?.();
+  };
+
+  /** Called before each fault, with those that overlap it. */
+  async awaitTurn(together: readonly FaultToPlay[]): Promise<boolean> {
+    return this.#injector.active.length > 0 || ((await this.#services?.awaitTurn(together)) ?? true);
+  }
+
+  /**
+   * Waits for a write before and after a fault on a majority, so that the next one hits a system under load. If none comes
+   * and the fault is optional, the plan ends: by design, the system may wait for an operator.
+   */
+  async awaitLoad(fault: FaultToPlay): Promise<boolean> {
+    const { run, isStrict = false } = this.#options;
+    if (run === undefined || !this.#awaits.load || !reachesMajority(this.#injector.faultOf(fault) ?? {}))
+      return true;
+    this.#awaits.load = (await awaitWrite(run, run.recoveryMs)) !== 'failed';
+    return this.#awaits.load || isStrict || fault.need === 'required' || !run.view.mayNeedOperator;
+  }
+
+  /** Holds a fault until its steps are over, a failover was seen, and a system that tolerates it has taken a write. */
+  async awaitReaction(active: ActiveFault): Promise<Measured> {
+    const { run } = this.#options;
+    const { head, context, effects, planned } = active;
+    await this.#injector.finishSteps(active);
+    if (active.failure !== undefined) return {};
+    // Another fault in force may have left the other nodes without a majority, so that no failover can come.
+    const held =
+      this.#injector.active.length > 1
+        ? {}
+        : await this.#holds.get(head.id)?.(context, effects, planned.stopMs - planned.startMs);
+    const isTolerated =
+      run !== undefined && (run.view.outages.failedNodes ?? Infinity) <= mayTolerate(run.view);
+    if (isTolerated && this.#awaits.service)
+      this.#awaits.service = (await awaitWrite(run, run.recoveryMs)) !== 'failed';
+    return held ?? {};
+  }
+
+  /** A server may need longer to start than the gap between two faults, and the next ones would hit a cluster with nothing to lose. */
+  async awaitRestart({ planned, head, effects, context }: ActiveFault): Promise<boolean> {
+    const { run } = this.#options;
+    this.#hasRestarted ||= effects.includes('stops') || effects.includes('shuts-down');
+    if (this.#awaits.restart && this.#hasRestarted && this.#injector.active.length === 0) {
+      this.#hasRestarted = false;
+      this.#awaits.restart = (await awaitAnswers(context)) === undefined;
+    }
+    if ((await this.awaitLoad(planned)) || run === undefined) return true;
+    run.report(
+      'needs_operator',
+      `the system took no write in the ${formatDuration(run.recoveryMs)} after "${head.description}"`,
+    );
+    return false;
+  }
+
+  /** Whether the system serves again within `timeoutMs`, with no fault in force. */
+  async awaitService(timeoutMs: number): Promise<boolean> {
+    return this.#injector.active.length === 0 && (await awaitService(this.#options, timeoutMs));
+  }
+
+  async awaitRecovery(active: ActiveFault): Promise<boolean> {
+    const { run, signal } = this.#options;
+    const { head, effects, planned } = (this.#healed ??= active);
+    if (this.#injector.active.length > 0) return true;
+    this.#healed = undefined;
+    if (this.#services === undefined || run === undefined)
+      return await awaitRecovery(this.#options, active.head.description);
+    const fault = { ...head, effects, plannedMs: planned.stopMs - planned.startMs };
+    const timeoutMs = RECOVERY_FACTOR * run.recoveryMs + extraRecoveryMs(fault);
+    // Operations that began during the fault may not have failed yet.
+    if (run.view.service.hasWrites) await awaitWrite(run, run.idleMs / 2);
+    const failing = run.isOpenEnded ? await findFailing(this.#options, timeoutMs) : undefined;
+    if (failing === undefined) return await this.#services.awaitWork(fault, timeoutMs);
+    if (!signal.aborted) await this.#services.reportFailures(fault, failing, timeoutMs);
+    return false;
+  }
+}
+
+/** How many nodes the system may do without. A thorough run gives a cluster the time for that even if it promises nothing. */
+function mayTolerate({ run, application }: RunView): number {
+  const isPatient = run?.depth === 'thorough' && application === undefined;
+  return run?.tolerates ?? (isPatient ? Math.floor((run.nodes.length - 1) / 2) : 0);
+}
+
+/** A later restart or election would repair a node that is stuck, and so hide it. A run with a time limit has no time for this. */
+export async function awaitRecovery(
+  options: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
+  description: string,
+): Promise<boolean> {
+  const { run, signal } = options;
+  if (run?.isOpenEnded !== true || run.view.run?.waived.includes('liveness') === true) return true;
+  const timeoutMs = RECOVERY_FACTOR * run.recoveryMs;
+  const failing = await findFailing(options, timeoutMs);
+  if (failing !== undefined && !signal.aborted)
+    run.report(
+      'not_recovered',
+      `the faults ended early, because ${failing} in the ${formatDuration(timeoutMs)} after "${description}"`,
+    );
+  return failing === undefined;
+}
+
+/** What still fails after `timeoutMs` without faults, such as `n2 took no write`. */
+async function findFailing(
+  { run, environment }: Pick<InjectorOptions, 'run' | 'environment'>,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  if (run === undefined) return undefined;
+  const { view } = run;
+  const members = (nodes: string[]): string[] => nodes.filter((node) => idsOf(environment).includes(node));
+  const find = (): string | undefined =>
+    [...view.service.subjects(members(view.writers()), members(view.silentReaders()))].find(
+      ([, { takenAt, failures, last }]) =>
+        takenAt >= 0 &&
+        takenAt < view.faults.healedAt &&
+        failures > 0 &&
+        run.now() - (last?.time ?? 0) <= run.idleMs * 1e6,
+    )?.[0];
+  return (await run.until(() => find() === undefined, timeoutMs)) ? undefined : find();
+}

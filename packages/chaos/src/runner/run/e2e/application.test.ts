@@ -1,0 +1,411 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+
+import { analyzeRun } from '../../../index.ts';
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { LinkRules } from '../../environment/controls/network/link-rules.ts';
+import type {
+  AddressChange,
+  Link,
+  NodeAddress,
+  ProcessCount,
+  Shutdown,
+} from '../../environment/environment.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Json, Operation, Outcome } from '../../history/operation.ts';
+import { nemesis } from '../../nemesis/make-nemesis.ts';
+import { addressOf, ScriptedEnvironment } from '../../nemesis/testing/scripted-environment.test.support.ts';
+import type { TestDefinition } from '../../test-file/test-definition.ts';
+import { toExperiment } from '../../test-file/to-experiment.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import { secondInstanceOf } from '../load/second-instance.ts';
+import { summarize } from '../output/summary.ts';
+import { executeExperiment } from '../run-experiment.ts';
+
+useVirtualTime();
+
+interface Flaws {
+  /** The service that works no more, until it is restarted, once the queue has been down or has moved. */
+  readonly stuck?: readonly [
+    'api' | 'worker',
+    'after an outage' | 'after an outage without jobs' | 'after a move',
+  ];
+  /** How long a job waits whose worker or queue was killed. `held` ends with a restart of the worker. */
+  readonly retryMs?: number | 'held';
+  /** How long the worker takes to resume after such a failure of the queue. */
+  readonly resumes?: readonly [after: 'vanishing' | 'a minute', ms: number];
+  readonly jobsPerSecond?: number;
+  /** The orders up to this one take a moment. Default: all. */
+  readonly slowUpTo?: number;
+  /** Default 300. */
+  readonly momentMs?: number;
+  /** Set if a read returns the sum of the orders. */
+  readonly sums?: boolean;
+}
+
+/** An API puts orders into a queue, and a worker charges them. Only the API declares what it needs. */
+class Shop extends ScriptedEnvironment {
+  override nodes: readonly NodeAddress[] = [
+    { ...addressOf('api'), role: 'api', ports: { http: 80 }, dependsOn: ['queue'] },
+    { ...addressOf('worker'), role: 'worker', ports: {}, hasClients: false },
+    { ...addressOf('queue'), role: 'queue', ports: { redis: 6379 }, hasClients: false },
+  ];
+  readonly #flaws: Flaws;
+  /** When each order can be charged. */
+  readonly #waiting = new Map<number, number>();
+  readonly #keys = new Map<number, string>();
+  readonly #charged: number[] = [];
+  readonly #amounts: number[] = [];
+  readonly #stuck = new Set<string>();
+  #workedAt = 0;
+  #killedAt = 0;
+  #resumesAt = 0;
+
+  readonly linkRules: LinkRules = {
+    unsupported: async (action) => (action === 'abandon' ? undefined : 'not here'),
+    add: async () => undefined,
+    count: async () => 1,
+    remove: async () => this.#resumeAfter('vanishing'),
+  };
+
+  constructor(flaws: Flaws) {
+    super();
+    this.#flaws = flaws;
+    this.system = { ...this.system, hasStatus: false, leadership: 'none' };
+    this.sends = ({ from, to }: Link) => [from, to].includes('queue');
+    this.unavailable.add('clock-wall');
+  }
+
+  answer({ f, key = '', value }: Operation): Outcome {
+    this.#work();
+    if (!this.#works('api')) return { type: 'fail', error: 'no connection' };
+    const { momentMs = 300, sums = false } = this.#flaws;
+    if (f !== 'order' && f !== 'add') {
+      const ids = this.#charged.filter((id) => this.#keys.get(id) === key);
+      return { type: 'ok', value: sums ? ids.reduce((sum, id) => sum + (this.#amounts[id] ?? 0), 0) : ids };
+    }
+    const id = sums ? this.#amounts.push(Number(value)) - 1 : Number(value);
+    this.#keys.set(id, key);
+    this.#waiting.set(id, performance.now() + (id <= (this.#flaws.slowUpTo ?? Infinity) ? momentMs : 0));
+    return { type: 'ok' };
+  }
+
+  listens = async (node: string): Promise<boolean> => !this.down.has(node);
+
+  async processes(node: string): Promise<ProcessCount> {
+    const count = Number(!this.down.has(node));
+    return this.paused.has(node) ? { running: 0, stopped: count } : { running: count, stopped: 0 };
+  }
+
+  override async kill(node: string): Promise<void> {
+    const { retryMs = 0, stuck } = this.#flaws;
+    this.#work();
+    const last = [...this.#waiting.keys()].at(-1);
+    if (retryMs === 'held' && node === 'worker')
+      for (const id of this.#waiting.keys()) this.#waiting.set(id, 0);
+    else if (last !== undefined && node !== 'api')
+      this.#waiting.set(last, retryMs === 'held' ? Infinity : performance.now() + retryMs);
+    this.#stuck.delete(node);
+    this.paused.delete(node);
+    this.#killedAt = performance.now();
+    await super.kill(node);
+    const outages = ['after an outage', ...(last === undefined ? ['after an outage without jobs'] : [])];
+    if (node === 'queue' && stuck !== undefined && outages.includes(stuck[1]) && !this.down.has(stuck[0]))
+      this.#stuck.add(stuck[0]);
+  }
+
+  override async restart(node: string): Promise<void> {
+    if (node === 'queue' && performance.now() - this.#killedAt > 60_000) this.#resumeAfter('a minute');
+    if (node === 'worker') this.#resumesAt = 0;
+    await super.restart(node);
+  }
+
+  async shutDown(node: string): Promise<Shutdown> {
+    this.#stuck.delete(node);
+    await super.kill(node);
+    return { wasKilled: false };
+  }
+
+  async changeAddress(): Promise<AddressChange> {
+    if (this.#flaws.stuck?.[1] === 'after a move') this.#stuck.add(this.#flaws.stuck[0]);
+    return { from: '10.0.0.1', to: '10.0.0.2' };
+  }
+
+  #resumeAfter(failure: string): void {
+    const [after, ms = 0] = this.#flaws.resumes ?? [];
+    if (after === failure) this.#resumesAt = performance.now() + ms;
+  }
+
+  #works(node: string): boolean {
+    if (node === 'worker' && performance.now() < this.#resumesAt) return false;
+    const isAway = [node, 'queue'].some((one) => this.down.has(one) || this.paused.has(one));
+    return !isAway && !this.#stuck.has(node) && this.links.length === 0;
+  }
+
+  #work(): void {
+    const [now, jobMs] = [performance.now(), 1000 / (this.#flaws.jobsPerSecond ?? 1000)];
+    for (const [id, at] of this.#works('worker') ? this.#waiting : []) {
+      if (at > now) continue;
+      if (this.#workedAt + jobMs > now) return;
+      this.#workedAt += jobMs;
+      this.#waiting.delete(id);
+      this.#charged.push(id);
+    }
+    this.#workedAt = now;
+  }
+}
+
+function uncharged(all: readonly CompletedOperation[]): string[] {
+  const charged = new Set(all.find(({ final }) => final)?.result as Json[]);
+  return all
+    .filter(({ f, type, value }) => f === 'order' && type === 'ok' && !charged.has(value))
+    .map(({ value }) => `order ${Number(value)} is not charged.`);
+}
+
+const orders: Workload = {
+  name: 'orders',
+  generator: ({ unique }) => ({ f: 'order', value: unique() }),
+  final: { f: 'read' },
+  checker: uncharged,
+};
+
+/** Its final operation is not known to be a read, so the runner cannot call it early. */
+const audited: Workload = { ...orders, final: { f: 'audit' }, convergenceMs: 1000 };
+
+const done: Workload['done'] = {
+  ask: { f: 'read' },
+  when: (charged, { value }) => (charged as Json[]).includes(value),
+};
+
+/** `other`: the workload of the test's second instance, or null if there is none. */
+async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}, other: Workload | null = orders) {
+  const shop = new Shop(flaws);
+  const store = await mkdtemp(join(tmpdir(), 'seaworthy-application-'));
+  onTestFinished(() => rm(store, { recursive: true }));
+  const test: TestDefinition = {
+    compose: 'compose.yml',
+    nodes: { api: ['api'], worker: ['worker'], queue: ['queue'] },
+    clientRoles: ['api'],
+    client: () => ({ invoke: (operation) => shop.answer(operation) }),
+    workload: orders,
+    rate: 5,
+    ...fields,
+  };
+  const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
+  const outcome = await executeExperiment(
+    experiment,
+    { store },
+    other ? { second: secondInstanceOf(other) } : {},
+  );
+  return { ...outcome, summary: summarize(outcome.experiment, outcome.results, 'report') };
+}
+
+it.each([
+  [false, ['rolling-restart'], ['sequence-restarts', 'kill-majority']],
+  [true, ['rolling-restart', 'sequence-restarts', 'kill-majority'], []],
+])(
+  'if replicas talk to each other is %s, their plan has %j and not %j',
+  async (hasPeerTraffic, has, lacks) => {
+    const shop = new Shop({});
+    const nodes = ['api1', 'api2', 'api3'];
+    shop.nodes = [...nodes.map((id) => ({ ...addressOf(id), role: 'api' })), ...shop.nodes.slice(-1)];
+    const application = {
+      services: [
+        { name: 'api', nodes, hasClients: true, hasPeerTraffic },
+        { name: 'queue', nodes: ['queue'], hasClients: false },
+      ],
+      dependencies: [{ from: 'api', to: 'queue', isDeclared: true, isSeen: true }],
+    };
+    const plan = await nemesis().planIn?.(shop, {
+      seed: 1,
+      timeLimitSeconds: 30,
+      isOpenEnded: true,
+      application,
+    });
+    const kinds = plan?.faults.map(({ action }) => action.kind) ?? [];
+    expect(kinds.filter((kind) => lacks.includes(kind as never))).toEqual([]);
+    expect(kinds).toEqual(expect.arrayContaining(has));
+    expect(plan?.faults.map(({ goal }) => goal)).toEqual(
+      expect.arrayContaining(['long outage: queue', 'kill: api3', 'long isolation: api2']),
+    );
+  },
+);
+
+describe('the thorough run of an application', () => {
+  const fields = { thorough: true, workload: { ...orders, done }, rate: 2 };
+
+  it.each([
+    [
+      'vanishing',
+      /^liveness: worker did not resume after queue vanished without closing .* needs TCP keepalive/,
+    ],
+    ['a minute', /^liveness: worker did not resume after queue was restarted: .* a limit on the attempts/],
+  ] as const)('finds a worker that never resumes after %s', async (after, reason) => {
+    const { results } = await runShop({ resumes: [after, Infinity] }, fields);
+    expect(results.reasons[0]).toMatch(reason);
+  });
+
+  it.each(['vanishing', 'a minute'] as const)(
+    'accepts a worker that resumes two minutes after %s',
+    async (after) => {
+      const { results } = await runShop({ resumes: [after, 120_000] }, { ...fields, timeLimit: 150 });
+      expect(results.reasons).toEqual([]);
+    },
+  );
+});
+
+describe('the default run of an application', () => {
+  it('breaks each dependency, and only then restarts the services that need it', async () => {
+    const { results, summary } = await runShop({});
+    expect(results.reasons).toEqual([]);
+    expect(results.faults.windows.map(({ description }) => description)).toEqual([
+      'queue killed',
+      'queue killed',
+      'queue separated from all others',
+      'queue killed, and started at a new address',
+      'queue stopped gracefully',
+      'api paused',
+      'worker paused',
+      'api stopped gracefully',
+      'worker stopped gracefully',
+      'api killed',
+      'worker killed',
+      'all services killed at once',
+    ]);
+    expect(summary).toContain('Services:   api needs queue; worker needs queue (by its traffic)');
+    expect(summary).not.toMatch(/accepted work|leader|minority|majority|tolerates|nodes/);
+  });
+
+  it.each([
+    ['its checker', orders],
+    ['`done`', { ...audited, done }],
+    ['the workload set', 'set' as const],
+  ])('finds by %s a worker that a later restart would repair', async (_, workload) => {
+    const { results, summary } = await runShop({ stuck: ['worker', 'after an outage'] }, { workload });
+    expect(results.verdict).toBe('invalid');
+    expect(results.reasons[0]).toMatch(
+      /^liveness: worker did not resume after queue was restarted: \d+ jobs that were accepted/,
+    );
+    expect(summary).toContain('Recovery:   kill never');
+  });
+
+  it.each<[string, Flaws, Partial<TestDefinition>, RegExp]>([
+    ['adds to a counter', { sums: true }, { workload: 'counter' }, /^liveness: worker did not resume/],
+    ['needs 20 s for a job', { momentMs: 20_000 }, { workload: { ...orders, done } }, /is not charged/],
+  ])('finds a stuck worker that %s', async (_, flaws, fields, reason) => {
+    const { results } = await runShop({ ...flaws, stuck: ['worker', 'after an outage'] }, fields);
+    expect(results.reasons[0]).toMatch(reason);
+  });
+
+  it('finds a worker that stops only if it loses its queue while it waits for a job', async () => {
+    const { results } = await runShop({ stuck: ['worker', 'after an outage without jobs'] });
+    expect(results.reasons[0]).toContain('liveness: worker did not resume after queue was restarted');
+  });
+
+  it('finds that worker within a time limit too, and again in the stored run', async () => {
+    const { results, folder } = await runShop({ stuck: ['worker', 'after an outage'] }, { timeLimit: 60 });
+    expect(results.reasons[0]).toContain('worker did not resume after queue was restarted');
+    expect((await analyzeRun(folder, { workload: orders })).results.reasons).toEqual(results.reasons);
+  });
+
+  it('names a service that fails its clients, and the fault', async () => {
+    const { results } = await runShop({ stuck: ['api', 'after a move'] });
+    expect(results.reasons).toEqual([
+      'liveness: api did not resume after queue came back at a new address: the system took no write in 1 min; the last write failed with "no connection".',
+    ]);
+  });
+
+  it('restarts no worker that holds a job, although it does the new ones', async () => {
+    const { results } = await runShop({ retryMs: 'held' });
+    expect(results.verdict).toBe('invalid');
+    expect(results.reasons.at(-1)).toMatch(/^the faults ended early, because accepted work was not done/);
+  });
+
+  it.each<[string, Flaws]>([
+    ['retries a lost job after 80 s', { retryMs: 80_000 }],
+    ['is slower than the clients', { jobsPerSecond: 1 }],
+    ['needs 45 s for a job', { momentMs: 45_000 }],
+  ])('accepts a worker that %s', async (_, flaws) => {
+    expect((await runShop(flaws, { workload: { ...orders, done } })).results.reasons).toEqual([]);
+  });
+
+  it('accepts a worker that adds to a counter, and retries a lost job late', async () => {
+    const { results } = await runShop({ sums: true, retryMs: 40_000 }, { workload: 'counter' });
+    expect(results.reasons).toEqual([]);
+  });
+
+  it('demands nothing of a test that waives liveness', async () => {
+    const { results } = await runShop({ stuck: ['worker', 'after a move'] }, { waive: ['liveness'] });
+    expect(results.reasons).toEqual([]);
+  });
+
+  it('says so if it cannot see which work is done', async () => {
+    const { results } = await runShop({}, { workload: audited });
+    expect(results.reasons).toEqual([]);
+    expect(results.exposure?.notExercised).toContain(
+      'whether accepted work gets done after each fault, as its final operations are no list of reads; give the workload `done`',
+    );
+  });
+
+  it.each([
+    [true, 'its checker keeps state between calls'],
+    [false, 'there is no second instance of the test to ask'],
+  ])('calls a checker with state once if a second instance is %s', async (hasSecond, why) => {
+    const load = () => {
+      const found: string[] = [];
+      return {
+        ...orders,
+        checker: vi.fn((all: readonly CompletedOperation[]) => (found.push(...uncharged(all)), found)),
+      };
+    };
+    const workload = load();
+    const { results } = await runShop({}, { workload }, hasSecond ? load() : null);
+    expect(results.reasons).toEqual([]);
+    expect(workload.checker).toHaveBeenCalledOnce();
+    expect(results.exposure?.notExercised.join()).toContain(why);
+  });
+
+  it.each<[string, Flaws]>([
+    ['retries a lost job after 80 s', { retryMs: 80_000 }],
+    ['is slower than the clients', { jobsPerSecond: 1 }],
+  ])('accepts without a second instance a worker that %s', async (_, flaws) => {
+    const checker = (all: readonly CompletedOperation[]): string[] =>
+      [uncharged(all).length].filter(Boolean).map((count) => `${count} orders are not charged.`);
+    expect((await runShop(flaws, { workload: { ...orders, checker } }, null)).results.reasons).toEqual([]);
+  });
+
+  it.each<[string, () => string[]]>([
+    ['accepts', () => []],
+    ['rejects', () => ['nobody has ordered that.']],
+  ])('says so if the second instance %s every history', async (_, checker) => {
+    const { results } = await runShop({}, { timeLimit: 20 }, { ...orders, checker });
+    expect([results.reasons, results.exposure?.notExercised.join()]).toEqual([
+      [],
+      expect.stringContaining('does not tell that'),
+    ]);
+  });
+
+  it('takes a stall for no violation if only the second instance sees it', async () => {
+    const misses = (all: readonly CompletedOperation[]): string[] =>
+      all
+        .filter(({ f, type, value }) => f === 'order' && type === 'ok' && Number(value) > 30)
+        .map(() => 'missed.');
+    const { results } = await runShop({}, {}, { ...orders, checker: misses });
+    expect([results.verdict, results.reasons[0]]).toEqual([
+      'unknown',
+      expect.stringContaining('give the workload `done`'),
+    ]);
+  });
+
+  it.each<[Json | object, string]>([
+    [true, 'done: expected { ask, when }'],
+    [{ ...done, ask: 'read' }, 'expected an operation'],
+    [{ ...done, ask: () => 'read' }, 'ask() must return an operation'],
+    [{ ...done, when: async () => false }, 'when() must not be asynchronous'],
+  ])('refuses %j as `done`', async (given, message) => {
+    await expect(runShop({}, { workload: { ...orders, done: given } as Workload })).rejects.toThrow(message);
+  });
+});

@@ -1,0 +1,547 @@
+import { describe, expect, it } from 'vitest';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { Client } from '../../clients/connection.ts';
+import type { Link } from '../../environment/environment.ts';
+import { killAll } from '../../nemesis/faults/process/several-processes.ts';
+import { followPlan } from '../../nemesis/follow-plan.ts';
+import { defineFault } from '../../nemesis/interface/define-fault.ts';
+import type { ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
+import { nemesis } from '../../nemesis/make-nemesis.ts';
+import { addressOf } from '../../nemesis/testing/scripted-environment.test.support.ts';
+import { workloads } from '../../workloads/workloads.ts';
+import { summarize } from '../output/summary.ts';
+import type { Experiment } from '../setup/experiment.ts';
+import { clientOf, MemoryStore } from '../testing/memory-store.test.support.ts';
+import { run, type Cluster, type Traits } from '../testing/scripted-cluster.test.support.ts';
+
+useVirtualTime();
+
+it('does not take a stop during the wait for a write for a system that needs an operator', async () => {
+  const { results } = await run(
+    { refuses: ({ outages }) => outages > 0, stopAtFirstViolation: true },
+    {
+      workload: {
+        ...workloads.register(),
+        checker: {
+          name: 'impatient',
+          start: () => {
+            let [isHealed, failures] = [false, 0];
+            return {
+              observe: ({ f, type, value }) => {
+                isHealed ||= f === 'stop' && (value as { kind: string }).kind === 'kill-all';
+                if (isHealed && type === 'fail') failures++;
+              },
+              isViolated: () => failures > 20,
+              finish: () => ({ verdict: 'invalid', violations: [{ sentence: 'It fails.' }] }),
+            };
+          },
+        },
+      },
+    },
+  );
+  expect(results.causes?.map(({ code }) => code)).toEqual(['violation']);
+});
+
+it('meets its goals, and says what the system survived', async () => {
+  const { results } = await run({});
+  expect(results).toMatchObject({ reasons: [], remarks: [], faults: { skipped: 0 } });
+  expect(results.exposure?.notExercised).toEqual([
+    'not tried: power loss, slow or lossy link, disk fault',
+    'only with --thorough: crash after a long lag, election by a bare majority, slow election, restart with a wrong clock',
+  ]);
+  expect(results.survival?.slice(-2)).toMatchObject([
+    { name: 'quick sequences', faults: 11, data: 'safe' },
+    { name: 'kills of a majority', faults: 2, data: 'safe' },
+  ]);
+});
+
+it('holds a fault for its whole length on a machine that injects it slowly', async () => {
+  const setUp = (cluster: Cluster): void => {
+    const cut = cluster.cut.bind(cluster);
+    cluster.cut = async (links) => {
+      if (links.length > 0) await pauseFor(2500);
+      await cut(links);
+    };
+  };
+  const action = { kind: 'partition-one', target: { prefer: 'anybody', draw: 0.9 } };
+  const faults = [{ id: 'f1', startMs: 1000, stopMs: 13_000, action }];
+  const plan = { seed: 1, nodes: ['n1', 'n2', 'n3'], timeLimitSeconds: 30, faults, leftOut: [] };
+  const { results } = await run({ setUp }, { nemesis: nemesis({ plan }) });
+  const [window] = results.faults.windows;
+  expect(((window?.to ?? 0) - (window?.from ?? 0)) / 1e6).toBeGreaterThan(11_990);
+});
+
+it('says through which node and after which fault an answer came that cannot be recorded', async () => {
+  const store = new MemoryStore('register');
+  let isGarbled = false;
+  const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (isGarbled = true));
+  const client = clientOf((node, operation) =>
+    isGarbled && node === 'n2' ? { type: 'ok', value: { cached: true } } : store.apply(operation),
+  );
+  await expect(run({ setUp }, { client, nemesis: nemesis({ faults: ['kill-all'] }) })).rejects.toMatchObject({
+    code: 'bad_client',
+    message: expect.stringMatching(
+      /cached: true }\. It came through n2 after: all nodes killed at once\. .* the system is at fault/,
+    ) as string,
+  });
+});
+
+it('does not suspect the system if the client has never worked', async () => {
+  let hasFault = false;
+  const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (hasFault = true));
+  const client = clientOf(() => (hasFault ? { type: 'ok', value: { cached: true } } : { type: 'fail' }));
+  await expect(run({ setUp }, { client, nemesis: nemesis({ faults: ['kill-all'] }) })).rejects.toMatchObject({
+    code: 'bad_client',
+    message: expect.not.stringContaining('the system is at fault') as string,
+  });
+});
+
+it('says so if the partitions of a relay met no message', async () => {
+  const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
+  const untested = async (talks: boolean): Promise<readonly string[] | undefined> => {
+    const setUp = (cluster: Cluster): unknown => Object.assign(cluster, { relay, sends: () => talks });
+    const { results } = await run({ setUp }, { nemesis: nemesis({ faults: ['partition-one'] }) });
+    return results.exposure?.notExercised;
+  };
+  expect(await untested(false)).toContain('no partition dropped a message');
+  expect(await untested(true)).not.toContain('no partition dropped a message');
+});
+
+it.each(['latency', 'sequence-delays'])('says so if %s on a relay met no message', async (kind) => {
+  const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
+  const untested = async (packets: number): Promise<readonly string[] | undefined> => {
+    const traffic = {
+      unsupported: async () => undefined,
+      shape: async () => undefined,
+      unshape: async () => undefined,
+      measure: async () => ({ packets, delayed: packets, delayedMs: packets }),
+    };
+    const setUp = (cluster: Cluster): unknown => Object.assign(cluster, { relay, traffic });
+    const { results } = await run({ setUp }, { nemesis: nemesis({ faults: [kind] }) });
+    return results.exposure?.notExercised;
+  };
+  expect(await untested(0)).toContain('no degraded link carried a message');
+  expect(await untested(5)).not.toContain('no degraded link carried a message');
+});
+
+it('lists a leader that is elected again once', async () => {
+  const { experiment, results } = await run({}, { nemesis: nemesis({ faults: ['kill'] }) });
+  const reigns = ['n1', 'n1', 'n2'].map((node, at) => ({ node, term: at + 1, from: at, to: at + 1 }));
+  expect(summarize({ ...experiment, hasRaftLogs: false }, { ...results, reigns }, '')).toContain(
+    'Leaders:    n1, then n2\n',
+  );
+});
+
+it('speaks of no majority on one node, and counts the operations that a pause held up', async () => {
+  let cluster: Cluster;
+  const setUp = (made: Cluster): void => {
+    cluster = made;
+    cluster.nodes = [addressOf('n1')];
+    cluster.leader = 'n1';
+  };
+  const client: Client = () => ({
+    invoke: async (operation, signal) => {
+      await pauseFor(200, signal);
+      if (cluster.paused.size === 0) return cluster.store.apply(operation);
+      await pauseFor(20_000, signal);
+      return { type: 'info' };
+    },
+  });
+  const faults = nemesis({ faults: ['pause', 'kill-all'] });
+  const fields = { nodes: ['n1'], client, nemesis: faults, concurrency: 2, ratePerSecond: 1000 };
+  const { survival = [] } = (await run({ setUp }, { ...fields, operationTimeoutMs: 30_000 })).results;
+  expect(survival.map(({ name }) => name).sort()).toEqual(['kills', 'pauses']);
+  const pauses = survival.find(({ name }) => name === 'pauses');
+  expect(pauses?.ok).toBeLessThan(pauses?.operations ?? 0);
+});
+
+it('cuts a new leader off in two steps, and lets a deposed one return to a restarted node', async () => {
+  const { results } = await run(
+    {},
+    { nemesis: nemesis({ faults: ['sequence-leaders', 'sequence-lagging'] }) },
+  );
+  const stepsOf = (name: string): string | undefined =>
+    results.faults.windows.find(({ kind }) => kind === name)?.evidence?.replace(/at [\d.]+ m?s /g, '');
+  for (const { steps = [], measured, from, to } of results.faults.windows)
+    expect(steps.filter(({ time }) => time >= from && time <= (to ?? 0))).toHaveLength(
+      Number(measured?.['steps']),
+    );
+  expect(stepsOf('sequence-leaders')).toMatch(
+    /; n1 cannot send; only n1 cut off; n2 cannot send; only n2 cut off/,
+  );
+  expect(stepsOf('sequence-lagging')).toMatch(
+    /restarted; only n1 cut off; only n2 cut off; only n2, (n[13]) cut off; n[13] killed and restarted; only \1 cut off/,
+  );
+});
+
+it('holds the clients while the second of three leaders is being cut off, and only then', async () => {
+  /** For each leader: how many operations arrived while it was being muted. */
+  const arrived: number[] = [];
+  const setUp = (cluster: Cluster): void => {
+    const cut = cluster.cut.bind(cluster);
+    cluster.cut = async (links) => {
+      const before = cluster.store.count;
+      await pauseFor(200, new AbortController().signal);
+      const isMute = links.filter(({ from }) => from === cluster.leader).length === 2;
+      if (isMute) arrived.push(cluster.store.count - before);
+      await cut(links);
+    };
+  };
+  await run({ setUp }, { nemesis: nemesis({ faults: ['sequence-leaders'] }), ratePerSecond: 100 });
+  expect(arrived.slice(0, 5).map((count) => count > 0)).toEqual([true, false, true, true, false]);
+});
+
+it('replaces no leader that is stuck, since that would hide it', async () => {
+  const leaders: (string | undefined)[] = [];
+  let isRepaired = false;
+  const refuses = ({ leader, links }: Cluster): boolean => {
+    if (leader !== leaders.at(-1)) leaders.push(leader);
+    isRepaired ||= links.filter(({ from }) => from === leaders[2]).length === 2;
+    return leaders.length >= 3 && !isRepaired;
+  };
+  const { results } = await run({ refuses }, { nemesis: nemesis({ faults: ['sequence-leaders'] }) });
+  expect(results.reasons[0]).toMatch(/^liveness: the system took no write/);
+  expect(results.faults.windows[0]?.evidence?.match(/cut off/g)).toHaveLength(2);
+});
+
+it('lets a leader lose what it receives, and the next what it sends', async () => {
+  const { results } = await run({}, { nemesis: nemesis({ faults: ['sequence-messages'] }) });
+  expect(results.faults.windows[0]?.evidence?.match(/cannot \w+/g)?.slice(0, 2)).toEqual([
+    'cannot receive',
+    'cannot send',
+  ]);
+});
+
+it.each([
+  [1, 'installed'],
+  [0, 'indeterminate'],
+])('delays only what a follower receives, and with %i delayed packets is %s', async (delayed, status) => {
+  const shaped: (readonly Link[])[] = [];
+  let isShaped = false;
+  const traffic = {
+    unsupported: async () => undefined,
+    shape: async (_: string, links: readonly Link[]) => void (isShaped = shaped.push(links) > 0),
+    measure: async () => ({ delayed }),
+    unshape: async () => void (isShaped = false),
+  };
+  const { results } = await run(
+    { setUp: (cluster) => Object.assign(cluster, { traffic }) },
+    { nemesis: nemesis({ faults: ['sequence-delays'] }) },
+  );
+  expect(results.faults.windows[0]?.status).toBe(status);
+  expect(new Set(shaped.map((links) => links.map(({ to }) => to).join()))).toEqual(
+    new Set(['n1,n1', 'n2,n2']),
+  );
+  expect(isShaped).toBe(false);
+});
+
+it('resumes each paused leader once it is replaced, and leaves none paused', async () => {
+  let paused: ReadonlySet<string> | undefined;
+  const { results } = await run(
+    { setUp: (cluster) => (paused = cluster.paused) },
+    { nemesis: nemesis({ faults: ['sequence-pauses'] }) },
+  );
+  expect(results.faults.windows[0]?.evidence?.replace(/at [\d.]+ m?s /g, '')).toMatch(
+    /; n1 paused; n1 resumed; n2 paused; n2 resumed; n1 paused/,
+  );
+  expect(results.reasons).toEqual([]);
+  expect(paused).toEqual(new Set());
+});
+
+it('finds a node that is stuck after its isolation, although a restart would repair it', async () => {
+  let isStuck = false;
+  const refuses = ({ links, down }: Cluster, node: string): boolean => {
+    if (down.has('n3')) isStuck = false;
+    else if (links.filter(({ from }) => from === 'n3').length === 2) isStuck = true;
+    return isStuck && node === 'n3';
+  };
+  const { results } = await run({ refuses }, { ratePerSecond: 50 });
+  expect(results.verdict).toBe('invalid');
+  expect(results.reasons[0]).toMatch(/^liveness: n3, which took writes like every other node/);
+});
+
+it('is inconclusive if a node that recovers late has ended the faults', async () => {
+  let stuckUntil: number | undefined;
+  const refuses = ({ links }: Cluster, node: string): boolean => {
+    if (links.filter(({ from }) => from === 'n3').length === 2) stuckUntil = performance.now() + 70_000;
+    return node === 'n3' && performance.now() < (stuckUntil ?? 0);
+  };
+  const { results } = await run({ refuses }, { ratePerSecond: 50 });
+  expect(results.verdict).toBe('unknown');
+  expect(results.reasons[0]).toMatch(
+    /^the faults ended early, because n3 took no write in the 1 min after "/,
+  );
+});
+
+it('injects no further fault into a cluster that has not recovered from a named outage', async () => {
+  const { results } = await run(
+    { refuses: ({ outages }) => outages > 0 },
+    { nemesis: nemesis({ faults: ['kill-all'] }), timeLimitSeconds: 60 },
+  );
+  expect(results.verdict).toBe('invalid');
+  expect(results.faults.installed).toBe(1);
+});
+
+it('finds the leader of a system whose status takes a second', async () => {
+  const setUp = (cluster: Cluster): void => {
+    const { system } = cluster;
+    cluster.system = {
+      ...system,
+      status: async (url, signal, node) => {
+        await pauseFor(1000, signal);
+        signal.throwIfAborted();
+        return await system.status(url, signal, node);
+      },
+    };
+  };
+  const faults = ['partition-leader', 'sequence-leaders'];
+  const { results } = await run({ setUp }, { nemesis: nemesis({ faults }) });
+  expect(results.reasons).toEqual([]);
+});
+
+it('finds a store that forgets, and suggests the waiver that spares it', async () => {
+  const forgets: Traits = { setUp: (cluster) => (cluster.onOutage = () => cluster.store.forget()) };
+  const { results } = await run(forgets);
+  expect(results.verdict).toBe('invalid');
+  expect(results.reasons.join()).toMatch(/Seen on n\d after: .*all nodes killed at once/);
+  expect(results.remarks?.join()).toMatch(
+    /need not survive, the last being: all nodes killed at once.*Only if it promises no durability.*waive: \['durability'\]/,
+  );
+  expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
+});
+
+it('judges a system that waits for an operator by the milder faults, unless the test names the outage', async () => {
+  const waits: Traits = { refuses: ({ outages }) => outages > 0 };
+  const { results } = await run(waits);
+  expect(results.reasons).toEqual([]);
+  expect(results.remarks?.join()).toContain('all nodes killed at once');
+  const pastOvertime = { isOpenEnded: false, startTimeoutMs: 300_000 };
+  expect((await run(waits, pastOvertime)).results.reasons).toEqual([]);
+  expect(results.exposure?.notExercised).toContain('no kill hit all nodes, a majority');
+  expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
+});
+
+it('expects a system that has come back from a kill of all nodes to recover from later outages too', async () => {
+  const fails: Traits = { refuses: ({ outages }) => outages >= 2 };
+  const faults = [5000, 15_000].map((startMs) => ({
+    id: `f${startMs}`,
+    startMs,
+    stopMs: startMs + 3000,
+    action: { kind: 'kill-all' },
+    need: 'optional' as const,
+  }));
+  const plan = async () => ({ faults, leftOut: [], named: [] });
+  const drawn = followPlan({ names: ['kill-all'], faults: [killAll], repeats: 0, reacts: true, plan });
+  const { results } = await run(fails, { nemesis: drawn });
+  expect([results.verdict, results.reasons[0]]).toEqual(['invalid', expect.stringMatching(/^liveness: /)]);
+});
+
+describe('a stored plan', () => {
+  const play = async (traits: Traits, kinds: readonly string[], fields: Partial<Experiment> = {}) => {
+    const faults = kinds.map((kind, at): ScheduledFault => {
+      const action = { kind, target: { prefer: 'anybody', draw: 0 } };
+      return {
+        id: `f${at + 1}`,
+        startMs: 5000 * (at + 1),
+        stopMs: 5000 * (at + 1) + 3000,
+        action,
+        isOptional: kind !== 'kill',
+      };
+    });
+    const plan = { seed: 1, nodes: ['n1', 'n2', 'n3'], timeLimitSeconds: 30, faults, leftOut: [] };
+    return (await run(traits, { nemesis: nemesis({ plan }), ...fields })).results;
+  };
+
+  it('is not repeated without the outage from which the system does not recover', async () => {
+    const { verdict, survival } = await play({ refuses: ({ outages }) => outages > 0 }, ['kill-all']);
+    expect([verdict, survival?.length]).toEqual(['invalid', 1]);
+  });
+
+  it('keeps its faults under a waiver and a shorter time limit', async () => {
+    const { reasons, faults } = await play({}, ['kill', 'kill-all'], {
+      waive: ['durability'],
+      timeLimitSeconds: 7,
+      isOpenEnded: false,
+    });
+    expect([reasons, faults.installed]).toEqual([[], 2]);
+  });
+
+  it('is not valid without one of its faults', async () => {
+    const { verdict, reasons } = await play({}, ['kill', 'disk-full']);
+    expect([verdict, reasons]).toEqual([
+      'unknown',
+      [expect.stringContaining('f2 (disk-full) was not injected')],
+    ]);
+  });
+});
+
+it('remarks on an outage while one node is down, which is invalid if the test tolerates that failure', async () => {
+  const needsAll: Traits = { refuses: ({ down }) => down.size > 0 };
+  const kills = { nemesis: nemesis({ faults: ['kill'] }) };
+  const { results } = await run(needsAll, kills);
+  expect([results.verdict, results.remarks?.join()]).toEqual([
+    'valid',
+    expect.stringContaining('no write succeeded for'),
+  ]);
+  expect((await run(needsAll, { ...kills, tolerates: 1 })).results.reasons[0]).toMatch(/^availability: /);
+  expect((await run({}, { ...kills, tolerates: 1 })).results.reasons).toEqual([]);
+});
+
+it('goes on until enough operations have succeeded, unless it has a time limit', async () => {
+  const slow = { nemesis: nemesis({ faults: ['pause'] }), minOperations: 800 };
+  expect((await run({}, slow)).results.reasons).toEqual([]);
+  expect((await run({}, { ...slow, isOpenEnded: false })).results.causes).toMatchObject([
+    { code: 'too_few_operations' },
+  ]);
+});
+
+it('makes up for its outages even if it has a time limit', async () => {
+  expect((await run({}, { isOpenEnded: false, minOperations: 500 })).results.reasons).toEqual([]);
+});
+
+it('leaves out the partitions of nodes that never talk to each other, unless one is named', async () => {
+  const silent: Traits = { setUp: (cluster) => (cluster.sends = () => false) };
+  const { results, experiment } = await run(silent);
+  expect(results.reasons).toEqual([]);
+  expect(experiment.leftOut).toContainEqual({
+    kind: 'partition-one',
+    reason: 'the nodes sent each other nothing',
+  });
+  expect(
+    (await run(silent, { nemesis: nemesis({ faults: ['kill', 'partition-one'] }) })).results.verdict,
+  ).toBe('unknown');
+});
+
+it.each(['crash', 'partition-leader'])('takes a fault named %s for what it does', async (name) => {
+  const own = defineFault({
+    name,
+    start: ({ node }, { environment }) => environment.kill(node),
+    evidence: () => 'it was down',
+    stop: ({ node }, { environment }) => environment.restart(node),
+  });
+  const { results } = await run({}, { nemesis: nemesis({ faults: [own] }) });
+  expect(results).toMatchObject({ reasons: [], survival: [{ name: 'kills' }] });
+});
+
+it('tests a store without compare-and-set', async () => {
+  const { results } = await run(
+    {},
+    { workload: workloads.register({ cas: false }), nemesis: nemesis({ faults: ['pause'] }) },
+  );
+  expect([results.verdict, ...Object.keys(results.operations.byFunction).sort()]).toEqual([
+    'valid',
+    'read',
+    'write',
+  ]);
+});
+
+it.each([
+  ['checks the owner', 2000, 'valid'],
+  ['checks the owner', 60_000, 'valid'],
+  ['ignores the owner', 2000, 'invalid'],
+  ['ignores the owner', 60_000, 'invalid'],
+  ['ignores the owner after an expiry', 2000, 'invalid'],
+])('judges a lock whose release %s, with a lease of %i ms, %s', async (release, leaseMs, verdict) => {
+  const locks = new Map<string, { owner: unknown; untilMs: number; hasExpired: boolean }>();
+  const client = clientOf((_, { f, key = '', value }) => {
+    const [lock, nowMs] = [locks.get(key), performance.now()];
+    if (f === 'release') {
+      const ignores = release === 'ignores the owner' || (release.endsWith('expiry') && lock?.hasExpired);
+      if (lock?.owner === value || ignores === true) locks.delete(key);
+      return { type: 'ok' };
+    }
+    if (lock !== undefined && nowMs <= lock.untilMs) return { type: 'ok', value: false };
+    locks.set(key, { owner: value, untilMs: nowMs + leaseMs, hasExpired: lock !== undefined });
+    return { type: 'ok', value: true };
+  });
+  const fields = { client, workload: workloads.lock({ leaseMs }), concurrency: 3, ratePerSecond: 100 };
+  const { results } = await run({}, { ...fields, nemesis: nemesis({ faults: ['pause'] }) });
+  expect(results.verdict).toBe(verdict);
+});
+
+it('points to `cas: false` if only compare-and-set never succeeds', async () => {
+  const store = new MemoryStore('register');
+  const client = clientOf((_, operation) =>
+    operation.f === 'cas' ? { type: 'fail' } : store.apply(operation),
+  );
+  const { results } = await run({}, { client, nemesis: nemesis({ faults: [] }) });
+  expect(results.reasons).toEqual([expect.stringMatching(/^cas never succeeded .*`cas: false`$/)]);
+});
+
+it('gives a register compare-and-sets of which most match, since only those can lose an update', async () => {
+  const store = new MemoryStore('register');
+  const matches: unknown[] = [];
+  const client = clientOf((_, operation) => {
+    const outcome = store.apply(operation);
+    if (operation.f === 'cas') matches.push((outcome as { value?: unknown }).value);
+    return outcome;
+  });
+  await run({}, { client, nemesis: nemesis({ faults: [] }), ratePerSecond: 50 });
+  expect(matches.filter((value) => value === true).length).toBeGreaterThan(matches.length / 2);
+});
+
+it('claims no recovery from a fault that had no effect', async () => {
+  const { experiment, results } = await run(
+    { setUp: (cluster) => (cluster.leaky = true) },
+    { nemesis: nemesis({ faults: ['partition-one'] }) },
+  );
+  expect(results.faults).toMatchObject({ installed: 0, skipped: 0 });
+  expect(results.recoveries).not.toEqual([]);
+  expect(summarize(experiment, results, '')).not.toContain('Recovery:');
+});
+
+it('ends within seconds of a violation if it is asked to', async () => {
+  let lostAt = 0;
+  const setUp = ({ store }: Cluster): unknown =>
+    setTimeout(() => {
+      lostAt = performance.now();
+      store.forget();
+    }, 20_000);
+  const { experiment, results } = await run({ setUp, stopAtFirstViolation: true });
+  expect(results.verdict).toBe('invalid');
+  expect(performance.now() - lostAt).toBeLessThan(10_000);
+  expect(summarize(experiment, results, '')).toContain('the checks cover only what was read until the stop');
+});
+
+it('finds lost writes although no read succeeds until the busy keys are overwritten', async () => {
+  const store = new MemoryStore('register');
+  const client = clientOf((_, operation) => {
+    if (store.count === 100) store.forget();
+    const isBlind = store.count >= 100 && store.count < 600 && operation.f !== 'write';
+    return isBlind ? { type: 'fail' } : store.apply(operation);
+  });
+  const workload = workloads.register();
+  const { results } = await run(
+    {},
+    { client, workload, nemesis: nemesis({ faults: [] }), ratePerSecond: 30 },
+  );
+  expect(results.reasons[0]).toMatch(/^not linearizable: .* on key r8\./);
+});
+
+it('finds that an add of unknown outcome was read and then lost', async () => {
+  const store = new MemoryStore('counter');
+  let isFirst = true;
+  const client = clientOf((_, operation) => {
+    const outcome = store.apply(operation);
+    if (operation.f !== 'add' || !isFirst) return outcome;
+    isFirst = false;
+    setTimeout(() => store.lists.get(operation.key ?? '')?.pop(), 20_000);
+    return { type: 'info' };
+  });
+  const { results } = await run({}, { client, workload: 'counter', nemesis: nemesis({ faults: [] }) });
+  expect(results.reasons[0]).toContain('but an earlier read returned');
+});
+
+it('dates a loss by the earliest lost write, and blames no fault if any may have caused it', async () => {
+  const store = new MemoryStore('set');
+  const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
+  const { results } = await run(
+    { setUp },
+    { workload: 'set', client: clientOf((_, operation) => store.apply(operation)) },
+  );
+  expect(results.firstViolationSeconds).toBeLessThan(2);
+  expect(results.reasons[0]).toMatch(/; \d+ more faults; /);
+  expect(results.survival?.[0]?.data).toBe('undecided');
+});

@@ -1,0 +1,305 @@
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+
+import { analyzeRun } from '../../../seaworthy/system/analyze-run.ts';
+import { runExperiment } from '../../../seaworthy/system/run-experiment.ts';
+import {
+  untilInVirtualTime,
+  useVirtualTime,
+} from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import { plannedNemesis } from '../../compat/planned-nemesis.ts';
+import { planFaults, type PlanOptions } from '../../compat/schedule.ts';
+import { chooseEnvironment } from '../../environment/choose-environment.ts';
+import type { Environment, EnvironmentOptions } from '../../environment/environment.ts';
+import type { FaultRecord } from '../../history/event.ts';
+import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
+import { summarize } from '../output/summary.ts';
+import type { RunOptions, RunOutcome } from '../run-experiment.ts';
+import type { Experiment } from '../setup/experiment.ts';
+import { RunFolder } from '../storing/run-folder.ts';
+import { FakeClient, FakeCluster } from '../testing/fake-system.test.support.ts';
+
+useVirtualTime();
+
+const never = (): Promise<never> => new Promise(() => undefined);
+/** Only calls that never return should hit this deadline. */
+const SHORT = { callTimeoutMs: 1000 };
+
+/** Runs the store in memory for a moment; `change` makes something wrong with it first. */
+async function run(
+  more: Partial<Experiment>,
+  change: (cluster: FakeCluster) => void = () => undefined,
+  options: Partial<RunOptions> = {},
+): Promise<RunOutcome> {
+  const store = await mkdtemp(join(tmpdir(), 'seaworthy-store-'));
+  const cluster = await FakeCluster.create();
+  onTestFinished(async () => void (await Promise.all([cluster.remove(), rm(store, { recursive: true })])));
+  // Without files to write, a start takes no time.
+  cluster.start = () => Promise.resolve(void (cluster.leader = 'n1'));
+  change(cluster);
+  const experiment: Experiment = {
+    name: 'fake',
+    nodes: ['n1', 'n2', 'n3'],
+    workload: 'register',
+    seed: 7,
+    hasRaftLogs: false,
+    timeLimitSeconds: 0.1,
+    quietMs: 0,
+    concurrency: 3,
+    ratePerSecond: 600,
+    minOperations: 0,
+    makeEnvironment: () => Promise.resolve(cluster),
+    makeClient: () => new FakeClient(cluster),
+    ...more,
+  };
+  return await runExperiment(experiment, { store, ...options });
+}
+
+/** The reasons of a run that must be inconclusive, also when its folder is checked again. */
+async function unknownReasonsOf(running: Promise<RunOutcome>): Promise<readonly string[]> {
+  const { results, folder } = await running;
+  expect(results.verdict).toBe('unknown');
+  expect((await analyzeRun(folder)).results.reasons).toEqual(results.reasons);
+  return results.reasons;
+}
+
+function collectWarnings(): () => unknown[] {
+  const spy = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => spy.mockRestore());
+  return () => spy.mock.calls.map(([text]) => text);
+}
+
+const nemesisOf = (act: Nemesis['run']): Nemesis => ({ names: [], run: act });
+
+describe('a run is inconclusive if', () => {
+  it('a requested fault did not fit into the time', async () => {
+    collectWarnings();
+    const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100, kinds: ['kill'] }));
+    expect(await unknownReasonsOf(run({ nemesis }))).toContain(
+      'the requested fault kill never took effect: the time limit is too short; use 8 s',
+    );
+  });
+
+  it('a fault is planned for after the time limit', async () => {
+    const plan = planFaults({ seed: 1, nodes: ['n1'], durationMs: 8000, kinds: ['kill'] });
+    expect(await unknownReasonsOf(run({ nemesis: plannedNemesis(plan) }))).toContain(
+      'the requested fault kill never took effect: it was planned for after the time limit',
+    );
+  });
+
+  it('a follower never came up', async () => {
+    const reasons = await unknownReasonsOf(
+      run({ startTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')),
+    );
+    expect(reasons).toContain('n3 never came up: it does not answer status (down)');
+  });
+
+  it('a follower did not come back', async () => {
+    const nemesis = nemesisOf(({ environment }) => environment.kill('n2'));
+    expect(await unknownReasonsOf(run({ nemesis, startTimeoutMs: 500 }))).toContain(
+      'n2 is down after all faults were repaired: it does not answer status (down)',
+    );
+  });
+
+  it('a nemesis ignores its signal, which then cannot start a node any more', async () => {
+    let kept: Environment | undefined;
+    const nemesis = nemesisOf(({ environment }) => ((kept = environment), never()));
+    expect((await unknownReasonsOf(run({ nemesis, ...SHORT }))).join()).toMatch(
+      /nemesis\.run\(\) did not return/,
+    );
+    await expect(kept?.restart('n1')).rejects.toThrow('environment.restart(): the run has ended');
+  });
+
+  it('a call of the environment never returns, even if the nemesis goes on', async () => {
+    const nemesis = {
+      ...nemesisOf(({ environment }) => environment.cut([]).catch(() => undefined)),
+      overtimeMs: 60_000,
+    };
+    const reasons = await unknownReasonsOf(run({ nemesis, ...SHORT }, (cluster) => (cluster.cut = never)));
+    expect(reasons.join()).toMatch(/environment\.cut\(\) did not return within/);
+  });
+
+  it('no kind of fault was named and none fits', async () => {
+    const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100 }));
+    expect((await unknownReasonsOf(run({ nemesis }))).join()).toContain('no fault fits the time limit');
+  });
+
+  it("a client's teardown fails", async () => {
+    let cluster: FakeCluster;
+    const makeClient = (): FakeClient =>
+      Object.assign(new FakeClient(cluster), { teardown: () => Promise.reject(new Error('no table')) });
+    const reasons = await unknownReasonsOf(run({ makeClient }, (made) => (cluster = made)));
+    expect(reasons).toContain("the client's teardown() failed: no table");
+  });
+
+  it('finalCheck never returns, or throws at once', async () => {
+    expect((await unknownReasonsOf(run({ finalCheck: never, ...SHORT }))).join()).toMatch(
+      /finalCheck\(\) did not return/,
+    );
+    const finalCheck = (): never => {
+      throw new Error('no such file');
+    };
+    expect(await unknownReasonsOf(run({ finalCheck }))).toContain(
+      "the experiment's finalCheck failed: no such file",
+    );
+  });
+});
+
+it('the former names of fields still have their effect', async () => {
+  const older: object = { leaderTimeoutMs: 500, windUp: () => Promise.resolve(['a backup is missing']) };
+  const reasons = await unknownReasonsOf(run(older, (cluster) => void cluster.kill('n3')));
+  expect(reasons).toContain('a backup is missing');
+  expect(reasons.join()).toContain('n3 never came up');
+});
+
+describe('a run fails with a typed error if', () => {
+  it('a read returns an object, and leaves nothing to judge later', async () => {
+    const invoke = (): Promise<unknown> => Promise.resolve({ type: 'ok', value: { rows: [] } });
+    let cluster: FakeCluster;
+    let directory = '';
+    const more: Partial<Experiment> = {
+      timeLimitSeconds: 3600,
+      makeEnvironment: (place) => ((directory = place.directory), Promise.resolve(cluster)),
+      makeClient: () => Object.assign(new FakeClient(cluster), { invoke }),
+    };
+    await expect(run(more, (made) => (cluster = made))).rejects.toMatchObject({ code: 'bad_client' });
+    await expect(analyzeRun(new RunFolder(directory))).rejects.toMatchObject({
+      code: 'bad_run_folder',
+      message: expect.stringContaining('did not finish') as string,
+    });
+  });
+
+  it.each([
+    ['name', { name: undefined }, {}],
+    ['keys', { keys: 0 }, {}],
+    ['makeEnvironment', { makeEnvironment: () => undefined }, {}],
+    ['nemesis', { nemesis: { names: 'kill', run: never } }, {}],
+    ['store', {}, { store: undefined }],
+    ['command', {}, { command: 'node test.mjs' }],
+  ])('the option %s is wrong', async (name, more: object, options: object) => {
+    await expect(run(more, undefined, options)).rejects.toMatchObject({
+      code: 'bad_arguments',
+      message: expect.stringContaining(`${name}: expected`) as string,
+    });
+  });
+
+  it('makeEnvironment never returns', async () => {
+    await expect(run({ makeEnvironment: never, callTimeoutMs: 5 })).rejects.toMatchObject({
+      code: 'no_answer',
+      message: expect.stringMatching(/^makeEnvironment\(\) did not return/) as string,
+    });
+  });
+
+  it.each(['start', 'stop'] as const)('%s of the environment never returns', async (method) => {
+    await expect(run(SHORT, (cluster) => (cluster[method] = never))).rejects.toMatchObject({
+      code: 'no_answer',
+      message: expect.stringContaining(`environment.${method}() did not return`) as string,
+    });
+  });
+
+  it.each([undefined, 'leader', { role: 'leader', term: 'first' }])('status returns %o', async (nonsense) => {
+    const status = (): Promise<unknown> => Promise.resolve(nonsense);
+    await expect(run({}, ({ system }) => Object.assign(system, { status }))).rejects.toMatchObject({
+      code: 'bad_arguments',
+      message: expect.stringMatching(/^a mistake in the test: system\.status\(\) returned /) as string,
+    });
+  });
+});
+
+describe('a run', () => {
+  it('stops its environment if the option command throws', async () => {
+    const stop = vi.fn(() => Promise.resolve());
+    const command = (): never => {
+      throw new Error('no command');
+    };
+    await expect(run({}, (cluster) => (cluster.stop = stop), { command })).rejects.toThrow('no command');
+    expect(stop).toHaveBeenCalledOnce();
+  });
+
+  it('calls finalCheck even if its environment has no stop', async () => {
+    const finalCheck = vi.fn(() => Promise.resolve([]));
+    await expect(
+      run({ finalCheck }, (cluster) => Object.assign(cluster, { stop: undefined })),
+    ).rejects.toThrow();
+    expect(finalCheck).toHaveBeenCalledOnce();
+  });
+
+  it('takes a deadline that is longer than a timer can be', async () => {
+    const warnings = collectWarnings();
+    await run({ callTimeoutMs: Infinity });
+    expect(warnings()).toEqual([]);
+  });
+
+  it('warns of a fault without evidence, and of one that the history file cannot hold', async () => {
+    const warnings = collectWarnings();
+    const fault = { id: 'f', kind: 'mine', nodes: [], description: 'mine', status: 'installed' } as const;
+    const nemesis = nemesisOf(async ({ recorder }) => {
+      recorder.startFault({ ...fault, description: undefined } as unknown as FaultRecord);
+      recorder.stopFault(fault);
+    });
+    await run({ nemesis });
+    expect(warnings()).toEqual([
+      expect.stringContaining('startFault(): expected "value.description"'),
+      expect.stringContaining('mine as installed without evidence'),
+    ]);
+  });
+
+  it('can be analyzed if it had no seed, and its time limit as text', async () => {
+    const { folder, results } = await run({ seed: undefined, timeLimitSeconds: '0.1' } as object);
+    expect((await analyzeRun(folder)).results.verdict).toBe(results.verdict);
+  });
+
+  it('goes on past the time limit for a nemesis that has overtime', async () => {
+    let wasAborted: boolean | undefined;
+    const late = nemesisOf(async ({ elapsedMs, signal }) => {
+      await untilInVirtualTime('300 ms of the run to pass', () => elapsedMs() > 300);
+      wasAborted = signal.aborted;
+    });
+    await run({ nemesis: { ...late, overtimeMs: 600_000 } });
+    expect(wasAborted).toBe(false);
+  });
+
+  it('of an older release, which did not store what was asked for, need not have had every planned kind', async () => {
+    const fault = { id: 'f1', kind: 'kill', nodes: [], description: '', status: 'installed' } as const;
+    const kill = nemesisOf(async ({ recorder }) => (recorder.startFault(fault), recorder.stopFault(fault)));
+    const { folder, experiment, results } = await run({ nemesis: { ...kill, names: ['kill', 'pause'] } });
+    const missed = 'the requested fault pause never took effect: it was never injected';
+    expect(results.reasons).toContain(missed);
+    await folder.writeJson('experiment', { ...experiment, demandsEveryKind: undefined });
+    expect((await analyzeRun(folder)).results.reasons).not.toContain(missed);
+  });
+
+  it('warns of unknown options, and names the nearest known ones', async () => {
+    const warnings = collectWarnings();
+    await run({ timeLimit: 5 } as Partial<Experiment>, undefined, { checker: 1 } as Partial<RunOptions>);
+    planFaults({ seed: 1, nodes: ['n1'], durationMs: 100, kind: 'kill' } as PlanOptions);
+    const system = { name: 'x', member: {} };
+    const options = { system, nodes: [], port: 1 } as unknown as EnvironmentOptions;
+    await expect(chooseEnvironment('docker', options)).rejects.toThrow();
+    expect(warnings()).toEqual([
+      'runExperiment ignores the unknown option "checker" (the nearest known one is "checkTimeLimitMs")',
+      'runExperiment ignores the unknown option "timeLimit" (the nearest known one is "timeLimitSeconds")',
+      'planFaults ignores the unknown option "kind" (the nearest known one is "kinds")',
+      'chooseEnvironment ignores the unknown option "port" (the nearest known one is "firstPort")',
+      'the system under test ignores the unknown option "member" (the nearest known one is "members")',
+    ]);
+  });
+
+  it('shows the command that it was given, also after analyze, and none of its own making', async () => {
+    const plain = await run({});
+    expect(await readFile(plain.folder.file('report'), 'utf8')).toContain('"command":null');
+    const { folder } = await run({}, undefined, { command: ({ name }) => `node test.mjs ${name}` });
+    const { experiment, results } = await analyzeRun(folder);
+    expect(await readFile(folder.file('report'), 'utf8')).not.toContain('"command":null');
+    expect(summarize(experiment, results, '')).toContain('Run again:  node test.mjs local\n');
+  });
+});
+
+it('both names of the final check have their effect', async () => {
+  const problem = (text: string) => () => Promise.resolve([text]);
+  const both: object = { windUp: problem('older'), finalCheck: problem('newer') };
+  expect(await unknownReasonsOf(run(both))).toEqual(expect.arrayContaining(['older', 'newer']));
+});

@@ -1,0 +1,121 @@
+import { readFileSync } from 'node:fs';
+
+import { expect, it } from 'vitest';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
+import { nemesis, thoroughNemesis } from '../../nemesis/make-nemesis.ts';
+import type { Experiment } from '../setup/experiment.ts';
+import { Cluster, run } from '../testing/scripted-cluster.test.support.ts';
+
+useVirtualTime();
+
+const thorough = (faults?: string[]): Partial<Experiment> => ({
+  nemesis: thoroughNemesis(nemesis({ faults })),
+});
+const limited = (timeLimitSeconds: number): Partial<Experiment> => ({ timeLimitSeconds, isOpenEnded: false });
+
+async function planOf(timeLimitSeconds: number, faults?: string[]): Promise<FaultPlan> {
+  const parameters = { seed: 1, timeLimitSeconds };
+  return (await thorough(faults).nemesis?.planIn?.(new Cluster(), parameters)) as FaultPlan;
+}
+
+it('passes a correct cluster, and says that its workload was too slow for a long lag', async () => {
+  const { results } = await run({}, { ...thorough(), ratePerSecond: 2 });
+  expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
+  expect(results.exposure?.notExercised).toEqual([
+    'no crash after a long lag hit any node',
+    'not tried: power loss, slow or lossy link, disk fault',
+  ]);
+});
+
+it('raises the rate until a node has missed more writes than etcd keeps', async () => {
+  const { results } = await run({}, { ...thorough(['sequence-catch-up']), ...limited(5) });
+  expect(results.verdict).toBe('valid');
+  expect(results.exposure?.notExercised.join()).not.toContain('long lag');
+});
+
+it('finds a cluster that elects no second leader while a node is down', async () => {
+  let isStuck = false;
+  const refuses = ({ down, links }: Cluster): boolean =>
+    (isStuck = down.size > 0 && (isStuck || links.length > 0));
+  const { results } = await run(
+    { refuses },
+    { ...thorough(['sequence-bare-majority']), ...limited(5), tolerates: 1 },
+  );
+  expect(results.verdict).toBe('invalid');
+  expect(results.reasons.join()).toContain('tolerates: 1');
+});
+
+it('does not count a restart after which the clock is right', async () => {
+  const fields = { ...thorough(['sequence-clock-restarts']), ...limited(5) };
+  const setUp = (cluster: Cluster): void => {
+    const restart = cluster.restart.bind(cluster);
+    cluster.restart = (node) => cluster.resetClock(node).then(() => restart(node));
+  };
+  expect((await run({}, fields)).results.verdict).toBe('valid');
+  expect((await run({ setUp }, fields)).results.verdict).toBe('unknown');
+});
+
+it('makes all repetitions of a stored plan on a slow machine', async () => {
+  const drawn = await planOf(30, ['sequence-restarts']);
+  const counted = drawn.faults.filter(({ action }) => 'repetitions' in action).slice(0, 3);
+  let restarts = 0;
+  const setUp = (cluster: Cluster): void => {
+    const restart = cluster.restart.bind(cluster);
+    cluster.restart = async (node) => {
+      if (cluster.down.has(node)) restarts++;
+      await pauseFor(10_000, new AbortController().signal);
+      await restart(node);
+    };
+  };
+  await run(
+    { setUp },
+    { nemesis: nemesis({ plan: { ...drawn, faults: counted } }), ...limited(30), ratePerSecond: 2 },
+  );
+  expect(restarts).toBe(3 * 6 * 2);
+});
+
+it('holds a fault on a minority until the system serves again', async () => {
+  let [since, hasRecovered] = [0, false];
+  const refuses = ({ down }: Cluster): boolean => {
+    if (down.size === 0) since = performance.now();
+    hasRecovered ||= performance.now() - since > 20_000;
+    return down.size > 0 && !hasRecovered;
+  };
+  await run({ refuses }, { ...thorough(['kill']), ...limited(5) });
+  expect(hasRecovered).toBe(true);
+});
+
+it('ends at its time limit, stores only the faults that it has played, and names the goals that it has not reached', async () => {
+  const begin = performance.now();
+  const { results, folder } = await run({}, { ...thorough(), ...limited(15) });
+  const stored = JSON.parse(readFileSync(folder.file('plan'), 'utf8')) as FaultPlan;
+  expect(stored.faults.map(({ id }) => id)).toEqual(results.faults.windows.map(({ id }) => id));
+  expect(performance.now() - begin).toBeLessThan(45_000);
+  expect(results.verdict).toBe('valid');
+  expect(results.exposure?.notExercised.join()).toContain('election by a bare majority');
+});
+
+it('fills a longer time limit with rounds that lack some kinds', async () => {
+  const [short, long] = [await planOf(30), await planOf(7200)];
+  const countsIn = (faults: FaultPlan['faults']): number[] =>
+    ['leaders', 'lagging', 'pauses', 'messages'].map(
+      (name) => faults.filter(({ action }) => action.kind === `sequence-${name}`).length,
+    );
+  expect(long.faults.at(-1)?.stopMs).toBeGreaterThanOrEqual(7_200_000);
+  expect(new Set(countsIn(short.faults)).size).toBe(1);
+  expect(new Set(countsIn(long.faults.slice(short.faults.length))).size).toBeGreaterThan(1);
+});
+
+it('refuses a nemesis that draws no plan', async () => {
+  const own = { names: ['own'], run: () => Promise.resolve() };
+  for (const given of [
+    own,
+    { ...nemesis(), run: own.run },
+    nemesis({ faults: [] }),
+    nemesis({ plan: await planOf(30) }),
+  ])
+    expect(() => thoroughNemesis(given)).toThrow('thorough: requires the default faults or a list of faults');
+});

@@ -1,0 +1,211 @@
+// Follows the jobs that an application accepts, and waits until they are done. The clients are held while the runner looks, so
+// that a worker which is slower than they are catches up. They send a few jobs at growing intervals, since one may be lost on a
+// broken connection, or be needed to wake a worker.
+import { ChaosError, messageOf } from '../../../errors.ts';
+import { pauseFor } from '../../../util/pause-for.ts';
+import { formatDuration } from '../../../util/temporal.ts';
+import { OperationPairing } from '../../history/completed-operation.ts';
+import { isCheckedApart } from '../../history/event.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { WorkWaits } from '../../nemesis/interface/nemesis.ts';
+import type { RunView } from '../../view/run-view.ts';
+import { untilView } from '../setup/until-view.ts';
+import { UnfitChecker, type Job, type Read, type Undone, type WorkProbe } from './work-probes.ts';
+
+/** A batch has `jobs` jobs, unless they take longer than `mostMs` to come. */
+const BATCH = { jobs: 5, mostMs: 1500 };
+const FIRST_HOLD_MS = 1000;
+const POLL_MS = { least: 100, most: 1000 };
+
+export interface WorkParts {
+  readonly probe: WorkProbe;
+  readonly isInferred: boolean;
+  readonly recorder: Recorder;
+  readonly view: RunView;
+  /** Holds the clients while `step` runs, which begins once their operations have ended. */
+  readonly alone: <Result>(step: (read: Read) => Promise<Result>) => Promise<Result>;
+  /** How long the workload allows its system to settle. */
+  readonly convergenceMs: number;
+  /** How long all accepted work is awaited without progress. Undefined if the run does not wait for that. */
+  readonly backlogMs: number | undefined;
+  /** Called once, with the cause and the remedy, if the runner cannot see which jobs are done. Nothing is awaited from then on. */
+  readonly onUnseen: (why: string) => void;
+  /** Told what the run waits for, and undefined when it goes on. */
+  readonly onWaiting: (what: string | undefined) => void;
+  readonly signal: AbortSignal;
+}
+
+/** What a look at the jobs has shown, or why its read failed. */
+type Sight =
+  | {
+      /** Of all open jobs, and of those that were accepted before the batches. */
+      readonly all: Undone;
+      readonly earlier: number;
+      /** Whether a whole batch is done. */
+      readonly hasResumed: boolean;
+    }
+  | { readonly error: string };
+
+export class AcceptedWork implements WorkWaits {
+  readonly isInferred: boolean;
+  readonly #parts: WorkParts;
+  /** The jobs that are not known to be done. */
+  #open: Job[] = [];
+  #isSeen = true;
+  #mayBeBlind = false;
+  #hasClients = true;
+  /** Set if jobs take longer than `convergenceMs` even without faults, as those of a batch do: how long the first ones took. */
+  #slowMs = 0;
+
+  constructor(parts: WorkParts) {
+    this.#parts = parts;
+    this.isInferred = parts.isInferred;
+    const pairing = new OperationPairing();
+    const writes = new Set<number>();
+    parts.recorder.subscribe((event) => {
+      if (!this.#isSeen || isCheckedApart(event)) return;
+      if (event.type === 'invoke' && parts.view.isWrite(event)) writes.add(event.index);
+      const ended = pairing.add(event);
+      if (ended !== undefined && writes.delete(ended.index) && ended.type === 'ok') this.#open.push(ended);
+    });
+  }
+
+  /** Whether the runner can see which jobs are done. */
+  get isSeen(): boolean {
+    return this.#isSeen;
+  }
+
+  /** How long the work that the runner could not wait for may go without progress. */
+  get unseenBacklogMs(): number {
+    return this.#isSeen ? 0 : (this.#parts.backlogMs ?? 0);
+  }
+
+  /** Work that is not seen to get done without faults is not awaited after them either. */
+  async calibrate(): Promise<void> {
+    const { convergenceMs, backlogMs = 0 } = this.#parts;
+    await this.#nextBatch();
+    const begin = performance.now();
+    let undone = await this.#await('all', convergenceMs);
+    if (undone !== undefined && backlogMs > convergenceMs) {
+      undone = await this.#await('all', backlogMs);
+      this.#slowMs = performance.now() - begin;
+    }
+    if (undone !== undefined)
+      this.#giveUp(
+        `even without faults ${undone}; if it only takes longer, raise the workload's convergenceMs`,
+      );
+  }
+
+  async awaitNew(timeoutMs: number): Promise<string | undefined> {
+    // A long wait after each fault would take too long. The wait before each restart finds a stuck worker too.
+    return this.#slowMs > 0 ? undefined : await this.#await('new', timeoutMs);
+  }
+
+  async awaitAll(): Promise<string | undefined> {
+    const { backlogMs } = this.#parts;
+    return backlogMs === undefined ? undefined : await this.#await('all', backlogMs + this.#slowMs);
+  }
+
+  /** Called when the clients have stopped. The final reads would take a job for lost that is still waiting. They judge what is left. */
+  async awaitRest(): Promise<void> {
+    this.#hasClients = false;
+    const { backlogMs, view } = this.#parts;
+    // A built-in workload repeats its final reads by itself.
+    if (backlogMs === undefined && view.run?.options === undefined) await this.#await('all', 0);
+    else await this.awaitAll();
+    if (this.#isSeen && this.#mayBeBlind)
+      this.#giveUp('its checker does not tell that from the history; give the workload `done`');
+  }
+
+  async #await(wanted: 'new' | 'all', timeoutMs: number): Promise<string | undefined> {
+    if (!this.#isSeen) return undefined;
+    try {
+      const undone = await this.#follow(wanted, Math.max(timeoutMs, this.#parts.convergenceMs));
+      // The next fault must find the services at work.
+      if (undone === undefined && this.#hasClients) await this.#nextBatch();
+      return this.#parts.signal.aborted ? undefined : undone;
+    } catch (error) {
+      if (!(error instanceof UnfitChecker)) throw error;
+      return this.#giveUp(`${error.message}; give the workload \`done\``);
+    } finally {
+      this.#parts.onWaiting(undefined);
+    }
+  }
+
+  /** The patience begins anew whenever fewer of the earlier jobs are left. */
+  async #follow(wanted: 'new' | 'all', patienceMs: number): Promise<string | undefined> {
+    const { alone, signal, onWaiting } = this.#parts;
+    const batches: Job[][] = [];
+    let [fewest, end] = [Infinity, performance.now() + patienceMs];
+    let sight: Sight | undefined;
+    const isOver = (): boolean => performance.now() >= end || signal.aborted;
+    const isDone = async (read: Read, holdMs: number): Promise<boolean> => {
+      let [until, left] = [performance.now() + holdMs, Infinity];
+      for (let pauseMs = POLL_MS.least; ; pauseMs = Math.min(2 * pauseMs, POLL_MS.most)) {
+        sight = await this.#look(read, batches);
+        if ('all' in sight) {
+          const { all, earlier, hasResumed } = sight;
+          if (all.count === 0 || hasResumed) return true;
+          // Further jobs would only add to the backlog of a worker that makes progress.
+          if (all.count < left) [left, until] = [all.count, performance.now() + holdMs];
+          if (earlier < fewest) [fewest, end] = [earlier, performance.now() + patienceMs];
+        }
+        if (isOver() || performance.now() >= until) return false;
+        await pauseFor(pauseMs, signal);
+      }
+    };
+    // New jobs cannot help earlier ones that wait for their next attempt.
+    for (let holdMs = wanted === 'all' ? Infinity : FIRST_HOLD_MS; !isOver(); holdMs *= 2) {
+      const batch = wanted === 'new' ? await this.#nextBatch() : [];
+      if (batch.length > 0) batches.push(batch);
+      // Whether the application accepts work is the matter of another wait.
+      if (wanted === 'new' && batches.length === 0) return undefined;
+      onWaiting('accepted work to get done');
+      if (await alone((read) => isDone(read, holdMs))) return undefined;
+    }
+    return sight && describe(sight, batches.flat().length, patienceMs);
+  }
+
+  async #look(read: Read, batches: readonly Job[][]): Promise<Sight> {
+    try {
+      const open = [...this.#open];
+      const countUndone = await this.#parts.probe(open, read);
+      const all = await countUndone(open);
+      this.#mayBeBlind = all.mayBeBlind ?? false;
+      if (all.count === 0) this.#open = this.#open.slice(open.length);
+      const fresh = new Set(batches.flat());
+      if (all.count === 0 || fresh.size === 0) return { all, earlier: all.count, hasResumed: false };
+      const { count: earlier } = await countUndone(open.filter((job) => !fresh.has(job)));
+      // Each count may be a whole check of the history, so the batches are counted only once some of their jobs may be done.
+      for (const batch of all.count - earlier === fresh.size ? [] : batches)
+        if ((await countUndone(batch)).count === 0) return { all, earlier, hasResumed: true };
+      return { all, earlier, hasResumed: false };
+    } catch (error) {
+      if (error instanceof UnfitChecker || error instanceof ChaosError) throw error;
+      return { error: messageOf(error) };
+    }
+  }
+
+  /** Lets the clients work, and returns the jobs that they have begun and had accepted meanwhile. */
+  async #nextBatch(): Promise<Job[]> {
+    const { recorder, signal } = this.#parts;
+    const [since, from] = [recorder.now(), this.#open.length];
+    const batch = (): Job[] => this.#open.slice(from).filter(({ time }) => time >= since);
+    await untilView(() => batch().length >= BATCH.jobs, BATCH.mostMs, signal);
+    return batch();
+  }
+
+  #giveUp(why: string): undefined {
+    [this.#isSeen, this.#open] = [false, []];
+    this.#parts.onUnseen(why);
+    return undefined;
+  }
+}
+
+function describe(sight: Sight, newJobs: number, patienceMs: number): string {
+  const waited = formatDuration(patienceMs);
+  if ('error' in sight) return `a read of the finished work failed for ${waited}, last with "${sight.error}"`;
+  const { example } = sight.all;
+  const what = newJobs === 0 ? 'accepted work was' : `${newJobs} jobs that were accepted since were`;
+  return `${what} not done in ${waited}${example === undefined ? '' : ` (${example})`}`;
+}

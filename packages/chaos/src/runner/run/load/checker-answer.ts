@@ -1,0 +1,32 @@
+import { isCheckedApart, type HistoryEvent } from '../../history/event.ts';
+import type { GuardedCheck } from '../../verdict/guarded-check.ts';
+
+/** What the checkers of a workload say of a history while the nodes still run. */
+export interface CheckerAnswer {
+  /** The number of violations, of which `sentences` may have only the first. */
+  readonly count: number;
+  readonly sentences: readonly string[];
+}
+
+/** Finishes the checks after `events`, which end with the final operations. Undefined if a checker fails. */
+export async function askCheckers(
+  checks: readonly GuardedCheck[],
+  events: readonly HistoryEvent[],
+): Promise<CheckerAnswer | undefined> {
+  const { index = 0, time = 0 } = events.at(-1) ?? {};
+  // A history that ends in the phase of the final reads would count as interrupted.
+  const value = { kind: 'phase', phase: 'last look', description: 'last look' } as const;
+  const end = { index: index + 1, time, process: 'nemesis', type: 'info', f: 'note', value } as const;
+  const answer = { count: 0, sentences: [] as string[] };
+  try {
+    for (const check of checks) {
+      check.observe([...events.filter((event) => !isCheckedApart(event)), end]);
+      const { verdict, counts, violations } = await check.finish();
+      if (verdict === 'invalid') answer.count += Math.max(1, counts?.['violations'] ?? violations.length);
+      answer.sentences.push(...violations.map(({ sentence }) => sentence));
+    }
+    return answer;
+  } catch {
+    return undefined;
+  }
+}

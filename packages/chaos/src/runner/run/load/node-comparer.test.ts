@@ -1,0 +1,65 @@
+import { expect, it } from 'vitest';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Operation } from '../../history/operation.ts';
+import { NodeComparer } from './node-comparer.ts';
+
+useVirtualTime();
+
+/** Compares 40 keys one after another, each for a second. `answer` is undefined for a read that fails. */
+async function compare(answer: (process: number, elapsedMs: number) => number | undefined) {
+  const [begin, { signal }] = [performance.now(), new AbortController()];
+  let lastReads = 0;
+  const comparer = new NodeComparer({
+    processes: new Map([
+      ['n1', [0]],
+      ['n2', [1]],
+    ]),
+    required: ['n1', 'n2'],
+    convergenceMs: 15_000,
+    signal,
+    read: async (process, _, comparison) => {
+      const result = answer(process, performance.now() - begin);
+      if (comparison === 'last') lastReads++;
+      return { type: result === undefined ? 'fail' : 'ok', result } as CompletedOperation;
+    },
+  });
+  for (let key = 0; key < 40; key++)
+    await Promise.all([comparer.compare({ f: 'read', key: `k${key}` }), pauseFor(1000, signal)]);
+  return { lastReads, seconds: Math.round((performance.now() - begin) / 1000) };
+}
+
+it('waits for an election late in the final reads', async () => {
+  expect(await compare((_, ms) => (ms >= 30_000 && ms < 30_600 ? undefined : 1))).toEqual({
+    lastReads: 0,
+    seconds: 40,
+  });
+});
+
+it('waits only once for nodes that never agree', async () => {
+  expect(await compare((process) => process)).toEqual({ lastReads: 80, seconds: 54 });
+});
+
+it.each([
+  ['at the same time on all its processes', 4, 2],
+  ['on its first process if the others cannot connect', 1, 9],
+])('reads from a node %s', async (_, connections, rounds) => {
+  const [begin, { signal }] = [performance.now(), new AbortController()];
+  const answered: Operation[] = [];
+  const comparer = new NodeComparer({
+    processes: new Map([['n1', [0, 1, 2, 3]]]),
+    required: ['n1'],
+    convergenceMs: 0,
+    signal,
+    read: async (process, operation) => {
+      await pauseFor(1000, signal);
+      if (process < connections) answered.push(operation);
+      return { type: process < connections ? 'ok' : 'fail', result: 1 } as CompletedOperation;
+    },
+  });
+  await Promise.all(Array.from({ length: 8 }, (_, key) => comparer.compare({ f: 'read', key: `k${key}` })));
+  expect(answered).toHaveLength(8);
+  expect(performance.now() - begin).toBeLessThanOrEqual(1000 * rounds);
+});

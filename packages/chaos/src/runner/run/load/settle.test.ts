@@ -1,0 +1,136 @@
+import { expect, it, vi } from 'vitest';
+
+import { analyzeRun } from '../../../index.ts';
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { Checkers } from '../../checkers/checkers-of.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Json } from '../../history/operation.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import { clientOf, faultAfter, runInMemory } from '../testing/memory-store.test.support.ts';
+
+useVirtualTime();
+
+type Delay = (order: number) => number;
+
+function allAreCharged(all: readonly CompletedOperation[]): string[] {
+  const answer = all.find(({ final }) => final)?.result as Json[] | { orders: Json[] };
+  const charged = Array.isArray(answer) ? answer : answer.orders;
+  return [
+    ...all
+      .filter((one) => one.f === 'order' && !charged.includes(one.value))
+      .map(({ value }) => `${Number(value)} is not charged.`),
+    ...(new Set(charged).size < charged.length ? ['an order is listed twice.'] : []),
+  ];
+}
+
+/** A shop that charges each order after `delayOf` milliseconds. `drain` and `export` forget what they return. */
+async function runShop(
+  delayOf: Delay,
+  f = 'read',
+  checker: Checkers = [(all) => allAreCharged(all)],
+  fields: Partial<Workload> = {},
+) {
+  const orders = new Map<number, number>();
+  const client = clientOf((_, operation) => {
+    if (operation.f === 'order') {
+      orders.set(Number(operation.value), performance.now() + delayOf(Number(operation.value)));
+      return { type: 'ok' };
+    }
+    const charged = [...orders].filter(([, at]) => at <= performance.now()).map(([order]) => order);
+    if (f === 'drain' || f === 'export') for (const order of charged) orders.delete(order);
+    return { type: 'ok', value: f === 'export' ? { isComplete: true, orders: charged } : charged };
+  });
+  const workload: Workload = {
+    name: 'orders',
+    generator: ({ unique }) => ({ f: 'order', value: unique() }),
+    final: { f },
+    checker,
+    ...fields,
+  };
+  const outcome = await runInMemory({
+    workload,
+    client,
+    ratePerSecond: 20,
+    quietMs: 1000,
+    nemesis: faultAfter(20),
+  });
+  return { ...outcome, workload };
+}
+
+async function reasonsOf(...shop: Parameters<typeof runShop>): Promise<readonly string[]> {
+  return (await runShop(...shop)).results.reasons;
+}
+
+const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
+
+it.each(['read', 'audit', 'drain'])('waits for the last jobs if the final operation is %s', async (f) => {
+  expect(await reasonsOf(() => 10_000, f)).toEqual([]);
+  const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
+  expect(results.reasons).toEqual([]);
+  expect(results.remarks?.join()).toContain('needed time to settle');
+  expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
+});
+
+it('needs convergenceMs for a drain whose results cannot be joined', async () => {
+  const late: Delay = (order) => (order > 30 ? 10_000 : 0);
+  const { results } = await runShop(late, 'export');
+  expect([results.verdict, results.causes?.[0]?.code]).toEqual(['unknown', 'unsettled']);
+  expect(await reasonsOf(late, 'export', undefined, { convergenceMs: 15_000 })).toEqual([]);
+});
+
+it.each(['read', 'audit', 'drain'])('calls a checker once if a further %s shows nothing new', async (f) => {
+  const checker = vi.fn(allAreCharged);
+  expect((await runShop(losesSeven, f, checker)).results.verdict).toBe('invalid');
+  expect(checker).toHaveBeenCalledOnce();
+});
+
+it('keeps the reads that a checker with state has judged as the final ones', async () => {
+  const answers = [['1 was charged twice.'], ['2 is not charged.']];
+  const { results, history } = await runShop(() => 5000, 'read', [() => answers.shift() ?? []]);
+  expect(results.reasons).toEqual(['orders: 1 was charged twice.']);
+  expect(results.remarks?.join()).toContain('convergenceMs');
+  const finals = history.filter((event) => event.type === 'ok' && event.final === true);
+  expect(finals.map(({ value }) => value)).toEqual([[]]);
+});
+
+it('waits longer while a backlog shrinks', async () => {
+  expect(await reasonsOf((order) => 1000 * order)).toEqual([]);
+});
+
+it.each(['read', 'audit', 'drain', 'export'])(
+  'reports a job that never ends, and no other, after %s',
+  async (f) => {
+    expect(await reasonsOf((order) => (order === 7 ? Infinity : 500), f)).toEqual([
+      'orders: 7 is not charged.',
+    ]);
+  },
+);
+
+it.each(['read', 'audit', 'drain', 'export'])(
+  'does not wait for a system that has settled before %s',
+  async (f) => {
+    const { results, history } = await runShop(() => 0, f);
+    expect(results.reasons).toEqual([]);
+    expect((history.at(-1)?.time ?? Infinity) / 1e9).toBeLessThan(8);
+  },
+);
+
+it.each(['read', 'drain'])('calls a checker once if it accepts the first %s', async (f) => {
+  const calls: string[] = [];
+  const judge = (): string[] => (calls.push('function'), []);
+  const finish = () => (calls.push('finish'), { verdict: 'valid' as const });
+  const streaming = { name: 'streaming', start: () => (calls.push('start'), { observe() {}, finish }) };
+  expect(await reasonsOf(() => 0, f, [judge, streaming])).toEqual([]);
+  expect(calls).toEqual(['start', 'function', 'finish']);
+});
+
+it('keeps the first report of a checker with state', async () => {
+  const reported = new Set<string>();
+  const forgets: Checkers = [
+    (all) => allAreCharged(all).filter((one) => !reported.has(one) && reported.add(one)),
+  ];
+  expect(await reasonsOf(losesSeven, 'read', forgets)).toEqual(['orders: 7 is not charged.']);
+  const found: string[] = [];
+  const collects: Checkers = [(all) => (found.push(...allAreCharged(all)), found)];
+  expect(await reasonsOf(losesSeven, 'read', collects)).toEqual(['orders: 7 is not charged.']);
+});

@@ -1,0 +1,260 @@
+// An application may still work off its jobs when the clients have stopped. The built-in workloads repeat their final reads
+// until nothing is missing. For a test's own checker the runner waits, and performs them again if that rejects them.
+import { isDeepStrictEqual } from 'node:util';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { checkersOf } from '../../checkers/checkers-of.ts';
+import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
+import type { ReasonCode } from '../../history/reason.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { HistoryCheck } from '../../verdict/history-check.ts';
+import { canonical } from '../../view/comparison.ts';
+import { builtInOptions } from '../../workloads/built-in.ts';
+import { CONVERGENCE_MS } from '../../workloads/options.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import type { AcceptedWork } from './accepted-work.ts';
+import { askCheckers, type CheckerAnswer } from './checker-answer.ts';
+import type { ComparedNodes, WorkloadRunner } from './workload-runner.ts';
+
+const PAUSE_MS = 500;
+/** The share by which a wait that may be needless is allowed to prolong a run. */
+const WAIT_SHARE = 0.25;
+/** A changed answer with as many violations, such as a total in one sentence, prolongs the wait up to this factor. */
+const MOST_PROLONGATION = 10;
+
+type Events = readonly HistoryEvent[];
+
+interface SettleParts {
+  readonly workload: Workload;
+  readonly clients: WorkloadRunner;
+  readonly recorder: Recorder;
+  readonly check: HistoryCheck;
+  readonly compared: ComparedNodes | undefined;
+  readonly work: AcceptedWork | undefined;
+  readonly onWaiting: () => void;
+  readonly print: (line: string) => void;
+  readonly remark: (sentence: string) => void;
+  readonly report: (code: ReasonCode, message: string) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Performs the final operations, again if the system needs time to settle. */
+export async function settleAndRead(parts: SettleParts): Promise<void> {
+  const unread = await readWhenSettled(parts);
+  if (unread > 0 && !parts.signal.aborted)
+    parts.report(
+      'not_recovered',
+      `${unread} ${unread === 1 ? 'key' : 'keys'} could not be read at the end, after all faults were repaired`,
+    );
+}
+
+/** Returns how many of the last final operations did not succeed. */
+async function readWhenSettled(parts: SettleParts): Promise<number> {
+  const { workload, clients, recorder, check, work } = parts;
+  const { convergenceMs = CONVERGENCE_MS } = workload;
+  // Waiting makes no history linearizable.
+  const mayHelp = builtInOptions(workload) === undefined && check.withoutModel().length > 0;
+  const finals = mayHelp ? clients.listedFinals : 'none';
+  if (finals === 'none') return await performFinals(parts);
+  const expectsWork = workload.convergenceMs !== undefined || check.view.application !== undefined;
+  const mayWait =
+    expectsWork ||
+    convergenceMs <= (WAIT_SHARE * recorder.now()) / 1e6 ||
+    // A model would refuse the joined answers of a drain.
+    checkersOf(workload).some(({ model }) => model !== undefined);
+  // Only a history that is in memory can be checked again.
+  if (!recorder.isComplete || (finals === 'writes' && mayWait)) {
+    await wait(parts, convergenceMs);
+    return await performFinals(parts);
+  }
+  const before = [...recorder.events];
+  let unread = 0;
+  await recorder.revise(async (held) => {
+    if (work?.isSeen !== true) await wait(parts, expectsWork ? convergenceMs : 2 * PAUSE_MS);
+    const rounds = new Rounds(parts, before, held);
+    const patienceMs = Math.max(convergenceMs, work?.unseenBacklogMs ?? 0);
+    const first = await rounds.performFirst(finals === 'reads' ? patienceMs : 0);
+    const [objection] = rounds.answer?.sentences ?? [];
+    if (rounds.isOpen)
+      await (finals === 'reads' ? repeatReads : repeatWrites)(parts, rounds, first, patienceMs);
+    if (objection !== undefined && rounds.answer?.count === 0)
+      parts.remark(
+        `The system needed time to settle. The checker had said of earlier final operations: ${objection}`,
+      );
+    unread = rounds.unread;
+    return rounds.revision;
+  });
+  return unread;
+}
+
+/** The rounds of final operations. The one that the checkers have judged last stays final in the history. */
+class Rounds {
+  unread = 0;
+  revision = supersede;
+  /** Undefined if the checkers cannot be asked again. */
+  answer: CheckerAnswer | undefined;
+  readonly #parts: SettleParts;
+  readonly #before: Events;
+  readonly #held: Events;
+  #judged: Events = [];
+
+  constructor(parts: SettleParts, before: Events, held: Events) {
+    this.#parts = parts;
+    this.#before = before;
+    this.#held = held;
+  }
+
+  /** Whether a later round could change the answer. */
+  get isOpen(): boolean {
+    return (this.answer?.count ?? 0) > 0 && !this.#parts.signal.aborted;
+  }
+
+  /** Performs and judges a round. One that does not succeed is repeated for `retryMs`. */
+  async performFirst(retryMs: number): Promise<Events> {
+    const { check, signal, print } = this.#parts;
+    const end = performance.now() + retryMs;
+    let round: Events;
+    do {
+      const from = this.#held.length;
+      this.unread = await performFinals(this.#parts);
+      round = this.#held.slice(from);
+    } while (this.unread > 0 && performance.now() < end && !signal.aborted);
+    this.#keep(round, []);
+    if (this.unread === 0 && !signal.aborted)
+      this.answer = await askCheckers(check.withoutModel(), this.#judged);
+    if (this.isOpen)
+      print(
+        `Violation, unless the system is still at work: ${this.answer?.sentences[0] ?? 'see the checker'}`,
+      );
+    return round;
+  }
+
+  /** Undefined if the round does not succeed. */
+  async perform(): Promise<Events | undefined> {
+    const from = this.#held.length;
+    const unread = await performFinals(this.#parts);
+    return unread > 0 || this.#parts.signal.aborted ? undefined : this.#held.slice(from);
+  }
+
+  /** Checkers that do not repeat their answer keep state, and could have forgotten a violation. That answer then stands. */
+  async judge(round: Events, taken: readonly OperationEvent[] = []): Promise<void> {
+    const { check, remark } = this.#parts;
+    const start = () => check.withoutModel().map((one) => one.another());
+    if (!isDeepStrictEqual(await askCheckers(start(), [...this.#before, ...this.#judged]), this.answer)) {
+      this.answer = undefined;
+      return remark(
+        "The final operations gave other results later, but the checker did not repeat its answer, so that stands. If the system needs that time, raise the workload's convergenceMs.",
+      );
+    }
+    this.#keep(round, taken);
+    check.replace(start());
+    this.answer = await askCheckers(check.withoutModel(), [...this.#before, ...this.#judged]);
+  }
+
+  #keep(round: Events, taken: readonly OperationEvent[]): void {
+    const kept = new Set(round);
+    this.revision = (event) => (kept.has(event) ? withTaken(event, taken) : supersede(event));
+    this.#judged = this.#held.map(this.revision);
+  }
+}
+
+/** Ends once the checkers accept the final reads, or after `patienceMs` without progress. Equal results are judged once. */
+async function repeatReads(
+  parts: SettleParts,
+  rounds: Rounds,
+  first: Events,
+  patienceMs: number,
+): Promise<void> {
+  const latest = performance.now() + MOST_PROLONGATION * patienceMs;
+  let end = performance.now() + patienceMs;
+  let best = rounds.answer as CheckerAnswer;
+  let results = resultsOf(first);
+  while (rounds.isOpen && performance.now() < end) {
+    await wait(parts, PAUSE_MS);
+    const round = await rounds.perform();
+    if (round === undefined || resultsOf(round) === results) continue;
+    results = resultsOf(round);
+    await rounds.judge(round);
+    const { answer = best } = rounds;
+    const isChanged = answer.count === best.count && !isDeepStrictEqual(answer, best) && end < latest;
+    if (answer.count < best.count || isChanged) [best, end] = [answer, performance.now() + patienceMs];
+  }
+}
+
+/**
+ * For final operations that are not known to be reads, and so may take away what they return, as a drain does. An immediate
+ * repetition shows whether they do, and a last one follows after `patienceMs`.
+ */
+async function repeatWrites(
+  parts: SettleParts,
+  rounds: Rounds,
+  first: Events,
+  patienceMs: number,
+): Promise<void> {
+  const { answer } = rounds;
+  const second = await rounds.perform();
+  await wait(parts, patienceMs);
+  const last = await rounds.perform();
+  if (second === undefined || last === undefined || resultsOf(last) === resultsOf(first)) return;
+  const counted = chooseRounds(first, second, last);
+  if (counted === 'first') return;
+  await rounds.judge(last, counted === 'joined' ? [...first, ...second].filter(isAnswer) : []);
+  if (counted === 'none' && rounds.isOpen && !isDeepStrictEqual(rounds.answer, answer))
+    parts.report(
+      'unsettled',
+      "the final operations took data away while the system was still at work; set the workload's convergenceMs",
+    );
+}
+
+function performFinals({ clients, compared, signal }: SettleParts): Promise<number> {
+  return clients.finalReads(signal, compared);
+}
+
+async function wait({ onWaiting, signal }: SettleParts, milliseconds: number): Promise<void> {
+  onWaiting();
+  await pauseFor(milliseconds, signal);
+}
+
+/** An event of final operations that are repeated, as that of a read which the runner made for itself. */
+function supersede(event: HistoryEvent): HistoryEvent {
+  if (event.process === 'nemesis' || isCheckedApart(event)) return event;
+  const { final: _, ...rest } = event;
+  return { ...rest, comparison: 'early' };
+}
+
+function isAnswer(event: HistoryEvent): event is OperationEvent {
+  return event.type === 'ok' && event.final === true && !isCheckedApart(event);
+}
+
+/** The results of a round, whichever process got each. */
+function resultsOf(round: Events): string {
+  const results = round.filter(isAnswer).map(({ f, key, value }) => JSON.stringify([f, key, value]));
+  return results.sort().join();
+}
+
+/** Which of three rounds of final operations have what one round at the time of the last would have returned. */
+function chooseRounds(...rounds: Events[]): 'first' | 'last' | 'joined' | 'none' {
+  const answers = rounds.map((round) => round.filter(isAnswer).map(({ value }) => value));
+  const [first = '', second = '', last = ''] = answers.map(canonical);
+  if (first === second) return 'last';
+  if (second === last && answers[2]?.flat().length === 0) return 'first';
+  if (answers.flat().every((value) => Array.isArray(value ?? []))) {
+    const [before = [], after = []] = answers.map((values) =>
+      values.flatMap((value) => value ?? []).map(canonical),
+    );
+    const remaining = new Set(after);
+    if (before.every((element) => remaining.has(element))) return 'last';
+    if (after.length < before.length && !before.some((element) => remaining.has(element))) return 'joined';
+  }
+  // The first round has taken everything, and nothing has come since.
+  return second === last && second.length < first.length ? 'first' : 'none';
+}
+
+/** The answer of a drain, preceded by what earlier calls of it have `taken`. */
+function withTaken(event: HistoryEvent, taken: readonly OperationEvent[]): HistoryEvent {
+  if (!isAnswer(event)) return event;
+  const earlier = taken.filter(({ f, key }) => f === event.f && key === event.key);
+  return earlier.length === 0
+    ? event
+    : { ...event, value: [...earlier, event].flatMap(({ value }) => value ?? []) };
+}

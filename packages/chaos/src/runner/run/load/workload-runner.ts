@@ -1,0 +1,474 @@
+// Lets the client processes of a run work. Each belongs to a group, asks that group's generator for an operation,
+// records the invocation, calls its connection, and records and validates the outcome. `Run` calls the phases in order:
+// `open`, `mainPhase`, `finalReads`, `drain` and `close`.
+import { setMaxListeners } from 'node:events';
+import { performance } from 'node:perf_hooks';
+
+import { ChaosError, describeClientError } from '../../../errors.ts';
+import { isSwitchedOff } from '../../../util/heuristics.ts';
+import { pauseFor } from '../../../util/pause-for.ts';
+import { unlessAborted } from '../../../util/unless-aborted.ts';
+import type { Connector } from '../../clients/connector.ts';
+import { hasEffect } from '../../compat/stored/fault-names.ts';
+import type { NodeAddress } from '../../environment/environment.ts';
+import type { SystemUnderTest } from '../../environment/system.ts';
+import { isWait, type GeneratorContext } from '../../generators/generator.ts';
+import { completedOperation, type CompletedOperation } from '../../history/completed-operation.ts';
+import { displayText } from '../../history/display-text.ts';
+import type { FaultRecord, NoteRecord, OperationEvent } from '../../history/event.ts';
+import type { Operation } from '../../history/operation.ts';
+import type { Completion, Recorder } from '../../history/recorder.ts';
+import { DEFAULT_READS, isReadOnlyTransaction } from '../../history/writes.ts';
+import type { ClientControl } from '../../nemesis/interface/fault.ts';
+import { CONVERGENCE_MS } from '../../workloads/options.ts';
+import { RunningWorkload } from '../../workloads/running-workload.ts';
+import { Stagger } from '../../workloads/stagger.ts';
+import type { ClientActivity } from '../../workloads/workload.ts';
+import { CompletionValidator } from './completion-validator.ts';
+import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
+import { NodeComparer } from './node-comparer.ts';
+import { Standby } from './standby.ts';
+import type { Read } from './work-probes.ts';
+
+/** A workload, and the client processes that perform it. */
+export interface Group {
+  readonly workload: ClientActivity;
+  readonly processes: number;
+  /** Operations per second, all its processes together. */
+  readonly ratePerSecond: number;
+  /** How many keys the workload uses at a time. */
+  readonly keys?: number | undefined;
+  /** Marks its events as `beside`, so that they reach other checkers than those of the main group. */
+  readonly isBeside?: boolean;
+}
+
+export interface WorkloadRunnerOptions {
+  /** Processes are numbered in this order. The first group is the main one: the nodes are compared by its final reads. */
+  readonly groups: readonly [Group, ...Group[]];
+  readonly connector: Connector;
+  readonly recorder: Recorder;
+  /** How long the set-up, an initial or a final operation is retried. Default 30,000. */
+  readonly readyTimeoutMs?: number | undefined;
+  readonly seed: number;
+  /** If it elects its leader, the clients react to elections. */
+  readonly system?: Pick<SystemUnderTest, 'leadership' | 'electionTimeoutMs'>;
+}
+
+export interface MainPhaseSignals {
+  /** No further operation begins once it is aborted. */
+  readonly stopGenerating: AbortSignal;
+  /** Aborts the operations that are under way. */
+  readonly abortPending: AbortSignal;
+}
+
+interface RunningGroup extends Omit<Group, 'processes'> {
+  readonly processes: readonly number[];
+  readonly running: RunningWorkload;
+  readonly validator: CompletionValidator;
+}
+
+/** The nodes that final reads are compared on. */
+export interface ComparedNodes {
+  readonly nodes: readonly NodeAddress[];
+  /** Those that must answer. */
+  readonly required: readonly string[];
+}
+
+type Marks = Pick<OperationEvent, 'final' | 'comparison'>;
+
+const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be recorded' } as const;
+
+/** After the final operations, the `drain` of each workload must end within this time. */
+const DRAIN_MS = 25_000;
+/** The final operations may take as long as the main phase did, and this much longer. */
+const FINAL_MS = 120_000;
+/** The number of processes that compare the final reads on each node. */
+const READERS_PER_NODE = 4;
+/** The longest that a failover takes, in election timeouts. */
+const FAILOVER_TIMEOUTS = 2;
+/** As a multiple of the test's rate. Each process still waits for its answer, so a slow system gets no more than it takes. */
+const RAISED_RATE = 20;
+
+/** Runs the workload through the phases of a run, with one client per process. */
+export class WorkloadRunner implements ClientControl {
+  readonly #options: WorkloadRunnerOptions;
+  readonly #clients: ConnectionPool;
+  readonly #groups: readonly RunningGroup[];
+  readonly #main: RunningGroup;
+  readonly #processes: number[] = [];
+  readonly #misuse = new AbortController();
+  readonly #readyTimeoutMs: number;
+  readonly #standby: Standby | undefined;
+  /** The description of the fault that began last. */
+  #latestFault: string | undefined;
+  #faults: NonNullable<GeneratorContext['faults']> = { begun: 0, ended: 0, kills: 0, isInjecting: false };
+  #held: Promise<unknown> | undefined;
+  /** The operations of the main phase that are under way. */
+  readonly #performing = new Set<Promise<unknown>>();
+  #rateFactor = 1;
+  #nodes = 0;
+  #isLimited = false;
+  #hasSucceeded = false;
+  #hasReadFinals = false;
+
+  constructor(options: WorkloadRunnerOptions) {
+    const { connector, readyTimeoutMs = 30_000, seed, system } = options;
+    const onMisuse = (error: unknown): void => this.#misuse.abort(error);
+    this.#options = options;
+    this.#readyTimeoutMs = readyTimeoutMs;
+    const elects = system !== undefined && (system.leadership ?? 'elected') === 'elected';
+    this.#standby = elects ? new Standby(FAILOVER_TIMEOUTS * system.electionTimeoutMs) : undefined;
+    this.#groups = options.groups.map((group) => {
+      const { workload, keys } = group;
+      const processes = Array.from({ length: group.processes }, (_, at) => this.#processes.length + at);
+      this.#processes.push(...processes);
+      return {
+        ...group,
+        processes,
+        running: new RunningWorkload(workload, { seed, processes, keys }, onMisuse),
+        validator: new CompletionValidator(workload, connector.acceptsDriverBooleans),
+      };
+    });
+    this.#main = this.#groups[0] as RunningGroup;
+    this.#clients = new ConnectionPool({
+      connector,
+      processes: this.#processes.length,
+      workloadOf: (process) => this.#groupOf(process).workload,
+      readyTimeoutMs,
+      onMisuse,
+    });
+    this.#followFaults();
+  }
+
+  /**
+   * Aborted once a client has returned what cannot be recorded (`bad_client`) or a generator has failed (`bad_test`),
+   * with that error as its reason. The run must stop then.
+   */
+  get misuse(): AbortSignal {
+    return this.#misuse.signal;
+  }
+
+  /** Whether the generator has ended or waited, so that the rate does not tell how many operations to expect. */
+  get isLimitedByGenerator(): boolean {
+    return this.#isLimited;
+  }
+
+  /** Sets the clients up and performs the initial operations. */
+  async open(
+    nodes: readonly NodeAddress[],
+    signal: AbortSignal = new AbortController().signal,
+  ): Promise<void> {
+    this.#nodes = nodes.length;
+    for (const { running } of this.#groups) running.start();
+    this.misuse.throwIfAborted();
+    await this.#clients.open(nodes, signal);
+    for (const operation of this.#main.running.initial()) {
+      const outcome = await this.#retry(0, operation, {}, this.#readyTimeoutMs, signal);
+      this.misuse.throwIfAborted();
+      if (outcome.type !== 'ok' && !signal.aborted)
+        throw new ChaosError(
+          'environment_failed',
+          `the initial operation ${operation.f} did not succeed within ${this.#readyTimeoutMs} ms: ${outcome.error ?? outcome.type}`,
+        );
+    }
+    this.#clients.moveBack();
+  }
+
+  /** Runs all processes until `stopGenerating` is aborted, then waits for pending operations. */
+  async mainPhase(signals: MainPhaseSignals): Promise<void> {
+    setMaxListeners(0, signals.stopGenerating, signals.abortPending);
+    const burstsFrom = isSwitchedOff('bursts') ? undefined : performance.now();
+    await Promise.all(this.#processes.map((process) => this.#runProcess(process, signals, burstsFrom)));
+    if (!signals.abortPending.aborted) this.#expectValues();
+  }
+
+  /**
+   * Performs the final operations, spread over all processes; returns the number of those that did not succeed. Each of
+   * them that only reads is first compared on the nodes of `compared`. A further call repeats those that are listed.
+   */
+  async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
+    const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
+    const end = performance.now() + this.#main.running.timeMs + FINAL_MS;
+    // A client that never worked will not begin to.
+    const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs : 0;
+    let unread = 0;
+    if (this.#hasReadFinals) this.#main.running.rewindFinal();
+    this.#hasReadFinals = true;
+    const run = async (running: RunningWorkload, process: number): Promise<void> => {
+      while (!signal.aborted && !this.misuse.aborted) {
+        const next = running.nextFinal(process);
+        if (next === null) return;
+        if (performance.now() > end) return this.#misuse.abort(running.endlessFinal());
+        if (running === this.#main.running && !isWait(next) && this.#onlyReads(next)) await comparer?.(next);
+        if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), signal);
+        else if ((await this.#retry(process, next, { final: true }, patienceMs, signal)).type !== 'ok') {
+          // The generator might give the same operation for ever, and the run is inconclusive already.
+          unread++;
+          running.abandonFinal();
+        }
+        // A client that answers at once would keep timers and signals from being handled.
+        await new Promise(setImmediate);
+      }
+    };
+    await Promise.all(
+      this.#groups.flatMap((group) =>
+        this.#finalProcesses(group).map((process) => run(group.running, process)),
+      ),
+    );
+    if (!signal.aborted) this.#expectValues();
+    return unread;
+  }
+
+  /** The final operations, if they are a list. A generator decides by itself how long it goes on. */
+  get listedFinals(): 'none' | 'reads' | 'writes' {
+    const all = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
+    if (all.length === 0) return 'none';
+    return all.every((operation) => this.#onlyReads(operation)) ? 'reads' : 'writes';
+  }
+
+  /** Performs the `drain` of each workload; returns false on timeout. */
+  async drain(signal: AbortSignal): Promise<boolean> {
+    const end = performance.now() + DRAIN_MS;
+    while (!signal.aborted) {
+      const last = this.#processes.flatMap((process) => {
+        const next = this.#groupOf(process).running.nextOfDrain(process);
+        return next === null || isWait(next) ? [] : [this.#perform(process, next, {}, signal)];
+      });
+      if (last.length === 0) return true;
+      if (performance.now() > end) return false;
+      await Promise.all([...last, pauseFor(100, signal)]);
+    }
+    return true;
+  }
+
+  close(): Promise<void> {
+    return this.#clients.close();
+  }
+
+  /** Tells the generator of a fault that the history will show only once it is in force. */
+  expectFault(): void {
+    this.#changeFaults({ isInjecting: true });
+  }
+
+  #noteLeader(leader: string): void {
+    if (this.#standby === undefined || leader === this.#faults.leader) return;
+    this.#changeFaults({ leader });
+    this.#standby.release(leader);
+  }
+
+  async holdDuring<Result>(step: () => Promise<Result>): Promise<Result> {
+    const running = step().finally(() => (this.#held = undefined));
+    this.#held = Promise.allSettled([running]);
+    return await running;
+  }
+
+  async raiseRateDuring(step: () => Promise<void>): Promise<void> {
+    this.#rateFactor = RAISED_RATE;
+    await step().finally(() => (this.#rateFactor = 1));
+  }
+
+  /** Holds the clients while `step` runs, which begins once their operations have ended. Its reads are not recorded. */
+  async readAlone<Result>(step: (read: Read) => Promise<Result>, signal: AbortSignal): Promise<Result> {
+    const read: Read = async (operation) => {
+      const returned = await this.#clients
+        .invoke(0, structuredClone(operation), signal)
+        .catch((error: unknown) => {
+          throw new Error(describeClientError(error));
+        });
+      const { type, value = null, error = type } = this.#main.validator.validate(operation, returned);
+      if (type !== 'ok') throw new Error(error);
+      return value;
+    };
+    return await this.holdDuring(() => Promise.allSettled(this.#performing).then(() => step(read)));
+  }
+
+  #changeFaults(change: Partial<GeneratorContext['faults']>): void {
+    this.#faults = { ...this.#faults, ...change };
+    for (const { running } of this.#groups) running.observeFaults(this.#faults);
+  }
+
+  #followFaults(): void {
+    const active = new Map<string, FaultRecord>();
+    this.#changeFaults({});
+    this.#options.recorder.subscribe((event) => {
+      if (event.process !== 'nemesis') return;
+      if (event.f === 'note') {
+        const { kind, node } = event.value as NoteRecord;
+        return kind === 'leader' && node !== undefined ? this.#noteLeader(node) : undefined;
+      }
+      const { id, status, description } = event.value as FaultRecord;
+      let { begun, kills } = this.#faults;
+      if (event.f === 'stop') {
+        this.#standby?.releaseAll();
+        if (active.delete(id) && hasEffect(event.value, 'stops')) kills++;
+      } else if (status !== 'skipped' && !active.has(id)) {
+        active.set(id, event.value as FaultRecord);
+        this.#latestFault = description;
+        begun++;
+      }
+      const hasSteps = [...active.values()].some(
+        (one) => hasEffect(one, 'restarts') || hasEffect(one, 'interrupts-recovery'),
+      );
+      this.#changeFaults({ begun, ended: begun - active.size, kills, hasSteps, isInjecting: false });
+    });
+  }
+
+  /** By default, these workloads may have more processes than the client's pool has connections. Any process can do their final reads. */
+  #finalProcesses({ workload, processes }: RunningGroup): readonly number[] {
+    const isShared =
+      (workload.isolation ?? workload.storeModel) !== undefined && workload.options !== undefined;
+    return isShared ? processes.filter((process) => !this.#clients.isStarved(process)) : processes;
+  }
+
+  #onlyReads(operation: Operation): boolean {
+    const { reads = DEFAULT_READS } = this.#main.workload;
+    return reads.includes(operation.f) || isReadOnlyTransaction(operation);
+  }
+
+  /** Each node gets further processes, whose numbers lead to that node as those of the others do. They open on first use. */
+  #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): (read: Operation) => Promise<void> {
+    const first = Math.ceil(this.#processes.length / nodes.length) * nodes.length;
+    const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;
+    const readersOf = (at: number): number[] =>
+      Array.from({ length: READERS_PER_NODE }, (_, lane) => first + lane * nodes.length + at);
+    const comparer = new NodeComparer({
+      processes: new Map(nodes.map(({ id }, at) => [id, readersOf(at)])),
+      required,
+      convergenceMs,
+      read: (process, operation, comparison) => this.#perform(process, operation, { comparison }, signal),
+      signal,
+    });
+    for (const at of nodes.keys())
+      for (const process of readersOf(at))
+        this.#clients.addReader(process, [...nodes.slice(at), ...nodes.slice(0, at)]);
+    return (read) => comparer.compare(read);
+  }
+
+  /** The readers that compare the nodes belong to the main group. */
+  #groupOf(process: number): RunningGroup {
+    return this.#groups.find(({ processes }) => processes.includes(process)) ?? this.#main;
+  }
+
+  async #runProcess(
+    process: number,
+    { stopGenerating, abortPending }: MainPhaseSignals,
+    burstsFrom: number | undefined,
+  ): Promise<void> {
+    const { running, processes, ratePerSecond } = this.#groupOf(process);
+    const pace = new Stagger(
+      this.#options.seed + process,
+      ratePerSecond / processes.length,
+      performance.now(),
+      burstsFrom,
+    );
+    let waitMs: number | undefined;
+    while (!stopGenerating.aborted) {
+      const pauseMs =
+        waitMs ?? pace.next(performance.now(), running === this.#main.running ? this.#rateFactor : 1);
+      // A timer takes a millisecond, which a process that is behind does not have.
+      await (waitMs === undefined && pauseMs === 0
+        ? new Promise(setImmediate)
+        : pauseFor(pauseMs, stopGenerating));
+      if (this.#faults.begun > this.#faults.ended) await this.#standBy(process, stopGenerating);
+      while (this.#held !== undefined && !stopGenerating.aborted)
+        await unlessAborted(this.#held, stopGenerating).catch(() => undefined);
+      if (stopGenerating.aborted) return;
+      const next = running.next(process);
+      this.#isLimited ||= next === null || isWait(next);
+      if (next === null) return;
+      waitMs = isWait(next) ? next.waitMs : undefined;
+      if (isWait(next)) continue;
+      const performing = this.#perform(process, next, {}, abortPending);
+      this.#performing.add(performing);
+      await performing;
+      this.#performing.delete(performing);
+    }
+  }
+
+  async #standBy(process: number, signal: AbortSignal): Promise<void> {
+    if (this.#standby === undefined || signal.aborted) return;
+    const node = this.#clients.nodeOf(process);
+    if (node === undefined) return;
+    const { length } = this.#processes.filter((other) => this.#clients.nodeOf(other) === node);
+    await this.#standby.hold(node, length, signal);
+  }
+
+  /** Repeats an operation until it succeeds: on every node, and for at least `patienceMs`. */
+  async #retry(
+    process: number,
+    operation: Operation,
+    phase: Marks,
+    patienceMs: number,
+    signal: AbortSignal,
+  ): Promise<CompletedOperation> {
+    const end = performance.now() + patienceMs;
+    for (let attempt = 1; ; attempt++) {
+      const outcome = await this.#perform(process, operation, phase, signal);
+      if (outcome.type === 'ok' || (attempt > this.#nodes && performance.now() > end)) return outcome;
+      this.#clients.moveOn(process);
+      await pauseFor(RETRY_MS * Math.ceil(attempt / (this.#nodes + 1)), signal);
+      if (signal.aborted || this.misuse.aborted) return outcome;
+    }
+  }
+
+  async #perform(
+    process: number,
+    operation: Operation,
+    phase: Marks,
+    signal: AbortSignal,
+  ): Promise<CompletedOperation> {
+    const { recorder } = this.#options;
+    const { workload, running, validator, isBeside = false } = this.#groupOf(process);
+    const { name, storeModel, completeRequest, reads = DEFAULT_READS } = workload;
+    const { f, key = '', value = null } = operation;
+    const marks = {
+      ...(storeModel === undefined && completeRequest === undefined && { workload: name }),
+      ...(isBeside && { beside: true }),
+      ...phase,
+    };
+    const node = this.#clients.nodeOf(process);
+    const invoked = recorder.invoke(process, { ...operation, key, value, ...marks }, node);
+    if (node !== undefined) this.#standby?.invoke(process, node);
+    // The client gets a copy, so that it cannot change what was recorded.
+    const completion: Completion = await this.#clients
+      .invoke(process, structuredClone(operation), signal)
+      .then(
+        (returned) => this.#validate(() => validator.validate(operation, returned), node) ?? UNRECORDABLE,
+        (error: unknown) => ({
+          type: reads.includes(f) ? 'fail' : 'info',
+          error: describeClientError(error),
+        }),
+      );
+    const ended = recorder.complete(process, node === undefined ? completion : { node, ...completion });
+    const completed = completedOperation(invoked, ended);
+    // A request may be a poll, which succeeds even if the cluster does not work.
+    this.#hasSucceeded ||= completed.type === 'ok' && completeRequest === undefined;
+    if (phase.comparison !== undefined) running.observeComparison(completed);
+    else running.observe(completed);
+    const hasWritten = completed.type === 'ok' && !this.#onlyReads(operation);
+    if (node !== undefined) this.#standby?.complete(process, node, hasWritten);
+    return completed;
+  }
+
+  #expectValues(): void {
+    for (const { validator } of this.#groups) this.#validate(() => validator.expectValues());
+  }
+
+  #validate<Result>(validate: () => Result, node?: string): Result | undefined {
+    try {
+      return validate();
+    } catch (error) {
+      this.#misuse.abort(this.#locate(error, node));
+      return undefined;
+    }
+  }
+
+  /** A client that has worked until a fault came may only be passing on a wrong answer of the system. */
+  #locate(error: unknown, node: string | undefined): unknown {
+    const fault = this.#hasSucceeded ? this.#latestFault : undefined;
+    if (!(error instanceof ChaosError) || node === undefined || fault === undefined) return error;
+    const where = `It came through ${node} after: ${displayText(fault)}`;
+    const message = `${error.message}. ${where}. If the client only passed it on, the system is at fault`;
+    return new ChaosError(error.code, message, { cause: error });
+  }
+}

@@ -1,0 +1,187 @@
+import type { Output } from '../../../util/printable-output.ts';
+import type { Leader } from '../../environment/role-poller.ts';
+import { displayText } from '../../history/display-text.ts';
+import type { FaultRecord, HistoryEvent } from '../../history/event.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import { noteOf } from '../../history/run-notes.ts';
+import type { ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
+import { describeCrash, quoteCrash } from '../../verdict/rules/crashes.ts';
+import type { RunView } from '../../view/run-view.ts';
+import { expectedDelayMs } from './expected-delay.ts';
+import { formatMegabytes } from './memory-monitor.ts';
+
+/** From this time limit on, a run shows the runner's memory. */
+export const LONG_RUN_SECONDS = 600;
+
+/** Without a terminal, a plan gets a line for each fault, and a further one after this long. */
+const SILENCE_MS = 15_000;
+
+export type { Output };
+
+export interface ProgressOptions {
+  readonly output: Output;
+  readonly recorder: Recorder;
+  readonly view: RunView;
+  /** Missing for a system without a leader. */
+  readonly leader?: (() => Leader | undefined) | undefined;
+  readonly timeLimitSeconds: number;
+  /** Between two lines. Default: 500 on a terminal; elsewhere 2000, or more if that would give over 300 lines. During a plan, see {@link SILENCE_MS}. */
+  readonly intervalMs?: number;
+}
+
+/** A periodic status line of the run. */
+export class Progress {
+  /** The plan of an open-ended run may raise it. */
+  timeLimitSeconds: number;
+  /** The faults of the run, if its nemesis has a plan. */
+  plan: readonly ScheduledFault[] = [];
+  /** Set if the plan has no gaps in which nodes could start. */
+  isPaced = false;
+  readonly #options: ProgressOptions;
+  #timer: NodeJS.Timeout | undefined;
+  #phase = 'set-up';
+  #mainStart: number | undefined;
+  #last = { time: 0, done: 0 };
+  #drawn = false;
+  #awaited: string | undefined;
+  #heldFor: string | undefined;
+  /** The latest fault of the plan that has begun: its position, and when that was. */
+  #position: { readonly at: number; readonly time: number } | undefined;
+  /** How many faults have followed the plan, for its unmet goals or for lack of operations. */
+  #further = 0;
+  #printedAt = -Infinity;
+
+  constructor(options: ProgressOptions) {
+    this.#options = options;
+    this.timeLimitSeconds = options.timeLimitSeconds;
+    options.recorder.subscribe((event) => this.#follow(event));
+    options.recorder.subscribe((event) => this.#announce(event));
+  }
+
+  start(): void {
+    const { output, timeLimitSeconds } = this.#options;
+    const { intervalMs = output.isTerminal ? 500 : Math.max(2000, (timeLimitSeconds * 1000) / 300) } =
+      this.#options;
+    this.#timer = setInterval(() => {
+      const isByFault = !output.isTerminal && this.#phase === 'main' && this.plan.length > 0;
+      if (!isByFault || (this.#options.recorder.now() - this.#printedAt) / 1e6 >= SILENCE_MS) this.#draw();
+    }, intervalMs);
+  }
+
+  /** Sets the phase that is shown; elapsed time counts from the start of `main`. */
+  phase(name: string): void {
+    this.#phase = name;
+    if (name === 'main') this.#mainStart = this.#options.recorder.now();
+  }
+
+  /** Until the main phase, the line says only this. */
+  awaits(what: string): void {
+    this.#awaited = what;
+    this.#phase = `waiting for ${what}`;
+  }
+
+  /** Shows what the next fault waits for, until it is called with undefined. */
+  holdsFaultsFor(what: string | undefined): void {
+    this.#heldFor = what;
+  }
+
+  /** Prints a line that stays. */
+  print(text: string): void {
+    const { output } = this.#options;
+    if (this.#drawn) output.write('\r\x1b[K');
+    this.#drawn = false;
+    output.write(`${text}\n`);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+    if (this.#drawn) this.#options.output.write('\n');
+    this.#drawn = false;
+  }
+
+  /** The line as of now. */
+  line(): string {
+    const { recorder, view } = this.#options;
+    const { timeLimitSeconds } = this;
+    const now = recorder.now();
+    const { ok, fail, info } = view.completed();
+    const done = ok + fail + info;
+    const seconds = (now - this.#last.time) / 1e9;
+    const rate = seconds > 0 ? Math.round((done - this.#last.done) / seconds) : 0;
+    this.#last = { time: now, done };
+    const elapsed = Math.round((now - (this.#mainStart ?? 0)) / 1e9);
+    // Slow, held and repeated faults may go on after the time limit.
+    const inMain =
+      elapsed > timeLimitSeconds
+        ? `overtime ${elapsed - timeLimitSeconds} s`
+        : `${elapsed}/${timeLimitSeconds} s`;
+    const time = this.#phase === 'main' ? (this.#describePosition(now) ?? inMain) : displayText(this.#phase);
+    if (this.#mainStart === undefined && this.#awaited !== undefined)
+      return `${elapsed} s: waiting for ${this.#awaited}`;
+    const leader = this.#options.leader?.();
+    const leads =
+      leader === undefined
+        ? 'no leader'
+        : `leader ${leader.node}${leader.term > 0 ? `, term ${leader.term}` : ''}`;
+    const faults = view.faults.active.map(({ description }) => displayText(description));
+    return [
+      time.padStart(9),
+      `ok ${ok}, fail ${fail}, info ${info}`,
+      `${rate}/s`,
+      ...(timeLimitSeconds < LONG_RUN_SECONDS ? [] : [formatMegabytes(process.memoryUsage.rss())]),
+      ...(this.#options.leader === undefined ? [] : [leads]),
+      faults.join('; ') || (this.#heldFor === undefined ? 'no fault' : `waiting for ${this.#heldFor}`),
+    ].join(' | ');
+  }
+
+  #announce(event: HistoryEvent): void {
+    const { kind, node = '', description = '', log = [], at: time = event.time } = noteOf(event) ?? {};
+    if (kind === 'stall') this.print(`Stall: ${description}.`);
+    if (kind !== 'crash' || time < (this.#mainStart ?? Infinity)) return;
+    const crash = { node, description, log, time, isAtStart: false };
+    this.print([`Crash: ${describeCrash(crash)}.`, ...quoteCrash(crash)].join('\n  | '));
+  }
+
+  #follow({ process, f, value, time }: HistoryEvent): void {
+    if (process !== 'nemesis' || f !== 'start') return;
+    const { id, status } = value as FaultRecord;
+    const at = this.plan.findIndex((fault) => fault.id === id);
+    if (at >= 0) this.#position = { at, time };
+    else if (this.plan.some((fault) => id.startsWith(`${fault.id}.`))) this.#further++;
+    // The view learns of the fault after this listener.
+    if (!this.#options.output.isTerminal && this.plan.length > 0 && status !== 'skipped')
+      queueMicrotask(() => this.#draw());
+  }
+
+  #describePosition(now: number): string | undefined {
+    if (this.#position === undefined || this.#mainStart === undefined) return undefined;
+    if (this.#further > 0)
+      return `fault ${this.plan.length + this.#further}, after the ${this.plan.length} planned`;
+    const { at, time } = this.#position;
+    if (this.#heldFor !== undefined) return `fault ${at + 1} of ${this.plan.length}`;
+    const plannedMs = this.plan[at]?.startMs ?? 0;
+    const delayMs = Math.max(0, (time - this.#mainStart) / 1e6 - plannedMs);
+    const restMs = Math.max(0, ...this.plan.map(({ stopMs }) => stopMs)) - plannedMs;
+    const setUpMs = this.isPaced ? this.#mainStart / 1e6 : undefined;
+    const untilLimitMs = this.timeLimitSeconds * 1000 - (now - this.#mainStart) / 1e6;
+    const leftMs = Math.max(
+      1000,
+      untilLimitMs,
+      restMs + expectedDelayMs(this.plan, at, delayMs, setUpMs) - (now - time) / 1e6,
+    );
+    return `fault ${at + 1} of ${this.plan.length}, about ${Math.round(leftMs / 1000)} s left`;
+  }
+
+  #draw(): void {
+    const { output, recorder } = this.#options;
+    this.#printedAt = recorder.now();
+    const line = this.line();
+    if (!output.isTerminal) {
+      output.write(`${line}\n`);
+      return;
+    }
+    const width = Math.max(20, output.columns - 1);
+    output.write(`\r\x1b[K${line.length > width ? `${line.slice(0, width - 1)}…` : line}`);
+    this.#drawn = true;
+  }
+}

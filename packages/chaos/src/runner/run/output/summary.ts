@@ -1,0 +1,297 @@
+import { dirname } from 'node:path';
+
+import { printable } from '../../../errors.ts';
+import { ownCommand } from '../../../util/own-command.ts';
+import { quoteForShell } from '../../../util/shell-words.ts';
+import { formatDuration } from '../../../util/temporal.ts';
+import { firstFew } from '../../report/finished-run.ts';
+import { describeCounts, hasWrongAnswer, workloadChecks } from '../../verdict/all-checks.ts';
+import { describeIsolation, explainReasons } from '../../verdict/describe-findings.ts';
+import { describeFigures } from '../../verdict/figures.ts';
+import type { CheckReport, ExperimentRecord, Results } from '../../verdict/results.ts';
+import { describeCrash, quoteCrash } from '../../verdict/rules/crashes.ts';
+import { listLeaders } from '../../verdict/timeline.ts';
+import { formatMegabytes } from './memory-monitor.ts';
+import { LONG_RUN_SECONDS } from './progress.ts';
+
+type Windows = Results['faults']['windows'];
+
+/** Longer lists are cut, or summed up, so that the summary fits a screen. The report has all of them. */
+const MAX_ITEMS = 3;
+const LABEL_WIDTH = 12;
+
+/** A human-readable summary of a run. */
+export function summarize(experiment: ExperimentRecord, results: Results, report: string): string {
+  const { operations, faults } = results;
+  const lines = [
+    '',
+    `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
+    ...reasons(results),
+    ...(results.remarks ?? []).map((remark) => `  ! ${remark}`),
+    ...crashes(results),
+    ...exits(results),
+    `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
+    ...describeFigures(results).flatMap(([label, text]) => labelled(label, [text])),
+    ...labelled('Checked', checked(results)),
+    ...workloadChecks(results).flatMap((check) => isolation(check, results)),
+    ...firstViolation(experiment, results),
+    ...leaders(experiment, results),
+    `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,
+    ...firstFew(withoutEffect(faults.windows), MAX_ITEMS - 1).map((line) => `  - ${line}`),
+    ...survival(results),
+    ...exposure(experiment, results),
+    ...recoveries(results),
+    ...memory(experiment, results),
+    `Seed:       ${experiment.seed}`,
+    ...(experiment.command === undefined ? [] : [`Run again:  ${ownCommand(experiment.command)}`]),
+    ...withoutAids(experiment, results),
+    ...shrinkCommand(experiment, results, report),
+    `Report:     ${report}`,
+    '',
+  ];
+  return printable(lines.join('\n'));
+}
+
+/** The group `single` needs neither aid. */
+function withoutAids({ aids, command }: ExperimentRecord, { causes = [] }: Results): string[] {
+  const mayBeCause = causes.some(({ code }) =>
+    ['violation', 'too_few_operations', 'not_recovered'].includes(code),
+  );
+  if (aids === undefined || !mayBeCause) return [];
+  const isOurs = command?.startsWith('seaworthy-chaos run') === true;
+  return labelled('Aids', [
+    `the nodes had the runner's ${aids.join(' and ')}; to run without that, and without the harsher faults:`,
+    isOurs ? ownCommand(`${command} --nemesis single`) : "give the test `nemesis: ['single']`",
+  ]);
+}
+
+/** A run that a program has started does not know its test file. */
+function shrinkCommand(
+  { command }: ExperimentRecord,
+  { verdict, faults }: Results,
+  report: string,
+): string[] {
+  if (verdict !== 'invalid' || faults.windows.length === 0) return [];
+  const test = command === undefined ? ' --test FILE' : '';
+  return [`Shrink:     ${ownCommand('seaworthy-chaos shrink')} ${quoteForShell(dirname(report))}${test}`];
+}
+
+function labelled(label: string, lines: readonly string[]): string[] {
+  return lines.map((line, at) => (at === 0 ? `${label}:` : '').padEnd(LABEL_WIDTH) + line);
+}
+
+/** Only the first cycle is shown with its edges. */
+function reasons(results: Results): string[] {
+  const findings = explainReasons(fewReasons(results), workloadChecks(results));
+  const explained = findings.find(({ details }) => details.length > 0);
+  return findings.flatMap((finding) => [
+    `  - ${finding.line}`,
+    ...(finding === explained ? finding.details : []).map((detail) => `      ${detail}`),
+  ]);
+}
+
+/** The levels that hold, and the anomalies that are allowed: one as an example, unless there are violations to show. */
+function isolation(check: CheckReport, { verdict }: Results): string[] {
+  const { allowed = [] } = check;
+  const [example] = verdict === 'invalid' ? [] : allowed;
+  const names = allowed
+    .filter((one) => one !== example)
+    .map(({ name, type = '', sentence }) =>
+      // A level may forbid an anomaly, and allow the one that needs the order of time or of a process.
+      /-(realtime|process)$/.test(type) ? type : (name ?? sentence),
+    );
+  const findings = describeIsolation({ ...check, allowed: example === undefined ? [] : [example] });
+  return [
+    ...findings.flatMap(({ label, line, details }) =>
+      labelled(label, [line, ...details.map((one) => `  ${one}`)]),
+    ),
+    ...labelled('Allowed', names.length === 0 ? [] : [[...new Set(names)].join(', ')]),
+  ];
+}
+
+/** The first reasons of each check, so that one with many violations does not hide the others. */
+function fewReasons({ verdict, reasons: all }: Results): string[] {
+  if (verdict !== 'invalid') return firstFew(all, 2 * MAX_ITEMS);
+  const checkOf = (reason: string): string => reason.split(':', 1)[0] as string;
+  const firsts = all.filter((one, at) => all.findIndex((other) => checkOf(other) === checkOf(one)) === at);
+  const shown = new Set([...new Set([...firsts, ...all])].slice(0, MAX_ITEMS + 1));
+  const more = all.length - shown.size;
+  return [
+    ...new Set(all.filter((one) => shown.has(one))),
+    ...(more > 0 ? [`and ${more} more in results.json`] : []),
+  ];
+}
+
+/** Every crash is counted; the first is shown with its error. */
+function crashes({ crashes: all = [] }: Results): string[] {
+  const first = all.find(({ isAtStart }) => !isAtStart) ?? all[0];
+  if (first === undefined) return [];
+  const nodes = [...new Set(all.map(({ node }) => node))].join(', ');
+  const head = all.length === 1 ? describeCrash(first) : `${all.length} of ${nodes}; ${describeCrash(first)}`;
+  return labelled('Crashes', [head, ...quoteCrash(first).map((line) => `| ${line}`)]);
+}
+
+/** One line for each service, with its last exit. */
+function exits({ exits: all = [] }: Results): string[] {
+  const lines = [...new Map(all.map((exit) => [exit.node, exit])).values()].map((last) => {
+    const earlier = all.filter(({ node }) => node === last.node).length - 1;
+    return `${describeCrash(last)}${earlier === 0 ? '' : `, and ${earlier === 1 ? 'once' : `${earlier} times`} before`}`;
+  });
+  return labelled('Exits', lines);
+}
+
+function checked(results: Results): string[] {
+  const { keys, rules = [] } = results;
+  const checks = workloadChecks(results);
+  const lines = checks.map((check) => describeCheck(check, keys === undefined));
+  if (keys !== undefined) {
+    const wrong = [...new Set(keys.violations.map(({ check }) => check))].join(', ');
+    lines.push(
+      `${keys.operations} transactions, watches, leases and locks: ${keys.verdict}${wrong && ` (${wrong})`}`,
+    );
+  }
+  const byVerdict = (['invalid', 'unknown', 'valid'] as const).flatMap((verdict) => {
+    const names = rules.filter((rule) => rule.verdict === verdict).map(nameOfRule);
+    return names.length === 0 ? [] : [`${names.join(', ')}: ${verdict}`];
+  });
+  return byVerdict.length === 0 ? lines : [...lines, byVerdict.join('; ')];
+}
+
+function nameOfRule(rule: CheckReport): string {
+  return rule.name === 'durability' ? `durability (${describeCounts(rule)})` : rule.name;
+}
+
+function describeCheck(check: CheckReport, hasFigures: boolean): string {
+  const { name, model, verdict, counts, milliseconds = 0 } = check;
+  const took = formatDuration(milliseconds);
+  if (model !== undefined)
+    return `${counts?.['operations'] ?? 0} operations against the model "${model}" in ${took}: ${verdict}`;
+  const figures = hasFigures ? describeCounts(check) : '';
+  return `${name}${figures === '' ? '' : ` (${figures})`} in ${took}: ${verdict}`;
+}
+
+function firstViolation(
+  { stoppedAtSeconds }: ExperimentRecord,
+  { firstViolationSeconds }: Results,
+): string[] {
+  if (firstViolationSeconds === undefined) return [];
+  // A lost write may show long after it was made.
+  const when = (seconds: number): string =>
+    seconds - firstViolationSeconds < 10 ? 'there' : `at ${formatDuration(seconds * 1000)}`;
+  const stopped = stoppedAtSeconds === undefined ? '' : `, which was stopped ${when(stoppedAtSeconds)}`;
+  return labelled('Violation', [
+    `the first one concerns an event ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`,
+    ...(stopped === '' ? [] : ['the checks cover only what was read until the stop, so more may be wrong']),
+  ]);
+}
+
+function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results): string[] {
+  const { elections, terms, invariants, reigns: leaderTerms } = results;
+  if (hasRaftLogs !== false)
+    return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants.verdict}`];
+  const isGuess = leaderTerms.some((term) => term.isGuess);
+  if ((hasLeader === false && !isGuess) || leaderTerms.length === 0) return [];
+  const names = listLeaders(leaderTerms);
+  return [
+    `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}${isGuess ? ' (a guess from the messages)' : ''}`,
+  ];
+}
+
+function survival(results: Results): string[] {
+  const { survival: classes = [] } = results;
+  const hasPassed =
+    !hasWrongAnswer(results) &&
+    workloadChecks(results).every(({ verdict, counts }) => verdict === 'valid' && !counts?.['lost']);
+  const width = Math.max(...classes.map(({ name }) => name.length));
+  const lines = classes.map(({ name, data, ok, operations }) => {
+    const share =
+      operations === 0 ? 'no operations' : `${Math.floor((100 * ok) / operations)} % of operations ok`;
+    return `${name.padEnd(width)}  data ${data === 'undecided' && hasPassed ? 'safe as far as it was read' : data}, ${share}`;
+  });
+  return labelled('Under', lines);
+}
+
+function exposure(experiment: ExperimentRecord, results: Results): string[] {
+  const leftOut = experiment.leftOut?.filter(({ neverApplies }) => neverApplies !== true) ?? [];
+  const { exercised = [], notExercised = [] } = results.exposure ?? {};
+  const kinds =
+    leftOut.length > MAX_ITEMS
+      ? [`${leftOut.length} kinds of faults, which the report lists`]
+      : leftOut.map(({ kind }) => kind);
+  const untested = [...notExercised, ...(kinds.length === 0 ? [] : [`left out ${kinds.join(', ')}`])];
+  if (results.exposure === undefined && untested.length === 0) return [];
+  return [
+    ...(results.exposure === undefined ? [] : [`Exercised:  ${exercised.join('; ') || 'operations alone'}`]),
+    ...labelled('Untested', untested.length === 0 ? ['nothing that the run planned'] : untested),
+  ];
+}
+
+function memory({ timeLimitSeconds }: ExperimentRecord, { memory: use }: Results): string[] {
+  if (use === undefined || timeLimitSeconds < LONG_RUN_SECONDS) return [];
+  return [`Memory:     at most ${formatMegabytes(use.peakRssBytes)} in the runner while the nodes ran`];
+}
+
+function verdictSentence({ system }: ExperimentRecord, { verdict, waived = [] }: Results): string {
+  const except = waived.length === 0 ? '' : `; the test waives ${waived.join(', ')}`;
+  switch (verdict) {
+    case 'valid':
+      return `no violation found in ${system}${except}.`;
+    case 'invalid':
+      return `${system} violated its guarantees${except}.`;
+    case 'unknown':
+      return `this run is inconclusive${except}.`;
+  }
+}
+
+function byFunction({ operations }: Results): string {
+  const parts = Object.entries(operations.byFunction).map(
+    ([f, { ok, fail, info }]) => `${f} ${ok}/${fail}/${info}`,
+  );
+  return parts.length === 0 || parts.length > MAX_ITEMS ? '' : ` (${parts.join(', ')})`;
+}
+
+function kinds(windows: Windows, status: 'installed' | 'indeterminate'): string {
+  const counts = new Map<string, number>();
+  for (const fault of windows)
+    if (fault.status === status) counts.set(fault.kind, (counts.get(fault.kind) ?? 0) + 1);
+  if (counts.size > MAX_ITEMS) return ` (${counts.size} kinds)`;
+  const parts = [...counts].map(([kind, count]) => (count === 1 ? kind : `${count} ${kind}`));
+  return parts.length === 0 ? '' : ` (${parts.join(', ')})`;
+}
+
+/** Why the faults of a kind that never took effect did not. */
+function withoutEffect(windows: Windows): string[] {
+  const installed = new Set(windows.filter(({ status }) => status === 'installed').map(({ kind }) => kind));
+  const lines = windows
+    .filter(({ kind }) => !installed.has(kind))
+    .map(({ kind, status, reason = 'no reason given' }) => `${status} ${kind}: ${reason}`);
+  return [...new Set(lines)];
+}
+
+/** How soon after each fault a write was taken. A system has not recovered from a fault that it may not have felt. */
+function recoveries(results: Results): string[] {
+  const isFelt = (faultId: string): boolean =>
+    results.faults.windows.some(({ id, status }) => id === faultId && status === 'installed');
+  const all = results.recoveries.filter(
+    ({ faultId, milliseconds }) => milliseconds === null || isFelt(faultId),
+  );
+  if (all.length === 0) return [];
+  const describe = ({ kind, milliseconds }: (typeof all)[number]): string =>
+    `${kind} ${milliseconds === null ? 'never' : formatDuration(milliseconds)}`;
+  // A worker or a single node may be stuck while writes are taken.
+  const meaning =
+    results.verdict === 'valid' || all.every(({ milliseconds }) => milliseconds === null)
+      ? ''
+      : ' (a time tells only when writes resumed)';
+  if (all.length <= MAX_ITEMS) return [`Recovery:   ${all.map(describe).join(', ')}${meaning}`];
+  const sorted = all.toSorted(
+    (a, b) => (a.milliseconds ?? Number.MAX_VALUE) - (b.milliseconds ?? Number.MAX_VALUE),
+  );
+  const [median, slowest] = [sorted[sorted.length >> 1], sorted.at(-1)] as [
+    (typeof all)[number],
+    (typeof all)[number],
+  ];
+  return [
+    `Recovery:   ${describe({ ...median, kind: 'median' })}; slowest after ${describe(slowest)}${meaning}`,
+  ];
+}

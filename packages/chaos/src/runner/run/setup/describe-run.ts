@@ -1,0 +1,35 @@
+import { definedOf } from '../../../util/defined-of.ts';
+import type { Environment } from '../../environment/environment.ts';
+import type { RunStart } from '../../history/run-notes.ts';
+import { DEFAULT_READS } from '../../history/writes.ts';
+import { builtInOptions, hasOwnGenerator } from '../../workloads/built-in.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import type { Experiment } from './experiment.ts';
+
+/** What the first note of a history says, so that the history alone gives the verdict. */
+export function describeRun(
+  experiment: Experiment,
+  environment: Environment,
+  workload: Workload,
+  recoveryMs: number,
+): RunStart {
+  const { nodes, waive = [], tolerates, availability, stricterThan } = experiment;
+  const spared = environment.nodes.filter(({ suffersFaults }) => suffersFaults === false);
+  const { name, reads = DEFAULT_READS, refusals = {} } = workload;
+  const options = builtInOptions(workload);
+  return {
+    workload: name,
+    ...(options === undefined ? {} : { options }),
+    reads,
+    refusals,
+    ...(hasOwnGenerator(workload) && { hasOwnGenerator: true }),
+    nodes,
+    ...(environment.system.members === undefined && { hasFixedMembers: true }),
+    ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
+    ...definedOf({ tolerates, availability, stricterThan, depth: experiment.nemesis?.depth }),
+    leadership: environment.system.leadership ?? 'elected',
+    electionTimeoutMs: environment.system.electionTimeoutMs,
+    recoveryMs,
+    waived: [...new Set(waive)],
+  };
+}

@@ -1,0 +1,150 @@
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+
+import type { IsolationLevelName } from '@seaworthy/porcupine';
+import { z } from 'zod';
+
+import { ChaosError, HistoryFormatError } from '../../../errors.ts';
+import { readTroubles, storeTroubles } from '../../compat/stored/troubles.ts';
+import { hasReason, REASON_CODES, TRUNCATED } from '../../history/reason.ts';
+import { finalState } from '../../history/schema.ts';
+import { HistoryCheck } from '../../verdict/history-check.ts';
+import type { ExperimentRecord, Results } from '../../verdict/results.ts';
+import { parseIsolation } from '../../workloads/options.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import { finishCheck, storeResults, type SystemChecks } from './check-and-report.ts';
+import { atIsolation, workloadOfRecord } from './recorded-workload.ts';
+import type { RunFolder } from './run-folder.ts';
+
+export interface AnalyzeOptions {
+  readonly timeLimitMs?: number | undefined;
+  /** The workload of the run, if the test defined it. Its checkers may have changed since. */
+  readonly workload?: Workload | undefined;
+  /** Judges a run of `list-append`, `rw-register` or `bank` by this level in place of its own. */
+  readonly isolation?: IsolationLevelName | undefined;
+}
+
+const text = z.string();
+
+const experimentRecord = z.looseObject({
+  name: text,
+  system: text,
+  environment: text,
+  environmentDescription: text,
+  nodes: z.array(text),
+  workload: text,
+  model: z.enum(['kv', 'register']),
+  workloadOptions: z.record(text, z.json()).optional(),
+  isOwnWorkload: z.boolean().optional(),
+  leftOut: z.array(z.object({ kind: text, reason: text, neverApplies: z.boolean().optional() })).optional(),
+  hasLeader: z.boolean().optional(),
+  stoppedAtSeconds: z.number().optional(),
+  memory: z
+    .object({
+      peakRssBytes: z.number(),
+      samples: z.array(z.object({ time: z.number(), rssBytes: z.number(), heapBytes: z.number() })),
+    })
+    .optional(),
+  besides: z.array(text).optional(),
+  nemeses: z.array(text),
+  demandsEveryKind: z.boolean().optional(),
+  // A test in JavaScript may give these as text, or no seed.
+  seed: z.coerce.number().optional(),
+  timeLimitSeconds: z.coerce.number(),
+  concurrency: z.coerce.number(),
+  ratePerSecond: z.coerce.number(),
+  startedAt: text,
+  version: text,
+  operationTimeoutMs: z.number().optional(),
+  minOperations: z.number().optional(),
+  hasRaftLogs: z.boolean().optional(),
+  areLogsUnchecked: z.boolean().optional(),
+  troubles: z.array(text).optional(),
+  troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
+  afterOutage: text.optional(),
+  caveats: z.array(text).optional(),
+  aids: z.array(text).optional(),
+  command: text.optional(),
+  laterNodes: z.array(text).optional(),
+  ending: finalState.optional(),
+});
+
+const clockSample = z.object({
+  node: text,
+  time: z.number(),
+  wallOffsetMs: z.number(),
+  monotonicOffsetMs: z.number(),
+});
+
+/** The general part of the public `analyzeRun`, which documents it. */
+export async function analyzeFolder(
+  folder: RunFolder,
+  options: AnalyzeOptions,
+  checks: SystemChecks,
+): Promise<{ experiment: ExperimentRecord; results: Results }> {
+  const json = await folder.readText('experiment');
+  const experiment = parse(folder, 'experiment', experimentRecord, json) as ExperimentRecord;
+  // The clocks file is written after the run's problems (`troubles`), without which a verdict could be a
+  // false `valid`.
+  if (!existsSync(folder.file('clocks'))) {
+    const hasModel = experiment.workload === experiment.model || experiment.workloadOptions === undefined;
+    const advice = `; \`seaworthy-chaos check ${folder.file('history')} --model ${experiment.model}\` checks its history alone`;
+    throw new ChaosError(
+      'bad_run_folder',
+      `the run in ${folder.path} did not finish, so it has no verdict${hasModel && experiment.isOwnWorkload !== true ? advice : ''}`,
+    );
+  }
+  const level = parseIsolation(options.isolation);
+  const recorded = workloadOfRecord(experiment, options.workload);
+  const workload = level === undefined ? recorded : atIsolation(recorded, level, 'isolation');
+  const samples = (await folder.readText('clocks')).split('\n').filter((line) => line !== '');
+  const clocks = samples.map((line) => parse(folder, 'clocks', clockSample, line));
+  const check = HistoryCheck.of(workload, { timeLimitMs: options.timeLimitMs }, experiment.besides);
+  const history = { [Symbol.iterator]: () => folder.history().validated()[Symbol.iterator]() };
+  for (const event of history) check.observe(event);
+  if (Object.keys(check.view.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
+    throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
+  const { events, last, run } = check.view;
+  const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...readTroubles(experiment)];
+  const records = { experiment, workload, check, history, clocks };
+  const results = await finishCheck(
+    folder,
+    { ...records, experiment: { ...experiment, ...storeTroubles(runErrors) } },
+    experiment.areLogsUnchecked === true ? { ...checks, checkLogs: undefined } : checks,
+  );
+  if (run === undefined && options.workload === undefined) await refuseOtherCheckers(folder, results);
+  // The stored results may be all that is left of the missing events.
+  if (!hasReason(results.causes, 'truncated')) await storeResults(folder, records, results);
+  return { experiment, results };
+}
+
+const storedChecks = z.object({ checks: z.array(z.object({ name: text, verdict: text })) });
+
+/**
+ * Older releases recorded a test's own checker as the built-in one if the two looked alike. That shows only when a
+ * checker finds nothing where one of its name had found a violation.
+ */
+async function refuseOtherCheckers(folder: RunFolder, { checks = [] }: Results): Promise<void> {
+  const stored = await readFile(folder.file('results'), 'utf8')
+    .then((json) => storedChecks.parse(JSON.parse(json)).checks)
+    .catch(() => []);
+  const cleared = stored.find(
+    ({ name, verdict }) =>
+      verdict === 'invalid' && checks.some((check) => check.name === name && check.verdict === 'valid'),
+  );
+  if (cleared !== undefined)
+    throw new ChaosError(
+      'bad_arguments',
+      `the checker ${cleared.name} of this run found a violation and the built-in one does not, so the run may have had its own; pass its test file as --test, or remove its results.json`,
+    );
+}
+
+function parse<T>(folder: RunFolder, name: 'experiment' | 'clocks', schema: z.ZodType<T>, json: string): T {
+  try {
+    return schema.parse(JSON.parse(json));
+  } catch (cause) {
+    const [issue] = cause instanceof z.ZodError ? cause.issues : [];
+    const why = issue === undefined ? 'it is not JSON' : `${issue.path.join('.')}: ${issue.message}`;
+    throw new ChaosError('bad_run_folder', `${folder.file(name)} has an invalid format: ${why}`, { cause });
+  }
+}

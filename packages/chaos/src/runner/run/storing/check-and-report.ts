@@ -1,0 +1,118 @@
+import { messageOf } from '../../../errors.ts';
+import { warn } from '../../../util/unknown-names.ts';
+import { readTroubles } from '../../compat/stored/troubles.ts';
+import { readJournal } from '../../environment/stdio/journal.ts';
+import { completedOperation } from '../../history/completed-operation.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import { excerptOf } from '../../report/excerpt.ts';
+import { excerptMessages } from '../../report/message-excerpts.ts';
+import { renderReport, type ReportInput } from '../../report/render-report.ts';
+import { allChecks } from '../../verdict/all-checks.ts';
+import { concludeRun } from '../../verdict/conclude-run.ts';
+import type { HistoryCheck } from '../../verdict/history-check.ts';
+import type { CheckLogs } from '../../verdict/invariants.ts';
+import type { ClockSample, ExperimentRecord, Results } from '../../verdict/results.ts';
+import { invariantsChecker, type RunChecker } from '../../verdict/store-checkers.ts';
+import type { RunView } from '../../view/run-view.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import { remarkOnExceptions } from './logged-exceptions.ts';
+import type { RunFolder } from './run-folder.ts';
+
+export interface RunRecords {
+  readonly experiment: ExperimentRecord;
+  readonly workload: Workload | undefined;
+  /** It has observed the whole history. */
+  readonly check: HistoryCheck;
+  /** It is iterated several times. */
+  readonly history: Iterable<HistoryEvent>;
+  readonly clocks: readonly ClockSample[];
+}
+
+/** The checks that a particular system adds to those of the workload. */
+export interface SystemChecks {
+  readonly checkLogs?: CheckLogs | undefined;
+  readonly runCheckers?: readonly RunChecker[] | undefined;
+}
+
+/** Finishes the check of a run. */
+export async function finishCheck(
+  folder: RunFolder,
+  records: RunRecords,
+  { checkLogs, runCheckers = [] }: SystemChecks,
+): Promise<Results> {
+  const { experiment, check, history, clocks } = records;
+  const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true } = experiment;
+  const { ending, stoppedAtSeconds, memory } = experiment;
+  const { view } = check;
+  const checks = await check.finish();
+  const allNodes = [...nodes, ...laterNodes];
+  const logs = await checkLogs?.(allNodes.map((node) => ({ node, path: folder.logFile(node) })));
+  const concluded = concludeRun({
+    view,
+    checks,
+    clocks,
+    runErrors: readTroubles(experiment),
+    ending,
+    rules: check.finishRules(),
+    requirements: { nemeses: requiredKinds(experiment, view), minOperations },
+    history,
+    runCheckers: [invariantsChecker({ logs, hasRaftLogs, ending }), ...runCheckers],
+    caveats: [experiment.afterOutage ?? [], experiment.caveats ?? []].flat(),
+    wasStopped: stoppedAtSeconds !== undefined,
+  });
+  const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;
+  const first = concluded.firstViolationSeconds ?? (isStopped ? stoppedAtSeconds : undefined);
+  return {
+    ...concluded,
+    remarks: [...remarkOnExceptions(folder, allNodes, concluded), ...(concluded.remarks ?? [])],
+    ...(first === undefined ? {} : { firstViolationSeconds: first }),
+    ...(memory === undefined ? {} : { memory }),
+  };
+}
+
+/** Writes `results.json` and the report. */
+export async function storeResults(folder: RunFolder, records: RunRecords, results: Results): Promise<void> {
+  const { experiment, workload, check, history } = records;
+  await folder.writeJson('results', results);
+  const checks = allChecks(experiment, results);
+  const drawn = checks.flatMap(({ violations, allowed = [] }) => [...violations, ...allowed]);
+  const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.view.last }, drawn);
+  const allNodes = [...experiment.nodes, ...(experiment.laterNodes ?? [])];
+  const names = [...new Set([...allNodes, ...(await folder.logNames())])];
+  const logPaths = names.map((node) => ({ node, path: folder.logPath(node) }));
+  const logFiles = names.map((node) => ({ node, file: folder.logFile(node) }));
+  const describe = describerOf(workload);
+  const messages =
+    results.messages && (await excerptMessages(readJournal(folder.path), excerpt.history, checks));
+  await folder.writeReport(
+    renderReport({ experiment, results, ...excerpt, logs: logPaths, logFiles, describe, messages }),
+  );
+}
+
+/**
+ * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
+ * injected kinds count, or all of them if none was injected.
+ */
+function requiredKinds(experiment: ExperimentRecord, { faults }: RunView): readonly string[] {
+  const { nemeses, demandsEveryKind = false } = experiment;
+  if (demandsEveryKind) return nemeses;
+  const injected = faults.all.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
+  return injected.length === 0 ? nemeses : injected;
+}
+
+/** A label has no say in the verdict, so a `describe` that fails costs a warning and not the report. */
+function describerOf(workload: Workload | undefined): ReportInput['describe'] {
+  if (workload?.describe === undefined) return undefined;
+  let hasWarned = false;
+  return ({ invoke, completion = invoke }) => {
+    try {
+      const text: unknown = workload.describe?.(completedOperation(invoke, completion));
+      if (typeof text === 'string') return text;
+      throw new TypeError('it returned no string');
+    } catch (error) {
+      if (!hasWarned) warn(`describe() of the workload ${workload.name} failed: ${messageOf(error)}`);
+      hasWarned = true;
+      return '';
+    }
+  };
+}

@@ -1,0 +1,86 @@
+import { mkdir, mkdtemp, readlink, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
+
+import { parseInstant } from '../../../util/temporal.ts';
+import { defaultStore, listRuns, RunFolder } from './run-folder.ts';
+
+let root: string;
+
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'seaworthy-folders-'));
+});
+
+afterEach(async () => {
+  await rm(root, { recursive: true });
+});
+
+describe('defaultStore', () => {
+  it('is in the root of the workspace, from wherever in it', async () => {
+    await mkdir(join(root, 'packages', 'deep'), { recursive: true });
+    await writeFile(join(root, 'nx.json'), '{}');
+    expect(defaultStore(join(root, 'packages', 'deep'))).toBe(join(root, 'store'));
+    expect(defaultStore(root)).toBe(join(root, 'store'));
+  });
+
+  it('is in the folder itself where there is no workspace', () => {
+    expect(defaultStore(join(root, 'plain'))).toBe(join(root, 'plain', 'store'));
+  });
+});
+
+describe('RunFolder', () => {
+  const first = parseInstant('2026-03-01T11:30:00Z');
+  const second = parseInstant('2026-03-01T11:31:00Z');
+
+  it('names a store that exists but takes no further run', async () => {
+    // Permissions do not stop root; the limit of 4096 bytes on a path does.
+    const store = root.padEnd(4085, `/${'x'.repeat(99)}`);
+    await expect(RunFolder.create(store, 'a', first)).rejects.toMatchObject({ code: 'bad_arguments' });
+  });
+
+  it('names a file that it cannot write', async () => {
+    const writing = new RunFolder(join(root, 'gone')).writeReport('');
+    await expect(writing).rejects.toThrow(/^cannot write to .*index\.html/);
+  });
+
+  it('gives every run a folder of its own, even in the same moment', async () => {
+    const runs = [await RunFolder.create(root, 'a', first), await RunFolder.create(root, 'a', first)];
+    expect(new Set(runs.map(({ path }) => path)).size).toBe(2);
+  });
+
+  it('moves latest along by absolute links on Windows, as junctions need', async () => {
+    const { platform } = process;
+    onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
+    Object.defineProperty(process, 'platform', { value: 'win32' });
+    for (const instant of [first, second]) await (await RunFolder.create(root, 'a', instant)).becomeLatest();
+    expect(await readlink(join(root, 'latest'))).toContain(join(root, 'a', '20260301T113100.000Z'));
+    expect(await listRuns(root)).toHaveLength(2);
+  });
+
+  it('warns and goes on where latest cannot be made', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    await mkdir(join(root, 'latest'));
+    await (await RunFolder.create(root, 'a', first)).becomeLatest();
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('cannot point at this run'));
+  });
+
+  it.skipIf(process.platform === 'win32')('moves latest along', async () => {
+    for (const instant of [first, second]) await (await RunFolder.create(root, 'a', instant)).becomeLatest();
+    expect(await readlink(join(root, 'a', 'latest'))).toBe('20260301T113100.000Z');
+    expect(await readlink(join(root, 'latest'))).toBe(join('a', '20260301T113100.000Z'));
+  });
+
+  it('lists runs newest first, and nothing that is none', async () => {
+    await (await RunFolder.create(root, 'a', first)).becomeLatest();
+    await (await RunFolder.create(root, 'b', second)).becomeLatest();
+    await mkdir(join(root, 'b', 'notes'));
+    expect(await listRuns(root)).toEqual([
+      { name: 'b', run: '20260301T113100.000Z' },
+      { name: 'a', run: '20260301T113000.000Z' },
+    ]);
+    expect(await listRuns(join(root, 'nowhere'))).toEqual([]);
+  });
+});
