@@ -5,7 +5,6 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 
 import { compiledCode } from './compiled-code.ts';
-import { HEAVY } from './heavy-tests.ts';
 import { ProgressReporter } from './progress-reporter.ts';
 import { alias, longTimeouts, setupFiles, timeouts } from './vitest.ts';
 
@@ -22,32 +21,7 @@ const ORDER = [
   // These allocate many buffers, and collecting them is cheap while a worker has not yet loaded the server.
   /\/packages\/(?:storage-fs|transport-ws|core|replica|client|porcupine)\//,
   // These wait for processes. Started late, they would end the run with idle cores.
-  /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples)\.test\./,
-];
-
-/** Each of these takes over a minute of two shared cores for a few scenarios. They run nightly, whatever their kind. */
-const SLOW = [
-  'packages/chaos/src/runner/clients/network/client-network.cluster.test.ts',
-  'packages/chaos/src/runner/clients/network/client-network.docker.test.ts',
-  'packages/chaos/src/runner/environment/containers/compose/application.docker.test.ts',
-  'packages/chaos/src/runner/environment/containers/compose/example.docker.test.ts',
-  'packages/chaos/src/runner/environment/containers/compose/one-shot-services.docker.test.ts',
-  'packages/chaos/src/runner/environment/process/exits/container-exits.docker.test.ts',
-  'packages/chaos/src/runner/nemesis/faults/disk/power-loss.docker.test.ts',
-  'packages/chaos/src/seaworthy/live/live.browser.test.ts',
-  'packages/kv-server/src/e2e/client/slow-link.cluster.test.ts',
-  'packages/kv-server/src/e2e/copied.cluster.test.ts',
-  'packages/kv-server/src/e2e/growing.cluster.test.ts',
-  'packages/kv-server/src/e2e/moved.cluster.test.ts',
-  'packages/kv-server/src/e2e/rolled-back.cluster.test.ts',
-  'packages/kv-server/src/e2e/stateful-set.cluster.test.ts',
-  'packages/replica/src/digest/diverged.cluster.test.ts',
-  'tools/docs/manual-replicas.cluster.test.ts',
-  'tools/docs/site/site.browser.test.ts',
-  'tools/platforms/platforms.browser.test.ts',
-  'tools/release/all-in-one.package.test.ts',
-  'tools/release/module-formats.package.test.ts',
-  'tools/release/package-managers.package.test.ts',
+  /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples)(?:\.heavy)?\.test\./,
 ];
 
 class OrderedSequencer extends BaseSequencer {
@@ -69,6 +43,9 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
 
 /** Tests that talk only to loopback need no further authorities, and every Node.js that they start would parse them. */
 const env = { NODE_EXTRA_CA_CERTS: '' };
+
+/** Each of these takes over a minute of two shared cores for a few scenarios. They run nightly, whatever their kind. */
+const SLOW = named('*.slow.*');
 
 const secondTier = { ...longTimeouts, exclude: ['**/node_modules/**', ...SLOW] };
 
@@ -103,10 +80,11 @@ export default defineConfig({
         name: 'quick',
         ...firstTier,
         include: named('*'),
-        exclude: ['**/node_modules/**', ...named('*.*'), ...HEAVY],
+        exclude: ['**/node_modules/**', ...named('*.*')],
         sequence: { groupOrder: 2 },
       }),
-      project({ name: 'heavy', ...firstTier, include: HEAVY, sequence: { groupOrder: 2 } }),
+      // Each of these takes seven seconds or more of two shared cores, so `npm test` leaves them out.
+      project({ name: 'heavy', ...firstTier, include: named('*.heavy'), sequence: { groupOrder: 2 } }),
       project({
         name: 'integration',
         ...secondTier,

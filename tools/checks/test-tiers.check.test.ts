@@ -34,9 +34,9 @@ it('every test file is in exactly one tier', () => {
   expect(listed.map(({ file }) => resolve(file)).sort()).toEqual(testFilesIn(root).sort());
 });
 
-it('a test file is in the first tier unless its name has a kind', () => {
+it('a test file is in the project quick unless its name has a kind', () => {
   const hasKind = (file: string): boolean => basename(file).split('.').length > 3;
-  expect(listed.filter(({ file, projectName }) => hasKind(file) === isFirstTier(projectName))).toEqual([]);
+  expect(listed.filter(({ file, projectName }) => hasKind(file) === (projectName === 'quick'))).toEqual([]);
 });
 
 it('no test of the first tier needs a browser or containers', () => {
@@ -48,5 +48,5 @@ it('no test of the first tier needs a browser or containers', () => {
 it('the manual names every kind', () => {
   const page = readFileSync(join(root, 'docs/internals/testing.md'), 'utf8');
   const kinds = new Set(listed.flatMap(({ file }) => basename(file).split('.').slice(1, -2)));
-  expect([...kinds].filter((kind) => !page.includes(`\`*.${kind}.test`))).toEqual([]);
+  expect([...kinds].filter((kind) => !page.includes(`\`*.${kind}.`))).toEqual([]);
 });

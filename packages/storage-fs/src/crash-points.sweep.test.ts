@@ -1,3 +1,3 @@
 import { fullSweep } from '@seaworthy/test-support';
 
-await fullSweep(() => import('./crash-points.test.ts'));
+await fullSweep(() => import('./crash-points.heavy.test.ts'));

@@ -1,3 +1,3 @@
 import { fullSweep } from '@seaworthy/test-support';
 
-await fullSweep(() => import('./every-bit.test.ts'));
+await fullSweep(() => import('./every-bit.heavy.test.ts'));

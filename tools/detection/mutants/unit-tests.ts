@@ -55,7 +55,8 @@ export class UnitTests {
   async detectNearby(changed: Changed): Promise<TestCatch | null> {
     const [owner = '', ...parts] = changed.file.split('/');
     const { dir, name } = posix.parse(parts.join('/'));
-    const own = await this.#detectIn(owner, ['run', `${dir}/${name}.test.ts`], changed);
+    const files = ['', '.heavy'].map((kind) => `${dir}/${name}${kind}.test.ts`);
+    const own = await this.#detectIn(owner, ['run', ...files], changed);
     return own ?? (await this.#detectIn(owner, ['run', `${dir}/`], changed));
   }
 

@@ -1,3 +1,3 @@
 import { fullSweep } from '@seaworthy/test-support';
 
-await fullSweep(() => import('./simulation.test.ts'));
+await fullSweep(() => import('./simulation.heavy.test.ts'));
