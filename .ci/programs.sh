@@ -104,7 +104,7 @@ once() {
 
 # A warning, or with CI_REQUIRE_PROGRAMS a step that fails.
 required_on_request() {
-  if [ -n "${CI_REQUIRE_PROGRAMS:-}" ]; then step "$@"; else "${@:2}"; fi
+  if [ -n "${CI_REQUIRE_PROGRAMS:-}" ]; then setup_step "$@"; else "${@:2}"; fi
 }
 
 need_programs() {

@@ -23,9 +23,19 @@ explain() {
 }
 
 # step NAME COMMAND…: runs a step with its output in a file, and counts the tests it reports, or the step itself.
-step() {
-  local name=$1 log="$logs/${1// /-}.log" begin=$SECONDS ok=1
-  shift
+step() { run_step all "$@"; }
+# The same for a step that does not read the manual, and for one that must run every time; see passed.sh.
+code_step() { run_step code "$@"; }
+setup_step() { run_step none "$@"; }
+
+run_step() {
+  local inputs=$1 name=$2 log="$logs/${2// /-}.log" begin=$SECONDS ok=1 record
+  shift 2
+  if record=$(record_of "$inputs" "$name") && [ -e "$record" ]; then
+    echo '1 0' >>"$counts"
+    echo "passed earlier: $name"
+    return
+  fi
   SEAWORTHY_TEST_RESULTS=${log%.log}.json "$@" >"$log" 2>&1 </dev/null || ok=0
   local plain tests_passed tests_failed
   plain=$(sed 's/\x1b\[[0-9;]*m//g' "$log")
@@ -41,7 +51,8 @@ step() {
   elif [ "$name" = 'chaos in containers' ]; then
     sed -n '/^\(VALID\|INVALID\|UNKNOWN\)/,/^Report:/p' <<<"$plain"
   fi
-  [ $ok -eq 1 ]
+  [ $ok -eq 1 ] || return
+  record_pass "$record" "$inputs" "$name"
 }
 
 check_skipped() {

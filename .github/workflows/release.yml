@@ -89,14 +89,13 @@ jobs:
       - run: npm ci
       - run: npx nx run tools:write-address
       - run: npm run build
-      # npm tries trusted publishing first, and uses the token, if there is one, only when that fails.
+      # Trusted publishing needs no token, only `id-token: write`.
       - name: Publish the packages, and a prerelease as next
         run: |
           tag=latest
           [[ $GITHUB_REF_NAME != *-* ]] || tag=next
           npx nx release publish --tag "$tag"
         env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
           NPM_CONFIG_PROVENANCE: true
       - run: |
           awk -v title="## ${GITHUB_REF_NAME#v}" '/^## / { inside = ($0 == title); next } inside' CHANGELOG.md > notes.md

@@ -11,8 +11,12 @@ import { unreleasedNotes, withRelease } from './release-notes.mjs';
 
 const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [--dry-run] [--skip-tests]
 
+A step of the tests that has passed for these files is not repeated, so the command can be interrupted.
+
   --dry-run      builds, tests and prints the notes: no file, commit or tag changes
   --skip-tests   leaves out CI, the rolling upgrade and the comparison of speed, for a commit that has passed them`;
+
+const STAGES = ['check', 'unit', 'integration', 'system', 'nightly', 'release'];
 
 /** What precedes the version in the files that nx does not know. The manifest is edited as the chart would render it. */
 const VERSIONED = {
@@ -62,13 +66,8 @@ async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
   const changelog = existsSync('CHANGELOG.md') ? readFileSync('CHANGELOG.md', 'utf8') : '';
   const notes = unreleasedNotes(changelog);
 
-  show('npm', 'run', 'build');
-  if (!skipTests) {
-    show('bash', '.ci/run');
-    show('bash', '.ci/run', 'nightly');
-    show('node', 'tools/scenarios/upgrade.mjs');
-    show('node', 'tools/bench/commands/check.mjs');
-  }
+  if (skipTests) show('npm', 'run', 'build');
+  else show('env', 'CI_RESUME=1', 'bash', '.ci/run', ...STAGES);
 
   const { workspaceVersion: version } = await releaseVersion({
     specifier: bump,

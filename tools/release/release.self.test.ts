@@ -62,16 +62,16 @@ it.each(['0.0.1', CURRENT])('refuses the version %s, which is not newer', async 
   await expect(release(['--bump', version])).rejects.toThrow(`expected a version after ${CURRENT}`);
 });
 
-it('stops before it writes anything if the rolling upgrade fails', async () => {
+it('stops before it writes anything if a test fails', async () => {
   await writeNotes();
-  await expect(release([], { UPGRADE_EXIT_CODE: '1' })).rejects.toThrow('upgrade.mjs');
+  await expect(release([], { CI_EXIT_CODE: '1' })).rejects.toThrow('.ci/run');
   expect(await git('status', '--porcelain')).toBe('');
 });
 
 it('rehearses a release, and makes it', async () => {
   await writeNotes();
   const rehearsal = await release(['--dry-run']);
-  expect(rehearsal.match(STUB_OUTPUT)).toEqual(['build', 'ci', 'ci nightly', 'upgrade', 'speed']);
+  expect(rehearsal.match(STUB_OUTPUT)).toEqual(['CI_RESUME=1 check unit integration system nightly release']);
   expect(rehearsal).toContain(NOTES);
   expect(rehearsal).toContain(`this becomes v${NEXT}`);
   expect(await git('status', '--porcelain')).toBe('');
@@ -143,19 +143,10 @@ async function reuseBuild(): Promise<void> {
   );
 }
 
-/** Replaces the long checks, which include this test, by programs that print their names. */
+/** Replaces the long checks, which include this test, by a script that prints its stages. */
 async function stubChecks(): Promise<void> {
-  const stubs = {
-    '.ci/run': 'echo stub: ci "$@"',
-    'tools/scenarios/upgrade.mjs':
-      "console.log('stub: upgrade'); process.exitCode = process.env.UPGRADE_EXIT_CODE;",
-    'tools/bench/commands/check.mjs': "console.log('stub: speed');",
-  };
-  // Removing a missing file fails, so a stub cannot hide that its program has moved.
-  for (const [file, text] of Object.entries(stubs)) {
-    await rm(join(repository, file));
-    await writeFile(join(repository, file), text);
-  }
+  const script = 'echo "stub: CI_RESUME=$CI_RESUME $*"; exit "${CI_EXIT_CODE:-0}"';
+  await writeFile(join(repository, '.ci/run'), script);
 }
 
 async function writeNotes(): Promise<void> {

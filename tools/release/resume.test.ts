@@ -1,0 +1,61 @@
+import { execFile } from 'node:child_process';
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+
+const CI = fileURLToPath(new URL('../../.ci', import.meta.url));
+const STEPS = 'setup_step build true; step tests true; code_step chaos true';
+
+let scratch: string;
+
+async function shell(script: string, resume = '1'): Promise<string> {
+  const env = { ...process.env, CI_RESUME: resume, scratch, logs: scratch, scripts: CI };
+  return (await promisify(execFile)('bash', ['-c', script], { cwd: join(scratch, 'clone'), env })).stdout;
+}
+
+/** The names of the steps that were not left out. */
+async function perform(steps: string, resume?: string): Promise<string[]> {
+  const output = await shell(`source "$scripts/passed.sh"; source "$scripts/steps.sh"; ${steps}; :`, resume);
+  return output.match(/(?<=^(?:ok|FAILED): )\w+/gm) ?? [];
+}
+
+const commit = (file: string): string =>
+  `echo more >>${file} && git add . && git -c user.name=n -c user.email=e -c commit.gpgsign=false commit -qm more`;
+
+describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
+  beforeEach(async () => {
+    scratch = await mkdtemp(join(tmpdir(), 'seaworthy-resume-'));
+    await mkdir(join(scratch, 'clone', 'docs'), { recursive: true });
+    await shell(`git init -q && ${commit('code.ts')}`);
+  });
+  afterEach(() => rm(scratch, { recursive: true, force: true }));
+
+  it('run again only if they have failed, or prepare the others', async () => {
+    expect(await perform('step tests false; code_step chaos true')).toEqual(['tests', 'chaos']);
+    expect(await perform(STEPS)).toEqual(['build', 'tests']);
+    expect(await perform(STEPS)).toEqual(['build']);
+    expect(await perform(STEPS, '')).toEqual(['build', 'tests', 'chaos']);
+  });
+
+  it.each([
+    ['README.md', ['build', 'tests']],
+    ['docs/picture.png', ['build', 'tests']],
+    ['code.ts', ['build', 'tests', 'chaos']],
+  ])('run again if they read %s, which has changed', async (file, expected) => {
+    await perform(STEPS);
+    await shell(commit(file));
+    expect(await perform(STEPS)).toEqual(expected);
+  });
+
+  it('count for nothing while files are not committed, or change during a step', async () => {
+    await perform(`step tests bash -c '${commit('code.ts')}'`);
+    await shell('git reset -q --hard HEAD~1');
+    expect(await perform(STEPS)).toEqual(['build', 'tests', 'chaos']);
+    await writeFile(join(scratch, 'clone', 'new.ts'), '');
+    expect(await perform(STEPS)).toEqual(['build', 'tests', 'chaos']);
+  });
+});
