@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
-import { LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT, TESTING_MAY_IMPORT } from './imports.js';
+import { IMPORTERS, LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT, TESTING_MAY_IMPORT } from './imports.js';
 import { layersRule } from './layers.js';
 
 const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**'];
@@ -123,7 +123,11 @@ const layered = Object.entries(LAYERS).map(([name, layers]) => ({
   rules: {
     'seaworthy/layers': [
       'error',
-      { root: fileURLToPath(new URL(`../packages/${name}/src`, import.meta.url)), layers },
+      {
+        root: fileURLToPath(new URL(`../packages/${name}/src`, import.meta.url)),
+        layers,
+        importers: IMPORTERS[name],
+      },
     ],
   },
 }));

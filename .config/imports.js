@@ -111,9 +111,22 @@ export const LAYERS = {
     'runner/nemesis/interface',
     'runner/view',
     ['runner/checkers', 'runner/generators', 'runner/clients'],
-    'runner/compat/stored',
     ['runner/environment', 'runner/history'],
     'util',
     ['errors.ts', 'version.ts'],
   ],
+};
+
+/** The only files that may import a layer. Older forms are upgraded where they enter, so nothing else needs to know them. */
+export const IMPORTERS = {
+  chaos: {
+    'runner/compat': [
+      'index.ts',
+      'runner/report/render-report.ts',
+      'runner/run/run-experiment.ts',
+      'runner/run/setup/check-experiment.ts',
+      'runner/verdict/history-check.ts',
+      'seaworthy/ordered-keys/checker/operations.ts',
+    ],
+  },
 };

@@ -81,12 +81,10 @@ export { httpStatus } from './seaworthy/system/status.ts';
 export { naiveSystem } from './seaworthy/naive/naive-system.ts';
 
 export { plannedNemesis, type PlannedNemesisOptions } from './runner/compat/planned-nemesis.ts';
+export { FAULT_GROUPS, FAULT_KINDS, type FaultKind } from './runner/nemesis/faults/kinds.ts';
 export {
-  FAULT_GROUPS,
-  FAULT_KINDS,
   planFaults,
   type FaultAction,
-  type FaultKind,
   type PlannedFault,
   type PlanOptions,
   type Target,
@@ -147,7 +145,7 @@ export {
   type ModelName,
 } from './runner/verdict/linearizability.ts';
 export { checkKeys, type KeysCheckInput } from './seaworthy/ordered-keys/checker/check-keys.ts';
-export type { KeysCheck, KeysResults, KeysViolation } from './runner/compat/keys-results.ts';
+export type { KeysCheck, KeysResults, KeysViolation } from './runner/verdict/keys-results.ts';
 export { checkInvariants } from './seaworthy/system/raft-log/invariants.ts';
 export { parseNodeLog, type NodeLog, type RaftEvent } from './seaworthy/system/raft-log/node-log.ts';
 export { checkRun, type RunCheckInput } from './seaworthy/system/check-run.ts';

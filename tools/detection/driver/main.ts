@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 
 import { FAULTS } from '../../../packages/chaos/src/runner/nemesis/faults/index.ts';
-import { isSequence } from '../../../packages/chaos/src/runner/nemesis/planning/planner.ts';
+import { isSequence } from '../../../packages/chaos/src/runner/nemesis/interface/fault.ts';
 import { defaultStore } from '../../../packages/chaos/src/runner/run/storing/run-folder.ts';
 import { WITHOUT, WORKLOAD_HEURISTICS } from '../../../packages/chaos/src/util/heuristics.ts';
 import { applicationSubjects } from '../applications/subjects.ts';

@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 
+import { policyOf } from '../runner/nemesis/interface/policy.ts';
+import type { RunSettings } from './options.ts';
 import { seaworthyExperiment } from './seaworthy-experiment.ts';
 
 it.each([
@@ -10,4 +12,18 @@ it.each([
   [{ operators: true }, undefined],
 ] as const)('with the settings %o, tolerates %s failed nodes', (settings, tolerates) => {
   expect(seaworthyExperiment(settings, 1).tolerates).toBe(tolerates);
+});
+
+it.each<[RunSettings, boolean]>([
+  [{}, true],
+  [{ nodes: 3, waive: ['durability'] }, true],
+  [{ timeLimit: 60 }, false],
+  [{ interval: 5 }, false],
+  [{ thorough: true }, false],
+  [{ nemesis: ['kill'] }, false],
+  [{ operators: true }, false],
+  [{ system: 'naive' }, false],
+])('with the settings %o, the policy to stop at the first violation is %s', (settings, stops) => {
+  const experiment = seaworthyExperiment(settings, 1);
+  expect(policyOf(experiment.nemesis?.mode, experiment).stopsAtFirstViolation).toBe(stops);
 });

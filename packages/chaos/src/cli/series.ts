@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Environment } from '../runner/environment/environment.ts';
 import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
+import { policyOf } from '../runner/nemesis/interface/policy.ts';
 import type { SecondInstance } from '../runner/run/load/second-instance.ts';
 import { needsChecker } from '../runner/run/load/work-probes.ts';
 import type { Output } from '../runner/run/output/progress.ts';
@@ -115,7 +116,9 @@ export class SeriesRunner {
     const options = {
       store: resolve(settings.store ?? defaultStore(startFolder())),
       keepData: settings.keep ?? false,
-      stopAtFirstViolation: (ofShrinking ?? settings).stopAtFirstViolation ?? isDefaultRun(series),
+      stopAtFirstViolation:
+        (ofShrinking ?? settings).stopAtFirstViolation ??
+        policyOf(plain.nemesis?.mode, plain).stopsAtFirstViolation,
       command: (environment: Environment, directory: string) =>
         commandFor(
           ofShrinking ? { ...ofShrinking, plan: directory } : repeating(settings, plain, environment),
@@ -157,21 +160,6 @@ export async function experimentOf(
       : toExperiment(test, plan?.seed ?? seed, plan);
   checkExperiment(experiment);
   return plan === undefined ? experiment : following(plan, experiment);
-}
-
-/** Whether it is the run of `chaos:test`, whose user waits for the verdict. */
-function isDefaultRun({ test, settings }: Series): boolean {
-  const {
-    system = 'seaworthy',
-    timeLimit,
-    nemesis,
-    interval,
-    plan,
-    operators = false,
-    thorough = false,
-  } = settings;
-  const hasOwnSchedule = (timeLimit ?? nemesis ?? interval ?? plan) !== undefined || operators || thorough;
-  return test === undefined && system === 'seaworthy' && !hasOwnSchedule;
 }
 
 /** A run of Seaworthy, also one from a test file, records the feed of the live page as well. */

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 
-import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
-import { phaseOf } from '../compat/stored/phases.ts';
 import { showValue } from '../../util/show-value.ts';
+import { OperationPairing, type CompletedOperation } from '../history/completed-operation.ts';
+import { phaseOf } from '../history/run-notes.ts';
 import type { Checker, CheckerViolation, ReportedResult, ReportedViolation } from './checker.ts';
 import { Findings } from './findings.ts';
 import { violationSchema } from './violation-schema.ts';

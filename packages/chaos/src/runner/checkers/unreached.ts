@@ -1,6 +1,6 @@
-import { hasEffect } from '../compat/stored/fault-names.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { FaultRecord, HistoryEvent } from '../history/event.ts';
+import { hasEffect } from '../history/fault-record.ts';
 
 const REFUSED = /ECONNREFUSED|connection refused/i;
 /** A refusal comes at once. An operation that took longer may have made an earlier attempt that reached a node. */

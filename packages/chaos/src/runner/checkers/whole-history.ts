@@ -1,7 +1,6 @@
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import { OperationPairing } from '../history/completed-operation.ts';
-import { phaseOf } from '../compat/stored/phases.ts';
-import { noteOf, type RunStart } from '../history/run-notes.ts';
+import { noteOf, phaseOf, type RunStart } from '../history/run-notes.ts';
 import type { Checker, CheckerResult } from './checker.ts';
 
 export interface WholeHistory {

@@ -3,11 +3,12 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ChaosError } from '../../errors.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { FaultRecord } from '../history/event.ts';
+import { FAULT_KINDS, type FaultKind } from '../nemesis/faults/kinds.ts';
 import { LEADER, one, play, type Line } from '../nemesis/testing/play.test.support.ts';
 import { ScriptedEnvironment } from '../nemesis/testing/scripted-environment.test.support.ts';
 import { ScriptedMembers } from '../nemesis/testing/scripted-members.test.support.ts';
 import { plannedNemesis } from './planned-nemesis.ts';
-import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
+import { planFaults, type PlannedFault } from './schedule.ts';
 
 useVirtualTime();
 

@@ -1,10 +1,11 @@
 import { FAULTS, faultsNamed } from '../nemesis/faults/index.ts';
+import { FAULT_KINDS } from '../nemesis/faults/kinds.ts';
 import { followPlan, requiredKinds } from '../nemesis/follow-plan.ts';
 import { toPlay, type Plan } from '../nemesis/interface/fault-plan.ts';
 import type { Nemesis } from '../nemesis/interface/nemesis.ts';
 import { fitPlan, scheduleBy } from '../nemesis/planning/fit-plan.ts';
 import { planByRank } from './ranked-planner.ts';
-import { FAULT_KINDS, requestOf, type PlannedFault } from './schedule.ts';
+import { requestOf, type PlannedFault } from './schedule.ts';
 
 export interface PlannedNemesisOptions {
   /** How often a kind of fault that was refused or left no evidence is tried again after the plan. Default 2. */

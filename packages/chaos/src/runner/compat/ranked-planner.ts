@@ -2,20 +2,19 @@
 import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../util/random.ts';
+import { sum } from '../../util/sum.ts';
 import type { ScheduledFault } from '../nemesis/interface/fault-plan.ts';
 import type { Fault, PlanContext } from '../nemesis/interface/fault.ts';
 import { shuffle } from '../nemesis/interface/shuffle.ts';
+import { INTERVAL_MS, slotsOf, spreadSlots } from '../nemesis/planning/lengths.ts';
 import {
   assignTimes,
   hasNodesFor,
-  INTERVAL_MS,
   LEAD_MS,
-  slotsOf,
-  sum,
   TAIL_MS,
   type TimetableOptions,
-  type UnscheduledFault,
 } from '../nemesis/planning/timetable.ts';
+import { joinEverySecond, type UnscheduledFault } from '../nemesis/planning/windows.ts';
 
 /** The faults of a full schedule, by priority: a short schedule has only the first of these. */
 const CORE: readonly { readonly kind: string; readonly preset?: PlanContext['preset'] }[] = [
@@ -38,7 +37,8 @@ export function planByRank(among: readonly Fault[], options: TimetableOptions): 
   const random = new SeededRandom(options.seed);
   const faults = among.filter((fault) => hasNodesFor(fault, options));
   const unscheduled = choose(faults, slots(options.durationMs - LEAD_MS - TAIL_MS), random);
-  return assignTimes(shuffle(unscheduled, random), faults, options, random);
+  const windows = joinEverySecond(shuffle(unscheduled, random), faults, options.overlap ?? 1, random);
+  return assignTimes(spreadSlots(windows, options, random), options, random);
 }
 
 function slots(usableMs: number): number {

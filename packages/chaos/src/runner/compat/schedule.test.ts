@@ -2,10 +2,11 @@ import fc from 'fast-check';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { faultsNamed } from '../nemesis/faults/index.ts';
+import { FAULT_KINDS, type FaultKind } from '../nemesis/faults/kinds.ts';
 import { lackingTime } from '../nemesis/planning/fit-plan.ts';
 import type { TimetableOptions } from '../nemesis/planning/timetable.ts';
 import { planByRank } from './ranked-planner.ts';
-import { FAULT_KINDS, planFaults, type FaultKind, type PlannedFault } from './schedule.ts';
+import { planFaults, type PlannedFault } from './schedule.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const seeds = fc.integer({ min: 0, max: 2 ** 32 - 1 });

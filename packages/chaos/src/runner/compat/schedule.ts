@@ -4,6 +4,7 @@ import { ChaosError } from '../../errors.ts';
 import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
 import type { ClockSetting } from '../environment/environment.ts';
 import { faultsNamed } from '../nemesis/faults/index.ts';
+import { FAULT_KINDS, type FaultKind } from '../nemesis/faults/kinds.ts';
 import type { OneWay } from '../nemesis/faults/network/grudge.ts';
 import type { LeftOutFault } from '../nemesis/interface/fault-plan.ts';
 import type { Target } from '../nemesis/interface/fault.ts';
@@ -12,30 +13,6 @@ import type { TimetableOptions } from '../nemesis/planning/timetable.ts';
 import { planByRank } from './ranked-planner.ts';
 
 export type { Target };
-
-/** The kinds that {@link planFaults} plans by default. `nemesis()` knows more. */
-export const FAULT_KINDS = [
-  'partition-halves',
-  'partition-one',
-  'partition-leader',
-  'partition-majorities-ring',
-  'partition-one-way',
-  'kill',
-  'pause',
-  'clock-jump',
-  'clock-drift',
-  'member-add',
-  'member-remove',
-  'member-replace',
-  'member-empty',
-] as const;
-
-export type FaultKind = (typeof FAULT_KINDS)[number];
-
-/** Names for many kinds at once. */
-export const FAULT_GROUPS: Readonly<Record<'membership', readonly FaultKind[]>> = {
-  membership: FAULT_KINDS.filter((kind) => kind.startsWith('member-')),
-};
 
 export type FaultAction =
   | { readonly kind: 'partition-halves' | 'partition-majorities-ring'; readonly order: readonly string[] }

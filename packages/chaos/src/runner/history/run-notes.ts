@@ -91,3 +91,9 @@ export interface FinalState {
 export function noteOf(event: HistoryEvent): NoteRecord | undefined {
   return event.process === 'nemesis' && event.f === 'note' ? (event.value as NoteRecord) : undefined;
 }
+
+/** The phase that begins with the event, if one does. */
+export function phaseOf(event: HistoryEvent): Phase | undefined {
+  const note = noteOf(event);
+  return note?.kind === 'phase' ? note.phase : undefined;
+}

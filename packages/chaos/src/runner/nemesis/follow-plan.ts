@@ -4,12 +4,13 @@ import type { Environment } from '../environment/environment.ts';
 import { toScheduled, type Plan } from './interface/fault-plan.ts';
 import type { Fault } from './interface/fault.ts';
 import { OVERTIME_MS, type Nemesis, type RunParameters } from './interface/nemesis.ts';
+import { policyOf, type Policy } from './interface/policy.ts';
 import { preflight } from './planning/preflight.ts';
 import { FailoverWatch } from './playing/failover.ts';
 import { recordSkipped } from './playing/injector.ts';
 import { playPlan } from './playing/play-plan.ts';
 
-export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'isDefault' | 'depth'> {
+export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'mode'> {
   /** Every fault that a plan may have. */
   readonly faults: readonly Fault[];
   /** Those that a plan for this system may have. Default: all. */
@@ -17,9 +18,14 @@ export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'isDe
   readonly repeats: number;
   /** Whether faults wait for failovers and restarts, and overlapping ones prefer different nodes. */
   readonly reacts: boolean;
-  readonly isStrict?: boolean;
   /** Called once for each environment. `run` is missing if the nemesis is used outside `runExperiment`. */
-  plan(environment: Environment, run: RunParameters | undefined): Promise<Plan>;
+  plan(environment: Environment, run: RunParameters | undefined, policy: Policy): Promise<Plan>;
+}
+
+interface PlannedRun {
+  readonly plan: Promise<Plan>;
+  readonly policy: Policy;
+  readonly callTimeoutMs: number | undefined;
 }
 
 /** The kinds that must take effect. */
@@ -34,22 +40,24 @@ export function requiredKinds({ faults, leftOut, named }: Plan): string[] {
 
 /** A nemesis that plans once the nodes run, and then follows that plan. */
 export function followPlan(source: PlanSource): Nemesis {
-  const { names, facilities = [], faults, repeats, reacts, isDefault = false, isStrict = false } = source;
-  const { depth } = source;
-  const isThorough = depth === 'thorough';
+  const { names, facilities = [], faults, repeats, reacts, mode } = source;
+  const isThorough = mode?.isThorough === true;
   const overtimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'limited'];
   const openEndedOvertimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'openEnded'];
-  const runs = new WeakMap<Environment, { plan: Promise<Plan>; run: RunParameters | undefined }>();
-  const planFor = (environment: Environment, run?: RunParameters): Promise<Plan> => {
-    if (run !== undefined || !runs.has(environment))
-      runs.set(environment, { plan: source.plan(environment, run), run });
-    return runs.get(environment)?.plan as Promise<Plan>;
+  const runs = new WeakMap<Environment, PlannedRun>();
+  const planFor = (environment: Environment, run?: RunParameters): PlannedRun => {
+    if (run !== undefined || !runs.has(environment)) {
+      const policy = policyOf(mode, run);
+      const plan = source.plan(environment, run, policy);
+      runs.set(environment, { plan, policy, callTimeoutMs: run?.callTimeoutMs });
+    }
+    return runs.get(environment) as PlannedRun;
   };
   return {
     names,
     facilities,
-    isDefault,
-    depth,
+    isDefault: mode?.faults === 'default' && mode.isStrict !== true,
+    mode,
     overtimeMs,
     openEndedOvertimeMs,
     preflight: (environment) =>
@@ -58,21 +66,22 @@ export function followPlan(source: PlanSource): Nemesis {
         environment,
       ),
     planIn: async (environment, run) => {
-      const plan = await planFor(environment, run);
+      const { plan: drawn, policy } = planFor(environment, run);
+      const plan = await drawn;
       return {
         seed: run.seed,
         // A run that follows the plan names services, and not their replicas.
         nodes: [...new Set(environment.nodes.map(({ id, service = id }) => service))],
         timeLimitSeconds: Math.max(
           run.timeLimitSeconds,
-          run.isOpenEnded === true ? (plan.durationMs ?? 0) / 1000 : 0,
+          policy.extendsTime ? (plan.durationMs ?? 0) / 1000 : 0,
         ),
         ...(isThorough && { isThorough }),
         faults: plan.faults.map(toScheduled),
         leftOut: plan.leftOut.filter(({ kind }) => !plan.named.includes(kind)),
       };
     },
-    namesIn: async (environment) => requiredKinds(await planFor(environment)),
+    namesIn: async (environment) => requiredKinds(await planFor(environment).plan),
     run: async (context) => {
       const {
         environment,
@@ -83,15 +92,8 @@ export function followPlan(source: PlanSource): Nemesis {
         beforeFault,
         timeLimitMs = Infinity,
       } = context;
-      const {
-        faults: planned,
-        leftOut,
-        named,
-        isPaced = false,
-        isStored = false,
-        gapMs,
-      } = await planFor(environment);
-      const { callTimeoutMs, isOpenEnded = false } = runs.get(environment)?.run ?? {};
+      const { plan, policy, callTimeoutMs } = planFor(environment);
+      const { faults: planned, leftOut, named, isStored = false, gapMs } = await plan;
       if (planned.length === 0 && leftOut.some(({ kind }) => !named.includes(kind)))
         throw new ChaosError(
           'fault_unsupported',
@@ -111,16 +113,16 @@ export function followPlan(source: PlanSource): Nemesis {
         signal,
         run,
         beforeFault,
-        plan: { faults: inTime, named, isPaced, isStored, gapMs },
+        plan: { faults: inTime, named, isStored, gapMs },
         faults,
         sink,
         repeats,
-        isStrict,
+        policy,
         spreads: reacts,
         awaitsRestart: reacts,
         failover: reacts ? new FailoverWatch(context) : undefined,
-        untilMs: timeLimitMs + (isOpenEnded ? openEndedOvertimeMs : overtimeMs),
-        ...(isThorough && !isOpenEnded && !isStored && { lastStartMs: timeLimitMs }),
+        untilMs: timeLimitMs + (policy.extendsTime ? openEndedOvertimeMs : overtimeMs),
+        ...(policy.endsAtLimit && { lastStartMs: timeLimitMs }),
         callTimeoutMs,
       });
     },

@@ -1,8 +1,8 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { WITHOUT } from '../../util/heuristics.ts';
-import { FAULT_KINDS } from '../compat/schedule.ts';
 import type { Environment } from '../environment/environment.ts';
+import { FAULT_KINDS } from './faults/kinds.ts';
 import type { FaultPlan } from './interface/fault-plan.ts';
 import type { Target } from './interface/fault.ts';
 import type { RunParameters } from './interface/nemesis.ts';

@@ -13,11 +13,10 @@ import { parseFaultPlan, toPlay, type FaultPlan } from './interface/fault-plan.t
 import type { Fault } from './interface/fault.ts';
 import type { Nemesis, RunParameters } from './interface/nemesis.ts';
 import { peersOf, targetsOf } from './interface/nodes.ts';
-import { fitPlan, scheduleBy, type FittedPlan, type Planner } from './planning/fit-plan.ts';
-import { NOT_CHOSEN, schedulePaced } from './planning/paced-plan.ts';
-import { durationOfOpenRun, planFromGoals } from './planning/planner.ts';
+import type { NemesisMode, Policy } from './interface/policy.ts';
+import { fitPlan, type FittedPlan } from './planning/fit-plan.ts';
+import { NOT_CHOSEN, scheduleFromGoals } from './planning/schedule.ts';
 import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from './planning/select-faults.ts';
-import { scheduleThorough } from './planning/thorough-plan.ts';
 
 export interface NemesisOptions {
   /**
@@ -56,7 +55,7 @@ const schema = z.strictObject({
 
 /** Makes a nemesis that injects these faults on a seeded schedule. Throws `bad_arguments` if an option is invalid. */
 export function nemesis(options: NemesisOptions = {}): Nemesis {
-  const made = makeNemesis(options, { isStrict: false });
+  const made = makeNemesis(options);
   return { ...made, following: (plan) => nemesis({ ...options, plan }) };
 }
 
@@ -73,32 +72,32 @@ function notThorough(): ChaosError {
   );
 }
 
-interface Mode {
-  /** The system is known to feel every default fault that fits, and to recover from each by itself. */
-  readonly isStrict: boolean;
-  readonly isThorough?: boolean;
-}
-
-export function makeNemesis(options: NemesisOptions, { isStrict, isThorough = false }: Mode): Nemesis {
+export function makeNemesis(
+  options: NemesisOptions,
+  traits: Pick<NemesisMode, 'isStrict' | 'isThorough'> = {},
+): Nemesis {
   const { except, overlap, ...given } = parseDefinition('nemesis', schema, options);
-  const selection = selectFaults(options.faults, except, { isThorough, isStrict });
+  const selection = selectFaults(options.faults, except, traits);
   const { faults, named, groups } = selection;
   if (options.plan !== undefined) return replay(parseFaultPlan('nemesis.plan', options.plan), faults);
-  const isDefault = options.faults === undefined;
+  const listsFaults = options.faults !== undefined;
   const faultsIn = (environment: Environment, run?: RunParameters): readonly Fault[] =>
-    isDefault ? suitedTo(environment, faults, run?.application) : faults;
+    listsFaults ? faults : suitedTo(environment, faults, run?.application);
   const made = followPlan({
-    depth: isThorough ? 'thorough' : isDefault ? 'default' : undefined,
+    mode: {
+      ...traits,
+      faults: listsFaults ? 'listed' : 'default',
+      hasInterval: given.intervalMs !== undefined,
+      hasTimeLimit: given.timeLimitSeconds !== undefined,
+    },
     names: faults.map(({ name }) => name),
-    isDefault: isDefault && !isStrict,
-    isStrict,
     // The group `single` must not change how the nodes store data or read clocks.
-    facilities: facilitiesOf(isDefault ? faults : [...named, ...groups.flat()]),
+    facilities: facilitiesOf(listsFaults ? [...named, ...groups.flat()] : faults),
     faults,
     faultsIn,
     repeats: REPEATS,
     reacts: true,
-    plan: async (environment, run) => {
+    plan: async (environment, run, policy) => {
       const { seed = run?.seed, timeLimitSeconds = run?.timeLimitSeconds } = given;
       if (seed === undefined || timeLimitSeconds === undefined)
         throw new ChaosError(
@@ -106,7 +105,9 @@ export function makeNemesis(options: NemesisOptions, { isStrict, isThorough = fa
           'nemesis: needs `seed` and `timeLimitSeconds`, or a call of planIn()',
         );
       const { electionTimeoutMs = 500, leadership = 'elected' } = environment.system;
-      const { keepsMajority, isOpenEnded = false } = run ?? {};
+      const stretch =
+        (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs;
+      const gapMs = policy.gaps === 'interval' ? stretch * DEFAULTS.intervalMs : undefined;
       const planner = {
         seed,
         nodes: targetsOf(environment),
@@ -114,54 +115,38 @@ export function makeNemesis(options: NemesisOptions, { isStrict, isThorough = fa
         durationMs: timeLimitSeconds * 1000,
         electionTimeoutMs,
         overlap,
-        stretch:
-          (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs,
+        stretch,
+        gapMs,
         leadership: guessesLeader(environment) ? ('guessed' as const) : leadership,
-        listsFaults: !isDefault,
+        listsFaults,
         // Maelstrom's partitions last from no time to twice the interval.
         hasUnevenLengths: environment.relay !== undefined,
         application: run?.application,
-        isOpenEnded,
-        isThorough,
+        policy,
         named: [named, groups.flat()],
         callTimeoutMs: run?.callTimeoutMs,
       };
-      const needed = isDefault
-        ? await withoutFallbacks(faultsIn(environment, run), environment, run?.callTimeoutMs)
-        : faults;
+      const needed = listsFaults
+        ? faults
+        : await withoutFallbacks(faultsIn(environment, run), environment, run?.callTimeoutMs);
       const allowed = needed.map((fault) => {
         const obstacle = selection.harsh.includes(fault)
-          ? obstacleOfDefault(fault, environment, keepsMajority)
+          ? obstacleOfDefault(fault, environment, run?.keepsMajority)
           : undefined;
         return obstacle === undefined ? fault : { ...fault, unsupported: () => obstacle };
       });
-      const isChosenBySeed = isOpenEnded && given.timeLimitSeconds === undefined;
-      const needs = { goals: isDefault, everyKind: isStrict || !isDefault };
-      // A system that needs a running majority may take time to copy its data to a restarted node, which the runner cannot see.
-      const needsGaps = given.intervalMs !== undefined || keepsMajority !== undefined;
-      const isPaced = (isThorough || (isChosenBySeed && isDefault)) && !needsGaps;
-      const gapMs = isThorough && needsGaps ? planner.stretch * DEFAULTS.intervalMs : undefined;
-      const fitted = await fitPlan(allowed, environment, planner, (fitting) => {
-        if (isThorough) return scheduleThorough(fitting, { ...planner, gapMs });
-        if (isPaced) return schedulePaced(fitting, { ...planner, isBrief: isStrict }, needs.everyKind);
-        const durationMs = isChosenBySeed ? durationOfOpenRun(fitting, planner, needs) : planner.durationMs;
-        const byGoals: Planner = (some, times) => planFromGoals(some, { ...planner, ...times });
-        return scheduleBy(byGoals, fitting, { ...planner, durationMs });
-      });
-      const optional = isDefault
-        ? optionalKinds(selection, fitted, environment, { isStrict, isOpenEnded })
-        : [];
+      const fitted = await fitPlan(allowed, environment, planner, (some) => scheduleFromGoals(some, planner));
+      const optional = listsFaults ? [] : optionalKinds(selection, fitted, environment, policy);
       return {
         faults: fitted.faults.map((fault) => ({
           ...fault,
           need: optional.includes(fault.action.kind) ? 'optional' : 'required',
         })),
         leftOut: fitted.leftOut.map((one) =>
-          isChosenBySeed && one.lacksTime === true ? { ...one, reason: NOT_CHOSEN } : one,
+          policy.choosesDuration && one.lacksTime === true ? { ...one, reason: NOT_CHOSEN } : one,
         ),
         named: namedKinds(selection, fitted),
         durationMs: fitted.durationMs,
-        isPaced,
         gapMs,
       };
     },
@@ -171,7 +156,7 @@ export function makeNemesis(options: NemesisOptions, { isStrict, isThorough = fa
     thorough() {
       // A copy with a `run` of its own would lose that.
       if (this.run !== made.run) throw notThorough();
-      return makeNemesis(options, { isStrict, isThorough: true });
+      return makeNemesis(options, { ...traits, isThorough: true });
     },
   };
 }
@@ -192,13 +177,13 @@ function optionalKinds(
   { harsh }: FaultSelection,
   { faults }: FittedPlan,
   { nodes }: Environment,
-  { isStrict, isOpenEnded }: { readonly isStrict: boolean; readonly isOpenEnded: boolean },
+  { requiredHarshFaults: required }: Policy,
 ): string[] {
-  // On a slow machine, the time may be up before the slow faults. Under a light load, a node may not write while its disk fails.
+  // Under a light load, a node may not write while its disk fails.
   const optional = harsh
     .filter(
       ({ isSlow = false, effects = [] }) =>
-        !isStrict || (isSlow && !isOpenEnded) || effects.includes('impairs-disk'),
+        required === 'none' || (isSlow && required === 'quick') || effects.includes('impairs-disk'),
     )
     .map(({ name }) => name);
   if (new Set(nodes.map(({ role }) => role)).size < 2) return optional;
@@ -221,13 +206,12 @@ function replay({ faults: planned, isThorough }: FaultPlan, given: readonly Faul
   const own = given.filter(({ name }) => names.includes(name));
   const faults = [...own, ...faultsNamed(names.filter((kind) => !own.some(({ name }) => name === kind)))];
   return followPlan({
-    depth: isThorough === true ? 'thorough' : undefined,
+    mode: { faults: 'stored', isStrict: true, isThorough },
     names,
     facilities: facilitiesOf(faults),
     faults,
     repeats: REPEATS,
     reacts: true,
-    isStrict: true,
     plan: () => Promise.resolve({ faults: planned.map(toPlay), leftOut: [], named: names, isStored: true }),
   });
 }

@@ -1,6 +1,6 @@
 // The time and the words of a fault, which all parts of a report share.
-import { hasEffect } from '../compat/stored/fault-names.ts';
 import type { Effect } from '../history/effects.ts';
+import { hasEffect } from '../history/fault-record.ts';
 import { startOfInjection } from '../history/start-of-injection.ts';
 import type { FaultWindow } from './data.ts';
 

@@ -1,10 +1,11 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { stepsOfFault } from '../compat/stored/sequence-steps.ts';
-import { allChecks } from '../verdict/all-checks.ts';
-import type { ExperimentRecord, Results } from '../verdict/results.ts';
+import { ownCommand } from '../../util/own-command.ts';
+import { upgradeResults } from '../compat/upgrade-results.ts';
 import { displayText } from '../history/display-text.ts';
 import type { HistoryEvent } from '../history/event.ts';
+import { allChecks } from '../verdict/all-checks.ts';
+import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import type { NodeLog, Overview, ReportData } from './data.ts';
 import { encodeOperations } from './encode.ts';
 import { fromInjection } from './fault-display.ts';
@@ -12,10 +13,9 @@ import { assertInline, contentSecurityPolicy, escapeHtml, escapeJson } from './h
 import { excerptLogs } from './log-excerpts.ts';
 import { ownColour } from './own-colour.ts';
 import { pageScript, pageStyle } from './page-script.generated.ts';
-import { stopsOf } from './stops.ts';
 import { pairHistory, type PairedOperation } from './pair.ts';
+import { stopsOf } from './stops.ts';
 import { tellViolation, withLastLogLines } from './story.ts';
-import { ownCommand } from '../../util/own-command.ts';
 
 export interface ReportInput {
   readonly experiment: ExperimentRecord;
@@ -75,7 +75,8 @@ ${scripts.map((script) => `<script>${script}</script>`).join('\n')}
 
 /** The data of the page, with stored phrases translated for display. */
 export function reportData(input: ReportInput): ReportData {
-  const { experiment, results, overview, describe } = input;
+  const { experiment, overview, describe } = input;
+  const results = upgradeResults(input.results);
   const paired = pairHistory(input.history);
   const { operations, notes, unplaced } = paired;
   const checks = allChecks(experiment, results);
@@ -83,10 +84,7 @@ export function reportData(input: ReportInput): ReportData {
   const duration = lastMoment(input);
   const logExcerpts = excerptLogs(input.logFiles ?? [], told, duration);
   const story = told && withLastLogLines(told, notes, logExcerpts);
-  const windows = results.faults.windows.map((fault) => ({
-    ...forDisplay(fromInjection(fault)),
-    steps: stepsOfFault(fault),
-  }));
+  const windows = results.faults.windows.map((fault) => forDisplay(fromInjection(fault)));
   const columns = encodeOperations(operations);
   return {
     experiment,

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
 import type { CheckerViolation } from '../checkers/checker.ts';
+import { upgradeResults } from '../compat/upgrade-results.ts';
 import type { OperationEvent } from '../history/event.ts';
 import type { Results } from '../verdict/results.ts';
 import type { FaultWindow, Story } from './data.ts';
@@ -39,7 +40,12 @@ function tell(
 ): Story | undefined {
   const results = { verdict: 'invalid', crashes, faults: { windows } } as unknown as Results;
   const checks = [{ name, verdict: 'invalid', violations: [violation] }] as const;
-  return tellViolation(checks, results, { operations: [], notes: [], unplaced: 0, ...history });
+  return tellViolation(checks, upgradeResults(results), {
+    operations: [],
+    notes: [],
+    unplaced: 0,
+    ...history,
+  });
 }
 
 /** Evidence has an exclamation mark. */

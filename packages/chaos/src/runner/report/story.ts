@@ -1,7 +1,6 @@
 // Tells the first violation of a run in the order of time: the operations that show it, and what happened to the cluster
 // meanwhile. Every event is a fact of the history. None is said to be the cause.
 import type { CheckerViolation } from '../checkers/checker.ts';
-import { stepsOfFault } from '../compat/stored/sequence-steps.ts';
 import { displayText } from '../history/display-text.ts';
 import type { CheckReport, Results } from '../verdict/results.ts';
 import type { FaultWindow, LogExcerpt, Story, StoryEvent } from './data.ts';
@@ -88,7 +87,7 @@ function momentsOf(
 /** The faults in force between two moments, or else the last one before. `looksBack`: at least the last few. */
 function faultsOf({ faults }: Results, from: number, to: number, looksBack: boolean): FaultWindow[] {
   const begun = faults.windows
-    .map((fault) => ({ ...fromInjection(fault), steps: stepsOfFault(fault) }))
+    .map(fromInjection)
     .filter((fault) => fault.status !== 'skipped' && fault.from <= to)
     .sort((a, b) => a.from - b.from);
   const during = begun.filter((fault) => (fault.to ?? Infinity) >= from);

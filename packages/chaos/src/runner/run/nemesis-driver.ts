@@ -11,8 +11,10 @@ import {
   OVERTIME_MS,
   type Nemesis,
   type NemesisContext,
+  type RunParameters,
   type LiveRun,
 } from '../nemesis/interface/nemesis.ts';
+import { policyOf, type Policy } from '../nemesis/interface/policy.ts';
 import { servicesOf } from '../nemesis/planning/services-of.ts';
 import { deprecatedFeedback } from '../nemesis/playing/deprecated-feedback.ts';
 import { byReason } from '../report/by-reason.ts';
@@ -42,7 +44,9 @@ export class NemesisDriver {
   leftOut: FaultPlan['leftOut'] = [];
   /** That of the experiment, until the plan of an open-ended run needs more. */
   timeLimitSeconds: number;
+  readonly policy: Policy;
   readonly #experiment: Experiment;
+  readonly #parameters: Pick<RunParameters, 'isOpenEnded' | 'keepsMajority'>;
   readonly #parts: DriverParts;
   /** The kinds of faults of which the user was told that they cannot be injected. */
   readonly #announced = new Set<string>();
@@ -56,6 +60,11 @@ export class NemesisDriver {
   constructor(experiment: Experiment, parts: DriverParts) {
     this.#experiment = experiment;
     this.#parts = parts;
+    const { isOpenEnded = false, waive = [] } = experiment;
+    const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
+    const keepsMajority = parts.needsOperator ? 'the system waits for an operator after an outage' : waived;
+    this.#parameters = { isOpenEnded, keepsMajority };
+    this.policy = policyOf(experiment.nemesis?.mode, this.#parameters);
     this.required = experiment.nemesis?.names ?? [];
     this.timeLimitSeconds = experiment.timeLimitSeconds;
     parts.recorder.subscribe((event) => this.#announceSkipped(event));
@@ -74,27 +83,23 @@ export class NemesisDriver {
 
   /** Has the nemesis draw its plan, and stores that. */
   async plan(): Promise<void> {
-    const { seed, timeLimitSeconds, isOpenEnded = false, waive = [] } = this.#experiment;
-    const { environment, callTimeoutMs, progress, view, folder, needsOperator } = this.#parts;
-    const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
-    const keepsMajority = needsOperator ? 'the system waits for an operator after an outage' : waived;
+    const { seed, timeLimitSeconds } = this.#experiment;
+    const { environment, callTimeoutMs, progress, view, folder } = this.#parts;
+    const { extendsTime, endsAtLimit, depth } = this.policy;
     const parameters = {
+      ...this.#parameters,
       seed,
       timeLimitSeconds,
       callTimeoutMs,
-      isOpenEnded,
-      keepsMajority,
       application: view.application,
     };
     const plan = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
-    if (isOpenEnded) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
+    if (extendsTime) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
     progress.timeLimitSeconds = this.timeLimitSeconds;
     // Such a run does not reach the end of its plan, so the time shows its progress.
-    const endsAtLimit =
-      plan?.isThorough === true && !isOpenEnded && this.#experiment.nemesis?.thorough !== undefined;
     if (endsAtLimit) this.#cutShort = plan;
     progress.plan = endsAtLimit ? [] : (plan?.faults ?? []);
-    progress.isPaced = isOpenEnded && this.#experiment.nemesis?.depth !== undefined;
+    progress.lacksGaps = extendsTime && depth !== undefined;
     this.leftOut = plan?.leftOut ?? [];
     this.#announceUnsupported(
       this.leftOut.filter(({ lacksTime, neverApplies }) => lacksTime !== true && neverApplies !== true),
@@ -110,11 +115,11 @@ export class NemesisDriver {
     work: LiveRun['work'],
     end: AbortSignal,
   ): Promise<readonly Reason[]> {
-    const { nemesis, isOpenEnded = false } = this.#experiment;
+    const { nemesis } = this.#experiment;
     const { environment, recorder, view } = this.#parts;
     const timeLimitMs = this.timeLimitSeconds * 1000;
     const { overtimeMs: limited = 0, openEndedOvertimeMs = limited } = nemesis ?? {};
-    const overtimeMs = isOpenEnded ? openEndedOvertimeMs : limited;
+    const overtimeMs = this.policy.extendsTime ? openEndedOvertimeMs : limited;
     const faults = new AbortController();
     const abort = (): void => faults.abort();
     let timer: NodeJS.Timeout | undefined;
@@ -165,7 +170,7 @@ export class NemesisDriver {
   /** In a run without a time limit this wait takes no time from the faults, since a worker may be much slower than the clients. */
   async #awaitWork(wait: () => Promise<string | undefined>): Promise<string | undefined> {
     const { recorder } = this.#parts;
-    if (this.#experiment.isOpenEnded === true) this.#haltedAt = recorder.now();
+    if (this.policy.extendsTime) this.#haltedAt = recorder.now();
     try {
       return await (this.#waiting = wait());
     } finally {
@@ -194,7 +199,7 @@ export class NemesisDriver {
       clients,
       recoveryMs,
       idleMs,
-      isOpenEnded: this.#experiment.isOpenEnded === true || this.#experiment.nemesis?.depth === 'thorough',
+      policy: this.policy,
       now: () => recorder.now(),
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
@@ -217,8 +222,7 @@ export class NemesisDriver {
     const { view, recorder, recoveryMs, minOperations } = this.#parts;
     // A run with a time limit makes up for the outages that it has caused.
     const hadOutage = view.faults.latestOfMajority !== undefined;
-    const overtimeMs =
-      this.#experiment.isOpenEnded === true ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
+    const overtimeMs = this.policy.extendsTime ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
     const { succeeded, service } = view;
     const reachable = (succeeded * (this.timeLimitSeconds * 1000 + overtimeMs)) / this.#elapsedMs;
     const isStalled = service.hasWrites && (recorder.now() - service.writes.takenAt) / 1e6 > recoveryMs;

@@ -9,11 +9,11 @@ import { printableOutput, type Output } from '../../util/printable-output.ts';
 import { anchorNow, toIso } from '../../util/temporal.ts';
 import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
 import { VERSION } from '../../version.ts';
-import { extraWorkloadsOf, startTimeoutOf } from '../compat/experiment-fields.ts';
-import { storeTroubles } from '../compat/stored/troubles.ts';
+import { upgradeExperiment } from '../compat/upgrade-experiment.ts';
 import type { Aid, Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { INTERRUPTED, type Reason } from '../history/reason.ts';
+import { storeTroubles } from '../history/troubles.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
@@ -113,12 +113,13 @@ export async function attemptExperiment(
 }
 
 async function runOnce(
-  experiment: Experiment,
+  given: Experiment,
   options: RunOptions,
   { afterOutage, remarks, withheld, awaited, mustServe = false, isReused = false, unexplained }: Restrictions,
   { observer, second, planGroup, checkLogs, runCheckers }: RunExtensions,
   facts: AttemptFacts,
 ): Promise<RunOutcome> {
+  const experiment = upgradeExperiment(given);
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const workload = resolveWorkload(experiment);
   // A short deadline is meant for the environment; a built-in checker must not miss it on a busy machine.
@@ -128,13 +129,13 @@ async function runOnce(
   };
   const systemGroup = planGroup?.(experiment);
   const groups = planGroups(experiment, systemGroup);
-  const check = HistoryCheck.of(groups[0].workload, limits, extraWorkloadsOf(experiment));
+  const check = HistoryCheck.of(groups[0].workload, limits, experiment.extraWorkloads);
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
   const guard = new CallGuard();
   const { output, signal, stopAtFirstViolation = false } = options;
   let onWaiting = (what: string): void => output?.write(`Waiting for ${what}.\n`);
-  const startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
+  const startTimeoutMs = experiment.startTimeoutMs ?? START_TIMEOUT_MS;
   const isGiven = (facility: string): boolean => !withheld.some((aid) => aid === facility);
   const environmentOptions = {
     startTimeoutMs,
@@ -150,7 +151,7 @@ async function runOnce(
   };
   const made = await guard
     .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
-      checkEnvironment(await experiment.makeEnvironment(environmentOptions)),
+      checkEnvironment(await given.makeEnvironment(environmentOptions)),
     )
     .catch(async (error: unknown) => {
       await folder.remove();
@@ -262,10 +263,10 @@ const THOROUGH_SECONDS = 120;
 function minOperationsOf(experiment: Experiment, systemGroup: SystemGroup | undefined): number {
   const { timeLimitSeconds, ratePerSecond } = experiment;
   const { minShare = MIN_SHARE, ratePerSecond: extraRate = 0 } = systemGroup ?? {};
-  const allPerSecond = ratePerSecond + (extraWorkloadsOf(experiment) === undefined ? 0 : extraRate);
+  const allPerSecond = ratePerSecond + (experiment.extraWorkloads === undefined ? 0 : extraRate);
   const seconds = Math.min(
     timeLimitSeconds,
-    experiment.nemesis?.depth === 'thorough' ? THOROUGH_SECONDS : Infinity,
+    experiment.nemesis?.mode?.isThorough === true ? THOROUGH_SECONDS : Infinity,
   );
   return experiment.minOperations ?? Math.floor(seconds * allPerSecond * minShare);
 }
@@ -277,7 +278,7 @@ function describe(
   startedAt: string,
 ): Omit<ExperimentRecord, 'model'> {
   const { timeLimitSeconds, ratePerSecond } = experiment;
-  const besides = extraWorkloadsOf(experiment);
+  const besides = experiment.extraWorkloads;
   return {
     name: experiment.name,
     system: environment.system.name,

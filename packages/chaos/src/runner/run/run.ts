@@ -4,14 +4,14 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
-import { connectorOf, startTimeoutOf } from '../compat/experiment-fields.ts';
-import { storeTroubles } from '../compat/stored/troubles.ts';
+import { connectorOf } from '../clients/test-client.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Mistake } from '../environment/message-relay.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
 import { noteOf, type Phase, type Rule } from '../history/run-notes.ts';
+import { storeTroubles } from '../history/troubles.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
@@ -93,7 +93,7 @@ export class Run {
     const { timeLimitSeconds, seed, operationTimeoutMs = OPERATION_TIMEOUT_MS } = experiment;
     this.#experiment = experiment;
     this.#parts = parts;
-    this.#startTimeoutMs = startTimeoutOf(experiment) ?? START_TIMEOUT_MS;
+    this.#startTimeoutMs = experiment.startTimeoutMs ?? START_TIMEOUT_MS;
     this.#workload = groups[0].workload;
     const keysSink = groups.length > 1 ? fileSink(folder.file('keys')) : null;
     this.recorder = new Recorder(fileSink(folder.file('history')), undefined, keysSink, KEPT_CHARACTERS);
@@ -270,7 +270,13 @@ export class Run {
 
   async #setUp(): Promise<void> {
     const environment = this.#environment;
-    const run = describeRun(this.#experiment, environment, this.#workload, this.#startTimeoutMs);
+    const run = describeRun(
+      this.#experiment,
+      environment,
+      this.#workload,
+      this.#startTimeoutMs,
+      this.faults.policy,
+    );
     this.#phase('set-up', 'starting the nodes', { run });
     environment.relay?.observe({
       now: () => this.recorder.now(),
@@ -318,7 +324,8 @@ export class Run {
       recorder: this.recorder,
       check: this.#check,
       progress: this.#progress,
-      experiment: this.#experiment,
+      nemesis: this.#experiment.nemesis,
+      policy: this.faults.policy,
       signal: this.#decided.signal,
     });
     if (this.faults.plansUnderLoad) await this.faults.plan();

@@ -1,7 +1,7 @@
 // Every check of a run has one form, the `CheckReport`, from which the verdict and all reports are made. Three fields of
 // `results.json` are older than that form and keep their own: `linearizability`, `keys` and `invariants`. This file
 // converts between the two.
-import { keysChecks } from '../compat/keys-results.ts';
+import { keysChecks } from './keys-results.ts';
 import type { CheckReport, ExperimentRecord, Results } from './results.ts';
 
 /** Every check of a run: those of the workload, of the rules, of ordered keys, and of the invariants. */

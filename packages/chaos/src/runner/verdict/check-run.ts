@@ -1,9 +1,9 @@
-import { checkersOf } from '../checkers/checkers-of.ts';
 import { ChaosError } from '../../errors.ts';
-import { readTroubles } from '../compat/stored/troubles.ts';
+import { warn } from '../../util/unknown-names.ts';
+import { checkersOf } from '../checkers/checkers-of.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { noteOf } from '../history/run-notes.ts';
-import { warn } from '../../util/unknown-names.ts';
+import { readTroubles } from '../history/troubles.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import { concludeRun, type RunFacts } from './conclude-run.ts';

@@ -1,12 +1,12 @@
 import { nearestName } from '../../util/unknown-names.ts';
-import { attemptsByName } from '../compat/required-names.ts';
-import { aimsAtLeader, findingsOf } from '../compat/stored/fault-names.ts';
 import type { FaultRecord } from '../history/event.ts';
+import { aimsAtLeader } from '../history/fault-record.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import { FAULTS } from '../nemesis/faults/index.ts';
 import { isPartition, showsNoTraffic } from '../nemesis/faults/network/partition-evidence.ts';
 import type { FaultWindow } from '../view/fault-windows.ts';
 import type { RunView } from '../view/run-view.ts';
+import { attemptsByName } from './required-names.ts';
 
 /** The minimum of faults and operations that makes a run conclusive. */
 export interface RunRequirements {
@@ -84,20 +84,20 @@ function findVainPartitions(
   const partitions = all.filter(
     (fault) => isPartition(fault) && fault.status !== 'skipped' && !isLeftOut(fault),
   );
-  if (partitions.length > 0 && partitions.every((fault) => findingsOf(fault).goesPast === true))
+  if (partitions.length > 0 && partitions.every((fault) => fault.findings?.goesPast === true))
     reasons.push(
-      partitions.every((fault) => findingsOf(fault).noTraffic === true)
+      partitions.every((fault) => fault.findings?.noTraffic === true)
         ? 'the nodes communicated around the blocked links or not at all, so there was no partition; if they never talk to each other, leave out the partitions'
         : 'the nodes communicated around the blocked links, so there was no partition',
     );
   else {
     // The partitions before it were recorded as installed, but the same path may have led round them.
-    const bypassed = partitions.find((fault) => findingsOf(fault).bypassed === true);
+    const bypassed = partitions.find((fault) => fault.findings?.bypassed === true);
     if (bypassed !== undefined)
       reasons.push(`no partition counts, since ${bypassed.reason ?? 'one was bypassed'}`);
   }
   for (const fault of all)
-    if (findingsOf(fault).leadsAsBefore === true)
+    if (fault.findings?.leadsAsBefore === true)
       reasons.push(
         `the partitioned leader ${fault.nodes.join(', ')} kept leading, so the partitions had no effect`,
       );
@@ -110,7 +110,7 @@ function findVainPartitions(
 /** Whether a fault took the leader away for long enough that another one must have been elected. */
 function needsElection(fault: FaultWindow, windows: readonly FaultWindow[]): boolean {
   const { status, from, to } = fault;
-  const { keepsRole, successor } = findingsOf(fault);
+  const { keepsRole, successor } = fault.findings ?? {};
   // A system without failover keeps its primary, however well that is cut off.
   if (!aimsAtLeader(fault) || status !== 'installed' || keepsRole === true || successor !== undefined)
     return false;

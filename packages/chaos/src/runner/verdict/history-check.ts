@@ -1,10 +1,11 @@
 import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
+import { eventUpgrader } from '../compat/upgrade-event.ts';
 import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
+import { RunView } from '../view/run-view.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
-import { RunView } from '../view/run-view.ts';
 import type { CheckReport } from './results.ts';
 import { isRuleViolated } from './rules/judge-rules.ts';
 
@@ -19,6 +20,7 @@ const ENOUGH_BESIDE = 500;
  */
 export class HistoryCheck {
   readonly view = new RunView();
+  readonly #upgrade = eventUpgrader();
   #checks: readonly GuardedCheck[];
   readonly #besideChecks: readonly GuardedCheck[];
   readonly #ruleChecks: readonly (readonly [name: string, GuardedCheck])[];
@@ -42,7 +44,8 @@ export class HistoryCheck {
     return new HistoryCheck(checkersOf(workload), limits, besideCheckers(besides), workload.rules);
   }
 
-  observe(event: HistoryEvent): void {
+  observe(given: HistoryEvent): void {
+    const event = this.#upgrade(given);
     this.view.observe(event);
     if (event.type === 'invoke' && event.beside === true) this.#besideTransactions++;
     if (this.#batch.push(event) >= BATCH) this.flush();

@@ -5,7 +5,7 @@ import type { Json } from '../history/operation.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { FinalState, Rule } from '../history/run-notes.ts';
 import type { Counts, LeaderTerm } from '../view/run-view.ts';
-import type { KeysResults } from '../compat/keys-results.ts';
+import type { KeysResults } from './keys-results.ts';
 
 export type { Counts, FinalState, LeaderTerm };
 

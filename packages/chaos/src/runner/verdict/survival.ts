@@ -1,8 +1,8 @@
 // What the system survived, for the summary and the report. None of it changes the verdict.
-import { findingsOf, hasEffect } from '../compat/stored/fault-names.ts';
 import { displayText } from '../history/display-text.ts';
 import { reachesMajority, type Effect } from '../history/effects.ts';
 import type { FaultRecord } from '../history/event.ts';
+import { hasEffect } from '../history/fault-record.ts';
 import type { FaultWindow } from '../view/fault-windows.ts';
 import type { RunView } from '../view/run-view.ts';
 import type { Location } from './locate-violations.ts';
@@ -87,7 +87,7 @@ export function remarkOnDurability({ run, faults }: RunView, locations: readonly
 /** A program that ignores its stop signal is killed in every deployment. */
 export function remarkOnShutdowns({ faults }: RunView): string[] {
   const nodes = new Set(
-    faults.all.flatMap((fault) => String(findingsOf(fault).killedNodes ?? '').match(/[^,]+/g) ?? []),
+    faults.all.flatMap((fault) => String(fault.findings?.killedNodes ?? '').match(/[^,]+/g) ?? []),
   );
   return nodes.size === 0
     ? []

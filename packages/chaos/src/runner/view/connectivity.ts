@@ -1,7 +1,7 @@
 // Who can reach whom at one moment.
-import { effectsOf } from '../compat/stored/fault-names.ts';
 import { removesNodes, type Effect } from '../history/effects.ts';
 import type { FaultRecord, Topology } from '../history/event.ts';
+import { effectsOf } from '../history/fault-record.ts';
 
 export interface Connectivity {
   readonly nodes: readonly string[];

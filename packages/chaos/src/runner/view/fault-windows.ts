@@ -1,6 +1,6 @@
-import { hasEffect } from '../compat/stored/fault-names.ts';
 import { reachesMajority } from '../history/effects.ts';
 import type { FaultRecord, NemesisEvent, OperationEvent } from '../history/event.ts';
+import { hasEffect } from '../history/fault-record.ts';
 
 /** An operation that ends later than this after a fault no longer counts for it. */
 const LONGEST_OPERATION_NS = 60e9;

@@ -1,10 +1,12 @@
 // Tells the writes that the system took from those that it refused. A refusal may need no quorum, so it must not hide the writes
 // that fail beside it. But a shop that is sold out refuses all, so a node that has given nothing else for a while serves.
-import { refusalsOf } from '../compat/stored/refusals.ts';
 import type { OperationEvent } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import type { RunStart } from '../history/run-notes.ts';
 import type { WriteOutcome } from '../history/writes.ts';
+
+/** Of a history without a note on its run, or with one of 0.3.0. */
+const UNDECLARED = { cas: false, acquire: false, dequeue: null };
 
 /** That while, as a share of the time for a recovery. A write hangs after half of it. */
 const SERVING_SHARE = 1 / 6;
@@ -25,7 +27,7 @@ export class Refusals {
   readonly #since = new Map<string | undefined, number>();
 
   constructor(run: RunStart | undefined) {
-    this.#declared = new Map(Object.entries(refusalsOf(run)));
+    this.#declared = new Map(Object.entries(run?.refusals ?? UNDECLARED));
     // A built-in generator always has writes that a healthy system takes.
     this.#servingNs = run?.hasOwnGenerator === true ? SERVING_SHARE * run.recoveryMs * 1e6 : Infinity;
   }

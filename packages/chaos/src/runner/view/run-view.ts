@@ -1,6 +1,5 @@
 // The one fold of a history. Every wait, rule and figure reads it, during a run and in `analyze` alike. It holds no
 // completed operation, so its size does not grow with their number.
-import { phaseOf } from '../compat/stored/phases.ts';
 import type { Application } from '../history/application.ts';
 import {
   isCheckedApart,
@@ -10,6 +9,7 @@ import {
   type NoteRecord,
   type OperationEvent,
 } from '../history/event.ts';
+import { phaseOf } from '../history/run-notes.ts';
 import type { Phase, RunEnd, RunStart } from '../history/run-notes.ts';
 import { DEFAULT_READS, isPoll, isWrite } from '../history/writes.ts';
 import { Comparison } from './comparison.ts';

@@ -1,3 +1,4 @@
+import { eventUpgrader } from '../compat/upgrade-event.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { Recorder } from '../history/recorder.ts';
 import type { RunStart } from '../history/run-notes.ts';
@@ -11,7 +12,8 @@ export function recordedView(given: Partial<RunStart> = {}): {
 } {
   let nowNs = 0;
   const [recorder, view] = [new Recorder(null, () => BigInt(nowNs)), new RunView()];
-  recorder.subscribe((event) => view.observe(event));
+  const upgrade = eventUpgrader();
+  recorder.subscribe((event) => view.observe(upgrade(event)));
   const run: RunStart = {
     workload: 'mine',
     reads: [],

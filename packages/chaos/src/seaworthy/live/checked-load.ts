@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks';
 
 import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
 
-import { testClientConnector } from '../../runner/compat/test-client.ts';
+import { testClientConnector } from '../../runner/clients/test-client.ts';
 import type { Environment } from '../../runner/environment/environment.ts';
 import type { OperationSource } from '../../runner/generators/generator.ts';
 import { isOfKeys, type HistoryEvent } from '../../runner/history/event.ts';

@@ -1,4 +1,3 @@
-import { extraWorkloadsOf } from '../../runner/compat/experiment-fields.ts';
 import type { SystemGroup } from '../../runner/run/load/plan-groups.ts';
 import type { Experiment } from '../../runner/run/setup/experiment.ts';
 import { resolveWorkload } from '../../runner/workloads/resolve-workload.ts';
@@ -38,7 +37,7 @@ function soleGroup({ workload, concurrency, keys, ratePerSecond }: Experiment): 
 }
 
 function extraGroup(experiment: Experiment): SystemGroup | undefined {
-  const roles = (extraWorkloadsOf(experiment) ?? [])
+  const roles = (experiment.extraWorkloads ?? [])
     .filter((name) => name !== 'list-append')
     .map(roleOf)
     .flatMap((role) => Array.from({ length: EXTRA_PROCESSES[role] }, () => role));

@@ -1,5 +1,5 @@
-import { keysChecks } from '../../runner/compat/keys-results.ts';
-import { hasEffect } from '../../runner/compat/stored/fault-names.ts';
+import { hasEffect } from '../../runner/history/fault-record.ts';
+import { keysChecks } from '../../runner/verdict/keys-results.ts';
 import type { RunChecker } from '../../runner/verdict/store-checkers.ts';
 import type { RunView } from '../../runner/view/run-view.ts';
 import { checkKeysIn } from './checker/check-keys.ts';

@@ -1,5 +1,5 @@
-import { readTroubles } from '../../runner/compat/stored/troubles.ts';
 import type { HistoryEvent } from '../../runner/history/event.ts';
+import { readTroubles } from '../../runner/history/troubles.ts';
 import { checkRecordedRun } from '../../runner/verdict/check-run.ts';
 import type { RunRequirements } from '../../runner/verdict/efficacy.ts';
 import type { LinearizabilityOptions, ModelName } from '../../runner/verdict/linearizability.ts';

@@ -8,7 +8,7 @@ import { freePorts, until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { EtcdClient } from '../../runner/clients/etcd-client.ts';
-import { testClientConnector } from '../../runner/compat/test-client.ts';
+import { testClientConnector } from '../../runner/clients/test-client.ts';
 import { gen } from '../../runner/generators/gen.ts';
 import { Recorder } from '../../runner/history/recorder.ts';
 import { judge } from '../../runner/run/load/run-workload.test.support.ts';

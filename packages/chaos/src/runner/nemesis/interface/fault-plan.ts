@@ -49,9 +49,7 @@ export interface Plan {
   /** The kinds that the test asks for itself. They are required even if they were left out. */
   readonly named: readonly string[];
   readonly durationMs?: number;
-  /** Set if the gap after a fault may end as soon as the system serves again. */
-  readonly isPaced?: boolean;
-  /** The least time between two faults, if the plan is not paced. */
+  /** The least time between two faults, if the policy has gaps of an interval. */
   readonly gapMs?: number | undefined;
   /** Set if it was not drawn for this run. Each of its faults must then be injected, and for its whole length. */
   readonly isStored?: boolean;

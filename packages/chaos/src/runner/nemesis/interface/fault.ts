@@ -120,3 +120,7 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
 export interface TargetPlan {
   readonly target: Target;
 }
+
+export function isSequence({ effects = [] }: Fault): boolean {
+  return effects.includes('interrupts-recovery');
+}

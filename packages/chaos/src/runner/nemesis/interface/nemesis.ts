@@ -2,11 +2,11 @@ import type { Environment, Facility } from '../../environment/environment.ts';
 import type { Application } from '../../history/application.ts';
 import type { ReasonCode } from '../../history/reason.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { Depth } from '../../history/run-notes.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { RunFeedback } from './deprecated-fields.ts';
 import type { FaultPlan } from './fault-plan.ts';
 import type { ClientControl } from './fault.ts';
+import type { NemesisMode, Policy } from './policy.ts';
 
 /** The resources and limits of a nemesis. */
 export interface NemesisContext {
@@ -49,8 +49,7 @@ export interface LiveRun {
   readonly clients: ClientControl;
   /** Missing for a cluster, and if a write needs no further work. */
   readonly work?: WorkWaits | undefined;
-  /** Set if the run has no time limit, or is thorough, and so has the time to wait for each recovery. */
-  readonly isOpenEnded: boolean;
+  readonly policy: Policy;
   /** How long the system may take to recover. */
   readonly recoveryMs: number;
   /** An operation has ended after this time, unless the generator gives none. */
@@ -90,7 +89,7 @@ export interface Nemesis {
   /** @internal Set if the test names no faults. The run then goes without an aid with which the system does not work. */
   readonly isDefault?: boolean;
   /** @internal */
-  readonly depth?: Depth | undefined;
+  readonly mode?: NemesisMode | undefined;
   /** @internal The same nemesis for a thorough run. */
   thorough?(): Nemesis;
   /** @internal The nemesis that follows a stored plan, with the same faults of the test's own. */

@@ -1,29 +1,20 @@
-// Draws the plan of a run from its goals and its seed. Each goal gets a fault whose effects can meet it, and every other
+// Chooses the faults of a run from its goals and its seed. Each goal gets a fault whose effects can meet it, and every other
 // kind of fault comes once. If time is short, those of the highest priority are chosen. They run from mild to harsh, and time
 // that is left goes to further rounds of all kinds.
 import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../../util/random.ts';
+import { sum } from '../../../util/sum.ts';
 import type { Application } from '../../history/application.ts';
 import { reachesMajority, type Reach } from '../../history/effects.ts';
-import type { ScheduledFault } from '../interface/fault-plan.ts';
-import type { Fault, Target } from '../interface/fault.ts';
+import { isSequence, type Fault, type Target } from '../interface/fault.ts';
+import type { Policy } from '../interface/policy.ts';
 import { shuffle } from '../interface/shuffle.ts';
-import { lackingTime, type Planner } from './fit-plan.ts';
 import { goalsOf, nameOfGoal, type Goal, type KnownLeadership } from './goals.ts';
+import { INTERVAL_MS, SHORTEST_MS, slotsOf } from './lengths.ts';
 import { mayOverlap } from './occupancy.ts';
-import {
-  assignTimes,
-  hasNodesFor,
-  INTERVAL_MS,
-  LEAD_MS,
-  slotsOf,
-  sum,
-  TAIL_MS,
-  type TimetableOptions,
-  type UnscheduledFault,
-} from './timetable.ts';
-import { takeTurns } from './turns.ts';
+import { LEAD_MS, TAIL_MS, type TimetableOptions } from './timetable.ts';
+import type { UnscheduledFault } from './windows.ts';
 
 export interface GoalOptions {
   readonly leadership: KnownLeadership;
@@ -32,20 +23,13 @@ export interface GoalOptions {
   readonly application?: Application | undefined;
   /** Lists of kinds, each of which comes once before anything else is chosen. */
   readonly named: readonly (readonly Fault[])[];
-  /** Set if the run has no time limit. */
-  readonly isOpenEnded?: boolean;
-  readonly isThorough?: boolean;
-  /** Set if the repetitions of goals and of sequences are left to a thorough run. */
-  readonly isBrief?: boolean;
+  readonly policy: Policy;
 }
 
 export type PlannerOptions = TimetableOptions & GoalOptions;
 
 /** How many kinds of fault an open-ended run of a cluster adds beyond its goals. The seed chooses them. */
 const FURTHER_KINDS = 2;
-
-/** A usual fault lasts at least this long. */
-export const SHORTEST_MS = 2000;
 
 /** The faults that can hit the nodes of a goal, the most exact first. */
 const REACHES: Readonly<Record<Exclude<Goal['on'], object | 'any node'> | 'one node', readonly Reach[]>> = {
@@ -55,11 +39,13 @@ const REACHES: Readonly<Record<Exclude<Goal['on'], object | 'any node'> | 'one n
   'all nodes': ['all'],
 };
 
-/** Which of these faults to inject when; the same options give the same schedule. */
-export function planFromGoals(among: readonly Fault[], options: PlannerOptions): ScheduledFault[] {
-  const { seed, durationMs, stretch = 1 } = options;
-  const random = new SeededRandom(seed);
-  const faults = among.filter((fault) => hasNodesFor(fault, options));
+/** As many rounds of faults as the duration has time for, in their order. */
+export function chooseForDuration(
+  faults: readonly Fault[],
+  options: PlannerOptions,
+  random: Random,
+): UnscheduledFault[] {
+  const { durationMs, stretch = 1 } = options;
   const usualCost = (entry: UnscheduledFault): number =>
     INTERVAL_MS.usual * stretch * slotsOf(entry) + (entry.extraMs ?? 0);
   let leftMs = durationMs - LEAD_MS - TAIL_MS;
@@ -71,31 +57,16 @@ export function planFromGoals(among: readonly Fault[], options: PlannerOptions):
     leftMs -= sum(round.map(usualCost));
     round = choose(shuffle(faults, random).map(asUnscheduled), leftMs, usualCost);
   }
-  return takeTurns(assignTimes(unscheduled, faults, options, random), shuffle(options.nodes, random));
+  return unscheduled;
 }
 
-/**
- * The duration of a run without a time limit, which is not less than that of `options`. The default faults get the time to serve
- * every goal. A test that lists its faults has chosen what to test, and gets only the time in which each kind comes once.
- */
-export function durationOfOpenRun(
-  among: readonly Fault[],
-  options: PlannerOptions,
-  needs: { readonly goals: boolean; readonly everyKind: boolean },
-): number {
-  const faults = among.filter((fault) => hasNodesFor(fault, options));
-  const durationMs = Math.max(
-    options.durationMs,
-    needs.goals ? timeForGoals(faults, options, needs.everyKind) : 0,
+export function timeForGoals(faults: readonly Fault[], options: PlannerOptions): number {
+  const needed = chooseForOpenRun(
+    faults,
+    options,
+    options.policy.hasEveryKind,
+    new SeededRandom(options.seed),
   );
-  if (!needs.everyKind) return durationMs;
-  // Some kinds need no time of their own, because they can overlap others.
-  const planner: Planner = (some, times) => planFromGoals(some, { ...options, ...times });
-  return lackingTime(planner, faults, { ...options, durationMs }).neededMs;
-}
-
-function timeForGoals(faults: readonly Fault[], options: PlannerOptions, everyKind: boolean): number {
-  const needed = chooseForOpenRun(faults, options, everyKind, new SeededRandom(options.seed));
   return 1000 * Math.ceil((LEAD_MS + sum(needed.map((entry) => costOf(entry, options))) + TAIL_MS) / 1000);
 }
 
@@ -143,9 +114,9 @@ function firstRound(
   return round;
 }
 
-function intervalOf({ stretch = 1, overlap = 1, named, isOpenEnded = false }: PlannerOptions): number {
+function intervalOf({ stretch = 1, overlap = 1, named, policy }: PlannerOptions): number {
   if (overlap > 1 && named.flat().length === 0) return stretch * INTERVAL_MS.usual;
-  return stretch * (isOpenEnded ? INTERVAL_MS.openEnded : INTERVAL_MS.tightest);
+  return stretch * (policy.extendsTime ? INTERVAL_MS.openEnded : INTERVAL_MS.tightest);
 }
 
 function costOf({ extraMs = 0 }: UnscheduledFault, options: PlannerOptions): number {
@@ -156,28 +127,20 @@ function asUnscheduled(fault: Fault): UnscheduledFault {
   return { fault, extraMs: fault.extraMs ?? 0 };
 }
 
-export function isSequence({ effects = [] }: Fault): boolean {
-  return effects.includes('interrupts-recovery');
-}
-
 function rankByPriority(
   faults: readonly Fault[],
   options: PlannerOptions,
   random: Random,
 ): UnscheduledFault[] {
-  const {
-    nodes,
-    leadership,
-    application,
-    seed,
-    listsFaults = false,
-    isThorough = false,
-    isBrief = false,
-  } = options;
+  const { nodes, leadership, application, seed, listsFaults = false, policy } = options;
   const goals = goalsOf(nodes, leadership, application, {
     order: (some) => shuffle(some, new SeededRandom(seed)),
     isolatesFirst: !listsFaults,
-  }).filter((goal) => (isThorough || goal.isThorough !== true) && !(isBrief && goal.isRepetition === true));
+  }).filter(
+    (goal) =>
+      (policy.depth === 'thorough' || goal.isThorough !== true) &&
+      (policy.hasRepetitions || goal.isRepetition !== true),
+  );
   const ofGoals = goals.flatMap((goal) => chooseForGoal(goal, faults, random));
   const others = shuffle(
     faults.filter((fault) => !ofGoals.some((entry) => entry.fault === fault)),

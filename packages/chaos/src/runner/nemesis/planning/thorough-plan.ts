@@ -1,16 +1,14 @@
 // The plan of a thorough run. Its first round is paced like a default run, with more goals. The later ones repeat what finds most,
 // with other victims and timing. Under a time limit beyond that, each further round lacks some kinds, since one fault may undo
 // what another has begun (Groce et al., "Swarm Testing", 2012).
-import { SeededRandom } from '@seaworthy/core';
-
 import type { Random } from '../../../util/random.ts';
 import { diskSlow } from '../faults/disk/disk-slow.ts';
 import { latency } from '../faults/network/latency.ts';
-import type { Fault } from '../interface/fault.ts';
-import type { Schedule } from './fit-plan.ts';
-import { leastMsOf, scheduleOf, windowsOf, type PacedOptions, type Window } from './paced-plan.ts';
-import { chooseForOpenRun, isSequence } from './planner.ts';
-import { hasNodesFor, type UnscheduledFault } from './timetable.ts';
+import { isSequence, type Fault } from '../interface/fault.ts';
+import { leastMsOf } from './lengths.ts';
+import { windowsOf } from './paced-order.ts';
+import { chooseForOpenRun, type PlannerOptions } from './planner.ts';
+import type { UnscheduledFault, Window } from './windows.ts';
 
 /** Rounds are added up to this planned time. With the waits for the system, they take about a quarter of an hour. */
 const PLANNED_MS = 400_000;
@@ -26,10 +24,7 @@ const SLOWING: Window = [
   { fault: diskSlow, target: { prefer: 'leader', draw: 0 } },
 ];
 
-/** The same options give the same schedule. */
-export function scheduleThorough(among: readonly Fault[], options: PacedOptions): Schedule {
-  const random = new SeededRandom(options.seed);
-  const faults = among.filter((fault) => hasNodesFor(fault, options));
+export function thoroughWindows(faults: readonly Fault[], options: PlannerOptions, random: Random): Window[] {
   const everyKind = options.application === undefined || options.listsFaults === true;
   const choose = (some: readonly Fault[]): UnscheduledFault[] =>
     chooseForOpenRun(some, options, everyKind, random);
@@ -53,7 +48,7 @@ export function scheduleThorough(among: readonly Fault[], options: PacedOptions)
     const mix = faults.filter(() => random.chance(1 / 2));
     add(choose(mix).map(asRepetition), mix);
   }
-  return scheduleOf(windows, among, options, random);
+  return windows;
 }
 
 function isRepeated({ fault, stage, isSlowedDown, extraMs = 0 }: UnscheduledFault, random: Random): boolean {

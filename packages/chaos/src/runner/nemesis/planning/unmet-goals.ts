@@ -1,5 +1,5 @@
-import { hasEffect } from '../../compat/stored/fault-names.ts';
 import { reachesMajority, type Effect } from '../../history/effects.ts';
+import { hasEffect } from '../../history/fault-record.ts';
 import type { FaultWindow as Window } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { goalsOf, victimOf, type Goal } from './goals.ts';

@@ -4,7 +4,7 @@ import { deprecatedFaultFields, type RunFeedback } from '../interface/deprecated
 import type { LiveRun, NemesisContext } from '../interface/nemesis.ts';
 import { nameOfGoal } from '../planning/goals.ts';
 import { findUnmetGoals } from '../planning/unmet-goals.ts';
-import { awaitRecovery } from './system-waits.ts';
+import { awaitRecovery } from './await-recovery.ts';
 
 /** The field `feedback` of a nemesis's context, in terms of the view of the run. */
 export function deprecatedFeedback(context: NemesisContext, run: LiveRun): RunFeedback {
@@ -14,7 +14,7 @@ export function deprecatedFeedback(context: NemesisContext, run: LiveRun): RunFe
     tolerates: view.run?.tolerates ?? 0,
     awaitService: async () => (await awaitWrite(run, recoveryMs)) !== 'failed',
     awaitRecovery: (description) => awaitRecovery(context, description),
-    unmetGoals: () => (run.isOpenEnded ? findUnmetGoals(view).map(nameOfGoal) : []),
+    unmetGoals: () => (run.policy.awaitsRecovery ? findUnmetGoals(view).map(nameOfGoal) : []),
     lacksOperations: () => run.lacksOperations(),
     leaveOut: (faults) => run.leaveOut(faults),
     mayNeedOperator: () => view.mayNeedOperator,

@@ -7,7 +7,7 @@ import { dueMsOf, stepsOf } from './steps.ts';
 import { SystemWaits, type WaitOptions } from './system-waits.ts';
 
 export interface PlayerOptions extends InjectorOptions, WaitOptions {
-  readonly plan: Pick<Plan, 'faults' | 'named' | 'isPaced' | 'isStored' | 'gapMs'>;
+  readonly plan: Pick<Plan, 'faults' | 'named' | 'isStored' | 'gapMs'>;
   /** How often a required kind that was refused or left no evidence is tried again after the plan. Default 0. */
   readonly repeats?: number;
   /** A fault that could not end by this time is skipped. Default: there is no such time. */
@@ -18,7 +18,7 @@ export interface PlayerOptions extends InjectorOptions, WaitOptions {
 
 /** Between the end of a fault and the next one, at the least. A system may also accept later what it has just refused. */
 const QUIET_MS = 1000;
-/** In a paced plan, it is this short if the system serves again by then. */
+/** Of a policy with short gaps, if the system serves again by then. */
 const QUIET_IN_SERVICE_MS = 300;
 
 /**
@@ -54,7 +54,7 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
           await injector.stop(active, await system.awaitReaction(active));
           if (!(await system.awaitRestart(active))) return;
           const healedMs = elapsedMs();
-          const serves = plan.isPaced === true && (await system.awaitService(QUIET_MS));
+          const serves = options.policy?.gaps === 'short' && (await system.awaitService(QUIET_MS));
           quietUntilMs = healedMs + (serves ? QUIET_IN_SERVICE_MS : (plan.gapMs ?? QUIET_MS));
           if (!(await system.awaitRecovery(active))) return;
         }

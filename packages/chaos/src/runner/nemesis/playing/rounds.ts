@@ -1,5 +1,5 @@
 // What the player injects next. Each round is drawn only when the one before is over, and so depends on what it achieved.
-import { hasEffect } from '../../compat/stored/fault-names.ts';
+import { hasEffect } from '../../history/fault-record.ts';
 import { isPartition, showsNoTraffic } from '../faults/network/partition-evidence.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
 import { targetsOf } from '../interface/nodes.ts';
@@ -24,7 +24,7 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
   const hasWorked = ({ action }: FaultToPlay): boolean =>
     injector.ended.some(({ kind, status }) => kind === action.kind && status === 'installed');
   const isUnmet = ({ goal }: FaultToPlay): boolean =>
-    run?.isOpenEnded === true && findUnmetGoals(run.view).some((one) => nameOfGoal(one) === goal);
+    run?.policy.awaitsRecovery === true && findUnmetGoals(run.view).some((one) => nameOfGoal(one) === goal);
 
   yield options.plan.faults;
   const faults = leaveOutUnfit(options, injector);

@@ -8,6 +8,7 @@ import type { FaultToPlay } from '../interface/fault-plan.ts';
 import type { Target } from '../interface/fault.ts';
 import type { LiveRun } from '../interface/nemesis.ts';
 import { idsOf } from '../interface/nodes.ts';
+import type { ServiceRecovery } from './await-recovery.ts';
 import { describeStall, slowRecoveryHint, type Stall } from './describe-stall.ts';
 import type { Injector, InjectorOptions } from './injector.ts';
 
@@ -15,11 +16,6 @@ const RESTARTING: readonly Effect[] = ['stops', 'shuts-down', 'restarts', 'resta
 
 /** The longest pause between two retransmissions of TCP. It also covers the usual heartbeats, and a back-off that has doubled for a minute. */
 const SLOW_RECOVERY_MS = 120_000;
-
-/** How much longer than usual an application may take to recover from this fault. */
-export function extraRecoveryMs(fault: Stall['fault']): number {
-  return slowRecoveryHint(fault) === undefined ? 0 : SLOW_RECOVERY_MS;
-}
 
 /** A method that returns false ends the faults. */
 export class ServiceWaits {
@@ -61,8 +57,15 @@ export class ServiceWaits {
     return undone === undefined;
   }
 
-  /** Waits until work that is accepted after a fault gets done. */
-  async awaitWork(fault: Stall['fault'], timeoutMs: number): Promise<boolean> {
+  recoveryFrom(fault: Stall['fault']): ServiceRecovery {
+    return {
+      extraMs: slowRecoveryHint(fault) === undefined ? 0 : SLOW_RECOVERY_MS,
+      awaitWork: (timeoutMs) => this.#awaitWork(fault, timeoutMs),
+      reportFailures: (failing, timeoutMs) => this.#reportFailures(fault, failing, timeoutMs),
+    };
+  }
+
+  async #awaitWork(fault: Stall['fault'], timeoutMs: number): Promise<boolean> {
     const awaitNew = async (): Promise<string | undefined> => await this.#run.work?.awaitNew(timeoutMs);
     const isNeeded = fault.nodes.some((node) => {
       const service = serviceOf(this.#application, node);
@@ -74,8 +77,7 @@ export class ServiceWaits {
     return undone === undefined;
   }
 
-  /** `failing`: such as `the system took no write`. */
-  async reportFailures(fault: Stall['fault'], failing: string, timeoutMs: number): Promise<void> {
+  async #reportFailures(fault: Stall['fault'], failing: string, timeoutMs: number): Promise<void> {
     const { error } = this.#run.view.service.writes;
     const last = error === undefined ? '' : `; the last write failed with "${error}"`;
     await this.#stall({ fault, of: 'operations' }, `${failing} in ${formatDuration(timeoutMs)}${last}`);

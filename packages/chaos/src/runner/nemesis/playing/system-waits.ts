@@ -5,21 +5,20 @@ import type { RunView } from '../../view/run-view.ts';
 import { awaitService, awaitWrite } from '../interface/await-write.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
 import type { Measured } from '../interface/injection.ts';
-import { awaitAnswers, idsOf } from '../interface/nodes.ts';
+import { awaitAnswers } from '../interface/nodes.ts';
+import type { Policy } from '../interface/policy.ts';
+import { awaitRecovery } from './await-recovery.ts';
 import type { FailoverWatch, Hold } from './failover.ts';
 import type { ActiveFault, FaultHead, Injector, InjectorOptions } from './injector.ts';
-import { extraRecoveryMs, ServiceWaits } from './service-waits.ts';
-
-/** Between faults, a node gets this many times the time for a recovery, since a run that ends early has tested less. */
-const RECOVERY_FACTOR = 2;
+import { ServiceWaits } from './service-waits.ts';
 
 export interface WaitOptions {
   /** Holds faults until a failover was seen. Default: each lasts as planned. */
   readonly failover?: FailoverWatch | undefined;
   /** Whether the fault after a kill waits until the nodes answer again. Default false. */
   readonly awaitsRestart?: boolean;
-  /** Set if the system is known to recover from every fault by itself. */
-  readonly isStrict?: boolean;
+  /** That of the plan. */
+  readonly policy?: Policy;
   /** Called just before a fault is injected. */
   readonly beforeFault?: (() => void) | undefined;
 }
@@ -60,11 +59,12 @@ export class SystemWaits {
    * and the fault is optional, the plan ends: by design, the system may wait for an operator.
    */
   async awaitLoad(fault: FaultToPlay): Promise<boolean> {
-    const { run, isStrict = false } = this.#options;
+    const { run, policy } = this.#options;
     if (run === undefined || !this.#awaits.load || !reachesMajority(this.#injector.faultOf(fault) ?? {}))
       return true;
     this.#awaits.load = (await awaitWrite(run, run.recoveryMs)) !== 'failed';
-    return this.#awaits.load || isStrict || fault.need === 'required' || !run.view.mayNeedOperator;
+    const mayNeedOperator = policy?.mayNeedOperator !== false && run.view.mayNeedOperator;
+    return this.#awaits.load || fault.need === 'required' || !mayNeedOperator;
   }
 
   /** Holds a fault until its steps are over, a failover was seen, and a system that tolerates it has taken a write. */
@@ -107,20 +107,11 @@ export class SystemWaits {
   }
 
   async awaitRecovery(active: ActiveFault): Promise<boolean> {
-    const { run, signal } = this.#options;
     const { head, effects, planned } = (this.#healed ??= active);
     if (this.#injector.active.length > 0) return true;
     this.#healed = undefined;
-    if (this.#services === undefined || run === undefined)
-      return await awaitRecovery(this.#options, active.head.description);
     const fault = { ...head, effects, plannedMs: planned.stopMs - planned.startMs };
-    const timeoutMs = RECOVERY_FACTOR * run.recoveryMs + extraRecoveryMs(fault);
-    // Operations that began during the fault may not have failed yet.
-    if (run.view.service.hasWrites) await awaitWrite(run, run.idleMs / 2);
-    const failing = run.isOpenEnded ? await findFailing(this.#options, timeoutMs) : undefined;
-    if (failing === undefined) return await this.#services.awaitWork(fault, timeoutMs);
-    if (!signal.aborted) await this.#services.reportFailures(fault, failing, timeoutMs);
-    return false;
+    return await awaitRecovery(this.#options, active.head.description, this.#services?.recoveryFrom(fault));
   }
 }
 
@@ -128,40 +119,4 @@ export class SystemWaits {
 function mayTolerate({ run, application }: RunView): number {
   const isPatient = run?.depth === 'thorough' && application === undefined;
   return run?.tolerates ?? (isPatient ? Math.floor((run.nodes.length - 1) / 2) : 0);
-}
-
-/** A later restart or election would repair a node that is stuck, and so hide it. A run with a time limit has no time for this. */
-export async function awaitRecovery(
-  options: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
-  description: string,
-): Promise<boolean> {
-  const { run, signal } = options;
-  if (run?.isOpenEnded !== true || run.view.run?.waived.includes('liveness') === true) return true;
-  const timeoutMs = RECOVERY_FACTOR * run.recoveryMs;
-  const failing = await findFailing(options, timeoutMs);
-  if (failing !== undefined && !signal.aborted)
-    run.report(
-      'not_recovered',
-      `the faults ended early, because ${failing} in the ${formatDuration(timeoutMs)} after "${description}"`,
-    );
-  return failing === undefined;
-}
-
-/** What still fails after `timeoutMs` without faults, such as `n2 took no write`. */
-async function findFailing(
-  { run, environment }: Pick<InjectorOptions, 'run' | 'environment'>,
-  timeoutMs: number,
-): Promise<string | undefined> {
-  if (run === undefined) return undefined;
-  const { view } = run;
-  const members = (nodes: string[]): string[] => nodes.filter((node) => idsOf(environment).includes(node));
-  const find = (): string | undefined =>
-    [...view.service.subjects(members(view.writers()), members(view.silentReaders()))].find(
-      ([, { takenAt, failures, last }]) =>
-        takenAt >= 0 &&
-        takenAt < view.faults.healedAt &&
-        failures > 0 &&
-        run.now() - (last?.time ?? 0) <= run.idleMs * 1e6,
-    )?.[0];
-  return (await run.until(() => find() === undefined, timeoutMs)) ? undefined : find();
 }

@@ -1,4 +1,4 @@
-import { hasEffect } from '../../compat/stored/fault-names.ts';
+import { hasEffect } from '../../history/fault-record.ts';
 import type { ClockSample } from '../../verdict/results.ts';
 import type { FaultWindow, ReportData } from '../data.ts';
 

@@ -1,7 +1,7 @@
 import { faultClasses, type FaultClass } from '@seaworthy/porcupine/page';
-import { hasEffect } from '../../compat/stored/fault-names.ts';
 import type { Effect } from '../../history/effects.ts';
 import type { FaultRecord } from '../../history/event.ts';
+import { hasEffect } from '../../history/fault-record.ts';
 import { ownColour, type Coloured } from '../own-colour.ts';
 import type { Theme } from './theme.ts';
 

@@ -1,4 +1,4 @@
-import { hasEffect, membershipOf } from '../../compat/stored/fault-names.ts';
+import { hasEffect, membershipOf } from '../../history/fault-record.ts';
 import type { ExperimentRecord } from '../../verdict/results.ts';
 import type { FaultWindow } from '../data.ts';
 

@@ -10,6 +10,7 @@ import type { Recorder } from '../../history/recorder.ts';
 import type { WorkWaits } from '../../nemesis/interface/nemesis.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { untilView } from '../setup/until-view.ts';
+import { Patience } from './patience.ts';
 import { UnfitChecker, type Job, type Read, type Undone, type WorkProbe } from './work-probes.ts';
 
 /** A batch has `jobs` jobs, unless they take longer than `mostMs` to come. */
@@ -136,21 +137,21 @@ export class AcceptedWork implements WorkWaits {
   async #follow(wanted: 'new' | 'all', patienceMs: number): Promise<string | undefined> {
     const { alone, signal, onWaiting } = this.#parts;
     const batches: Job[][] = [];
-    let [fewest, end] = [Infinity, performance.now() + patienceMs];
+    const patience = new Patience(patienceMs);
     let sight: Sight | undefined;
-    const isOver = (): boolean => performance.now() >= end || signal.aborted;
+    const isOver = (): boolean => patience.isOver || signal.aborted;
     const isDone = async (read: Read, holdMs: number): Promise<boolean> => {
-      let [until, left] = [performance.now() + holdMs, Infinity];
+      const hold = new Patience(holdMs);
       for (let pauseMs = POLL_MS.least; ; pauseMs = Math.min(2 * pauseMs, POLL_MS.most)) {
         sight = await this.#look(read, batches);
         if ('all' in sight) {
           const { all, earlier, hasResumed } = sight;
           if (all.count === 0 || hasResumed) return true;
           // Further jobs would only add to the backlog of a worker that makes progress.
-          if (all.count < left) [left, until] = [all.count, performance.now() + holdMs];
-          if (earlier < fewest) [fewest, end] = [earlier, performance.now() + patienceMs];
+          hold.observe(all.count);
+          patience.observe(earlier);
         }
-        if (isOver() || performance.now() >= until) return false;
+        if (isOver() || hold.isOver) return false;
         await pauseFor(pauseMs, signal);
       }
     };

@@ -1,6 +1,5 @@
 // A run is a list of groups, each with a workload, client processes and a rate. The first group is the main one.
 // `extraWorkloads` adds one for transactions, and the system may supply one of its own.
-import { extraWorkloadsOf } from '../../compat/experiment-fields.ts';
 import { besideTransactions } from '../../workloads/beside-transactions.ts';
 import { resolveWorkload } from '../../workloads/resolve-workload.ts';
 import type { Workload } from '../../workloads/workload.ts';
@@ -23,7 +22,7 @@ export interface SystemGroup extends Group {
 export function planGroups(experiment: Experiment, ofSystem: SystemGroup | undefined): Groups {
   const { keys, concurrency, ratePerSecond } = experiment;
   const workload = resolveWorkload(experiment);
-  const transactions = besideTransactions(extraWorkloadsOf(experiment));
+  const transactions = besideTransactions(experiment.extraWorkloads);
   return [
     // If only the system's group runs, the history names `kv` as its workload, which no process performs.
     workload === undefined

@@ -14,6 +14,7 @@ import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import type { AcceptedWork } from './accepted-work.ts';
 import { askCheckers, type CheckerAnswer } from './checker-answer.ts';
+import { Patience } from './patience.ts';
 import type { ComparedNodes, WorkloadRunner } from './workload-runner.ts';
 
 const PAUSE_MS = 500;
@@ -166,18 +167,20 @@ async function repeatReads(
   patienceMs: number,
 ): Promise<void> {
   const latest = performance.now() + MOST_PROLONGATION * patienceMs;
-  let end = performance.now() + patienceMs;
   let best = rounds.answer as CheckerAnswer;
+  const patience = new Patience(patienceMs, best.count);
   let results = resultsOf(first);
-  while (rounds.isOpen && performance.now() < end) {
+  while (rounds.isOpen && !patience.isOver) {
     await wait(parts, PAUSE_MS);
     const round = await rounds.perform();
     if (round === undefined || resultsOf(round) === results) continue;
     results = resultsOf(round);
     await rounds.judge(round);
     const { answer = best } = rounds;
-    const isChanged = answer.count === best.count && !isDeepStrictEqual(answer, best) && end < latest;
-    if (answer.count < best.count || isChanged) [best, end] = [answer, performance.now() + patienceMs];
+    const isChanged = answer.count === best.count && !isDeepStrictEqual(answer, best);
+    patience.observe(answer.count);
+    if (isChanged && patience.endsAt < latest) patience.renew();
+    if (answer.count <= best.count) best = answer;
   }
 }
 

@@ -2,12 +2,13 @@ import { pauseFor } from '../../../util/pause-for.ts';
 import type { Environment } from '../../environment/environment.ts';
 import { describeApplication } from '../../history/application.ts';
 import type { Recorder } from '../../history/recorder.ts';
+import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
+import type { Policy } from '../../nemesis/interface/policy.ts';
 import { findApplication, servicesOf } from '../../nemesis/planning/services-of.ts';
 import type { HistoryCheck } from '../../verdict/history-check.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import type { Progress } from '../output/progress.ts';
-import type { Experiment } from '../setup/experiment.ts';
 import { AcceptedWork } from './accepted-work.ts';
 import type { SecondInstance } from './second-instance.ts';
 import { needsChecker, probeOf } from './work-probes.ts';
@@ -26,14 +27,14 @@ interface WatchParts {
   readonly check: HistoryCheck;
   readonly second: SecondInstance | undefined;
   readonly progress: Progress;
-  readonly experiment: Pick<Experiment, 'nemesis' | 'isOpenEnded'>;
+  readonly nemesis: Nemesis | undefined;
+  readonly policy: Policy;
   readonly signal: AbortSignal;
 }
 
 /** Notes what the services of an application need, while its clients work and before its first fault. Returns the waits for its work. */
 export async function watchApplication(parts: WatchParts): Promise<AcceptedWork | undefined> {
-  const { environment, recorder, check, progress, signal } = parts;
-  const { nemesis } = parts.experiment;
+  const { environment, recorder, check, progress, signal, nemesis } = parts;
   if (servicesOf(environment) === undefined) return undefined;
   const hasFaults = nemesis !== undefined && nemesis.names?.length !== 0;
   const isAwaited = hasFaults && check.view.run?.waived.includes('liveness') !== true;
@@ -53,7 +54,7 @@ function followWork(parts: WatchParts): AcceptedWork | undefined {
   if (probe === undefined) return undefined;
   const { waived = [], recoveryMs = 0 } = check.view.run ?? {};
   // A run with a time limit has no time for the backlog, and lost work is never done.
-  const awaitsBacklog = parts.experiment.isOpenEnded === true && !waived.includes('durability');
+  const awaitsBacklog = parts.policy.extendsTime && !waived.includes('durability');
   return new AcceptedWork({
     backlogMs: awaitsBacklog ? BACKLOG_FACTOR * recoveryMs : undefined,
     probe,

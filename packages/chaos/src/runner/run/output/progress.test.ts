@@ -61,7 +61,7 @@ describe('Progress', () => {
 
   it('expects from the first fault on that a start of all nodes takes as long as the set-up', () => {
     const { progress, recorder, advance } = setUp();
-    progress.isPaced = true;
+    progress.lacksGaps = true;
     progress.plan = ['latency', ...Array<string>(20).fill('kill-all')].map((kind, at) => ({
       id: `f${at}`,
       startMs: 1000 * at,

@@ -36,7 +36,7 @@ export class Progress {
   /** The faults of the run, if its nemesis has a plan. */
   plan: readonly ScheduledFault[] = [];
   /** Set if the plan has no gaps in which nodes could start. */
-  isPaced = false;
+  lacksGaps = false;
   readonly #options: ProgressOptions;
   #timer: NodeJS.Timeout | undefined;
   #phase = 'set-up';
@@ -162,7 +162,7 @@ export class Progress {
     const plannedMs = this.plan[at]?.startMs ?? 0;
     const delayMs = Math.max(0, (time - this.#mainStart) / 1e6 - plannedMs);
     const restMs = Math.max(0, ...this.plan.map(({ stopMs }) => stopMs)) - plannedMs;
-    const setUpMs = this.isPaced ? this.#mainStart / 1e6 : undefined;
+    const setUpMs = this.lacksGaps ? this.#mainStart / 1e6 : undefined;
     const untilLimitMs = this.timeLimitSeconds * 1000 - (now - this.#mainStart) / 1e6;
     const leftMs = Math.max(
       1000,

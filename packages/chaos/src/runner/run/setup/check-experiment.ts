@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 
 import { ChaosError } from '../../../errors.ts';
 import { warnOfUnknownOptions } from '../../../util/unknown-names.ts';
-import { extraWorkloadsOf } from '../../compat/experiment-fields.ts';
+import { extraWorkloadsOf } from '../../compat/upgrade-experiment.ts';
 import type { Environment } from '../../environment/environment.ts';
 import { RULES } from '../../history/run-notes.ts';
 import { resolveWorkload } from '../../workloads/resolve-workload.ts';

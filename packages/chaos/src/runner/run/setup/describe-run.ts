@@ -2,6 +2,7 @@ import { definedOf } from '../../../util/defined-of.ts';
 import type { Environment } from '../../environment/environment.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { DEFAULT_READS } from '../../history/writes.ts';
+import type { Policy } from '../../nemesis/interface/policy.ts';
 import { builtInOptions, hasOwnGenerator } from '../../workloads/built-in.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import type { Experiment } from './experiment.ts';
@@ -12,6 +13,7 @@ export function describeRun(
   environment: Environment,
   workload: Workload,
   recoveryMs: number,
+  { depth }: Policy,
 ): RunStart {
   const { nodes, waive = [], tolerates, availability, stricterThan } = experiment;
   const spared = environment.nodes.filter(({ suffersFaults }) => suffersFaults === false);
@@ -26,7 +28,7 @@ export function describeRun(
     nodes,
     ...(environment.system.members === undefined && { hasFixedMembers: true }),
     ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
-    ...definedOf({ tolerates, availability, stricterThan, depth: experiment.nemesis?.depth }),
+    ...definedOf({ tolerates, availability, stricterThan, depth }),
     leadership: environment.system.leadership ?? 'elected',
     electionTimeoutMs: environment.system.electionTimeoutMs,
     recoveryMs,

@@ -1,11 +1,20 @@
 import type { MakeClient } from '../../clients/client.ts';
 import type { Client } from '../../clients/connection.ts';
-import type { OlderExperimentFields } from '../../compat/experiment-fields.ts';
 import type { Environment, EnvironmentOptions } from '../../environment/environment.ts';
 import type { Rule, RunStart } from '../../history/run-notes.ts';
 import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
 import type { ExtraWorkloadName, WorkloadName } from '../../workloads/workload-names.ts';
 import type { Workload } from '../../workloads/workload.ts';
+
+/** The former names of fields of an experiment. */
+interface OlderExperimentFields {
+  /** @deprecated Use `extraWorkloads`. */
+  readonly besides?: readonly ExtraWorkloadName[];
+  /** @deprecated Use `startTimeoutMs`. */
+  readonly leaderTimeoutMs?: number;
+  /** @deprecated Use `finalCheck`. */
+  readonly windUp?: () => Promise<readonly string[]>;
+}
 
 /** Everything about a run. */
 export interface Experiment extends OlderExperimentFields {

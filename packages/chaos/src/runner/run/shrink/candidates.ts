@@ -1,9 +1,9 @@
 // The plans that shrinking tries.
+import { sum } from '../../../util/sum.ts';
 import { FAULTS } from '../../nemesis/faults/index.ts';
 import type { FaultPlan, ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
 import type { OptionalStep } from '../../nemesis/interface/fault.ts';
 import { keepFaults } from '../../nemesis/planning/keep-faults.ts';
-import { sum } from '../../nemesis/planning/timetable.ts';
 import type { Failure, PlayedFault } from './failure.ts';
 
 /** Some faults of a plan, the likeliest cause first, and how often they are played. */

@@ -5,9 +5,9 @@ import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { ChaosError, HistoryFormatError } from '../../../errors.ts';
-import { readTroubles, storeTroubles } from '../../compat/stored/troubles.ts';
 import { hasReason, REASON_CODES, TRUNCATED } from '../../history/reason.ts';
 import { finalState } from '../../history/schema.ts';
+import { readTroubles, storeTroubles } from '../../history/troubles.ts';
 import { HistoryCheck } from '../../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../../verdict/results.ts';
 import { parseIsolation } from '../../workloads/options.ts';

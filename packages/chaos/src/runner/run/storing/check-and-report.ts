@@ -1,9 +1,9 @@
 import { messageOf } from '../../../errors.ts';
 import { warn } from '../../../util/unknown-names.ts';
-import { readTroubles } from '../../compat/stored/troubles.ts';
 import { readJournal } from '../../environment/stdio/journal.ts';
 import { completedOperation } from '../../history/completed-operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
+import { readTroubles } from '../../history/troubles.ts';
 import { excerptOf } from '../../report/excerpt.ts';
 import { excerptMessages } from '../../report/message-excerpts.ts';
 import { renderReport, type ReportInput } from '../../report/render-report.ts';

@@ -1,8 +1,8 @@
 import { ChaosError } from '../../../errors.ts';
-import { readTroubles } from '../../compat/stored/troubles.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Json } from '../../history/operation.ts';
 import { noteOf } from '../../history/run-notes.ts';
+import { readTroubles } from '../../history/troubles.ts';
 import { concludeRun } from '../../verdict/conclude-run.ts';
 import type { CheckLimits } from '../../verdict/guarded-check.ts';
 import { HistoryCheck } from '../../verdict/history-check.ts';

@@ -1,8 +1,8 @@
-import { hasEffect } from '../../compat/stored/fault-names.ts';
+import { OperationCheck, type InvokedOperation } from '../../checkers/operation-check.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { FaultRecord, HistoryEvent } from '../../history/event.ts';
+import { hasEffect } from '../../history/fault-record.ts';
 import type { Json } from '../../history/operation.ts';
-import { OperationCheck, type InvokedOperation } from '../../checkers/operation-check.ts';
 
 export const HELD_THROUGH_FAULTS = 'locks held through a fault';
 

@@ -1,7 +1,7 @@
 import type { Item } from '../../../runner/history/keys.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import { areSame, describeChanges } from './compare-results.ts';
 import type { WatchLog } from './operations.ts';
-import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /** The changes of each revision, as reported by the watches on all keys. */
 export interface ChangeLog {

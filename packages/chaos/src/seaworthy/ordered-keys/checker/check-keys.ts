@@ -2,6 +2,7 @@
 // what each revision changed. The operations are replayed on a model against that change log, and the replay is the
 // basis for the checks of real-time order, watches, compaction, leases and locks.
 import type { HistoryEvent } from '../../../runner/history/event.ts';
+import type { KeysResults } from '../../../runner/verdict/keys-results.ts';
 import { GUARDED, SCOPE } from '../prefixes.ts';
 import { changeLogOf } from './change-log.ts';
 import { checkCompaction } from './compaction.ts';
@@ -10,7 +11,6 @@ import { checkLocks } from './locks.ts';
 import { keysOperationsIn, keyWritesIn, watchLogsIn, type WatchLog } from './operations.ts';
 import { checkWithoutRevision, checkOrder, observationsIn } from './order.ts';
 import { replay } from './replay.ts';
-import type { KeysResults } from '../../../runner/compat/keys-results.ts';
 import { checkWatch } from './watches.ts';
 
 export interface KeysCheckInput {

@@ -1,5 +1,5 @@
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
-import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /**
  * Checks that the store compacted no more than clients requested. `first`: the oldest revision at the start.

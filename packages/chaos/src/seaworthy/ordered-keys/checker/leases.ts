@@ -1,10 +1,10 @@
 import type { PartResult } from '../../../runner/history/keys.ts';
 import type { KeysAction, KeysPlan } from '../../../runner/history/transaction.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import type { Replayed } from './replay.ts';
 import type { VersionedStore } from './versioned-store.ts';
-import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /** How far the clocks that time leases may deviate from the time of the history. */
 export interface Clocks {

@@ -1,9 +1,9 @@
 import type { Item } from '../../../runner/history/keys.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import { LaterWrites, revisionsMade } from './order.ts';
 import type { Replayed } from './replay.ts';
 import type { VersionedStore } from './versioned-store.ts';
-import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 interface Holder {
   readonly operation: KeysOperation;

@@ -1,5 +1,5 @@
+import { sinceOf } from '../../../runner/compat/compaction.ts';
 import type { HistoryEvent, OperationEvent } from '../../../runner/history/event.ts';
-import { sinceOf } from '../../../runner/compat/stored/compaction.ts';
 import type { KeysAnswer, KeysRequest, WatchRevision, WatchedKeys } from '../../../runner/history/keys.ts';
 
 /** One operation on ordered keys. */

@@ -1,3 +1,4 @@
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ChangeLog } from './change-log.ts';
 import { findDifference, type Difference } from './compare-results.ts';
 import { firstWhere } from './first-where.ts';
@@ -5,7 +6,6 @@ import { applyTransaction } from './model.ts';
 import { ObservedRevisions, type RevisionObservation } from './observed-revisions.ts';
 import { nameOf, type KeysOperation, type KeyWrite, type WatchLog } from './operations.ts';
 import { planOf, type Replayed } from './replay.ts';
-import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /** Collects every observation of a revision. */
 export function observationsIn(

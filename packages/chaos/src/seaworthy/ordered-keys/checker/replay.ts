@@ -1,5 +1,6 @@
 import type { Item } from '../../../runner/history/keys.ts';
 import type { KeysPlan } from '../../../runner/history/transaction.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ChangeLog } from './change-log.ts';
 import { areSame, describeChanges, findDifference, type Difference } from './compare-results.ts';
 import { firstWhere } from './first-where.ts';
@@ -7,7 +8,6 @@ import { applyTransaction } from './model.ts';
 import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import { VersionedStore } from './versioned-store.ts';
-import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /** The cause of a revision: an operation, or the end of a lease. */
 export type RevisionSource = KeysOperation | { readonly lease: number };

@@ -1,11 +1,11 @@
 import type { Item, WatchEvent } from '../../../runner/history/keys.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ChangeLog } from './change-log.ts';
 import { areSame, describeChanges, describeItem, isSame } from './compare-results.ts';
 import type { WatchLog } from './operations.ts';
 import { nameOf } from './operations.ts';
 import type { Replayed } from './replay.ts';
 import { isIn } from './versioned-store.ts';
-import type { KeysViolation } from '../../../runner/compat/keys-results.ts';
 
 /**
  * Checks a watch against the change log: revisions arrive in order, once and whole; none is skipped across

@@ -2,11 +2,11 @@ import { appendFile, readFile } from 'node:fs/promises';
 
 import { ChaosError } from '../../../../errors.ts';
 import type { DiskHost, NodeDisks } from '../../controls/disk/node-disks.ts';
+import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { emptiedLine } from '../../emptied.ts';
 import type { ProcessCount, ProcessStatus, Shutdown, WipeResult } from '../../environment.ts';
-import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
-import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { nodeActions } from '../../node-actions.ts';
+import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
 import { LOCAL_SHELL, type NodeHost } from '../../shell.ts';
 import { stopSettingsOf, type StopSettings } from '../../stop-settings.ts';
 import type { ContainerSpec, NodeActions, NodeCommand } from '../../system.ts';
@@ -15,10 +15,10 @@ import { Agent } from './agent.ts';
 import { installClockFiles, needsRenamedLibrary, variablesWith, type ClockFiles } from './clock-files.ts';
 import { besideContainer, containerTail, volumeOptions } from './container-disks.ts';
 import { docker } from './docker-cli.ts';
-import { loggingFlags, type Logging } from './logging.ts';
-import { readLogs, saveLogs } from './save-logs.ts';
 import { emptyVolumes } from './empty-volumes.ts';
 import { labelFlags } from './labels.ts';
+import { loggingFlags, type Logging } from './logging.ts';
+import { readLogs, saveLogs } from './save-logs.ts';
 
 /** The grace period between SIGTERM and SIGKILL. */
 const END_SECONDS = 10;
@@ -181,8 +181,9 @@ export class ContainerNode {
   async #createInNetworks(name: string, rest: readonly string[]): Promise<void> {
     const { id, spec, hostPort, directAddress, networks, address, hosts } = this.#plan;
     await this.#createContainer(name, [
+      ...['--hostname', id],
       // The legacy iptables needs NET_RAW, which Podman does not grant by default.
-      ...['--hostname', id, '--cap-add', 'NET_ADMIN', '--cap-add', 'NET_RAW'],
+      ...['--cap-add', 'NET_ADMIN', '--cap-add', 'NET_RAW'],
       ...['--network', networks.clients, '--publish', `127.0.0.1:${hostPort}:${spec.clientPort}`],
       ...(directAddress === undefined ? [] : ['--ip', directAddress]),
       ...[...hosts].flatMap(([host, at]) => ['--add-host', `${host}:${at}`]),

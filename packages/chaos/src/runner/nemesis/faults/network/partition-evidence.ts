@@ -1,7 +1,7 @@
-import { findingsOf, hasEffect } from '../../../compat/stored/fault-names.ts';
 import type { Environment, LinkTraffic, Link } from '../../../environment/environment.ts';
 import { keyOf } from '../../../environment/link-key.ts';
 import type { FaultFindings, FaultRecord } from '../../../history/event.ts';
+import { hasEffect } from '../../../history/fault-record.ts';
 import type { Evidence } from '../../interface/injection.ts';
 import type { BypassFindings } from './bypass-watch.ts';
 
@@ -155,7 +155,7 @@ function size(bytes: number): string {
 
 /** Whether a partition showed that the nodes use no link, and no other path between them either. */
 export function showsNoTraffic(fault: FaultRecord): boolean {
-  const { noTraffic = false, bypassed = false, mayBeBypassed = false } = findingsOf(fault);
+  const { noTraffic = false, bypassed = false, mayBeBypassed = false } = fault.findings ?? {};
   return noTraffic && !bypassed && !mayBeBypassed;
 }
 

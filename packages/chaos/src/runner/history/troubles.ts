@@ -1,5 +1,5 @@
 // A run stores its problems as sentences, with their codes beside them. Those of 0.2.0 and of `checkRun` have no codes.
-import type { Reason, ReasonCode } from '../../history/reason.ts';
+import type { Reason, ReasonCode } from './reason.ts';
 
 interface StoredTroubles {
   readonly troubles?: readonly string[];

@@ -1,6 +1,6 @@
-// Records of 0.2.0, and those that a test's own nemesis writes, may not state the effects of a fault. Only its name tells.
-import type { Effect } from '../../history/effects.ts';
-import type { FaultFindings, FaultRecord } from '../../history/event.ts';
+// What the record of a fault says. A test's own nemesis need not state the effects, nor did 0.2.0, and then only the name tells.
+import type { Effect } from './effects.ts';
+import type { FaultRecord } from './event.ts';
 
 const BY_NAME: readonly (readonly [RegExp, Effect])[] = [
   [/^(?:kill|power-loss)(?:-minority|-majority|-all|:.+)?$/, 'stops'],
@@ -23,14 +23,6 @@ export function effectsOf({ kind, effects }: Named): readonly Effect[] {
 
 export function hasEffect(fault: Named, effect: Effect): boolean {
   return effectsOf(fault).includes(effect);
-}
-
-/** Records of 0.3.0 and earlier have their findings among what was measured. */
-export function findingsOf({
-  findings,
-  measured = {},
-}: Pick<FaultRecord, 'findings' | 'measured'>): FaultFindings {
-  return findings ?? measured;
 }
 
 /** Whether the fault is meant to take the leader away. */

@@ -1,18 +1,19 @@
-import type { FaultRecord, FaultStep } from '../../history/event.ts';
-
-type FaultWindow = FaultRecord & { readonly from: number; readonly to: number | null };
+import type { FaultStep } from '../history/event.ts';
+import type { FaultWindow } from '../view/fault-windows.ts';
 
 const UNIT_NS: Readonly<Record<string, number>> = { ms: 1e6, s: 1e9, min: 60e9, h: 3600e9 };
 const STEP = /^at ((?:[\d.]+ (?:ms|s|min|h) )+)(.+)$/;
 
+/** The results with the steps of each fault. */
+export function upgradeResults<
+  Results extends { readonly faults: { readonly windows: readonly FaultWindow[] } },
+>(results: Results): Results {
+  const windows = results.faults.windows.map((fault) => ({ ...fault, steps: stepsOfFault(fault) }));
+  return { ...results, faults: { ...results.faults, windows } };
+}
+
 /** The steps of a sequence. Older releases listed them only in its evidence, with rounded times since its start. */
-export function stepsOfFault({
-  steps,
-  evidence = '',
-  measured,
-  from,
-  to,
-}: FaultWindow): readonly FaultStep[] {
+function stepsOfFault({ steps, evidence = '', measured, from, to }: FaultWindow): readonly FaultStep[] {
   if (steps !== undefined || measured?.['steps'] === undefined) return steps ?? [];
   return evidence.split('; ').flatMap((text) => {
     const [, since = '', description] = STEP.exec(text) ?? [];

@@ -1,19 +1,20 @@
 // Adapts a `TestClient`, which `makeClient` returns, to `Connection`, the only client interface that the runner calls.
 import type { Step } from '@seaworthy/porcupine';
 
-import { toStoreOperation, type MakeClient, type Routing, type TestClient } from '../clients/client.ts';
-import type { Connection } from '../clients/connection.ts';
+import { ChaosError, messageOf } from '../../errors.ts';
+import { withDeadline } from '../../util/deadline.ts';
+import type { Operation, Outcome } from '../history/operation.ts';
+import type { Invocation, KeysInvocation } from '../history/recorder.ts';
+import { transactionModelOf } from '../workloads/resolve-workload.ts';
+import { toStoreOperation, type MakeClient, type Routing, type TestClient } from './client.ts';
+import type { Client, Connection } from './connection.ts';
 import {
+  clientConnector,
   LIFECYCLE_MS,
   type ClientProcess,
   type ClientWorkload,
   type Connector,
-} from '../clients/connector.ts';
-import { ChaosError, messageOf } from '../../errors.ts';
-import type { Operation, Outcome } from '../history/operation.ts';
-import type { Invocation, KeysInvocation } from '../history/recorder.ts';
-import { withDeadline } from '../../util/deadline.ts';
-import { transactionModelOf } from '../workloads/resolve-workload.ts';
+} from './connector.ts';
 
 /** A client should time out by itself; the runner abandons the operation after this multiple of the timeout. */
 const TIMEOUT_FACTOR = 3;
@@ -104,4 +105,15 @@ async function callClient<Result>(name: string, act: () => Promise<Result>): Pro
       cause,
     });
   }
+}
+
+/** The connector for whichever of `client` and `makeClient` the experiment has. */
+export function connectorOf(
+  { client, makeClient }: { readonly client?: Client; readonly makeClient?: MakeClient },
+  timeoutMs: number,
+  directory: string,
+): Connector {
+  return client === undefined
+    ? testClientConnector(makeClient as MakeClient, timeoutMs)
+    : clientConnector(client, timeoutMs, directory);
 }

@@ -1,6 +1,6 @@
 // A test's own nemesis lists the faults that must take effect by names, which may stand for several kinds.
 import type { FaultRecord } from '../history/event.ts';
-import { FAULT_GROUPS, FAULT_KINDS } from './schedule.ts';
+import { FAULT_GROUPS, FAULT_KINDS } from '../nemesis/faults/kinds.ts';
 
 /** The nemesis `operators` records its work under these kinds, and reports by itself what it left undone. */
 const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];

@@ -1,4 +1,4 @@
-import type { OperationEvent } from '../../history/event.ts';
+import type { OperationEvent } from '../history/event.ts';
 
 /** Histories up to release 0.4.0 have `since` only in the text of the server's error. */
 export function sinceOf({ since, error = '' }: OperationEvent): number | undefined {

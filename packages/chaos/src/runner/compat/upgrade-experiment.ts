@@ -1,0 +1,28 @@
+// An experiment that is spread from another may have both names of a field; neither is then dropped in silence.
+import { definedOf } from '../../util/defined-of.ts';
+import { warn } from '../../util/unknown-names.ts';
+import type { ExtraWorkloadName } from '../workloads/workload-names.ts';
+
+interface RenamedFields {
+  readonly extraWorkloads?: readonly ExtraWorkloadName[];
+  readonly besides?: readonly ExtraWorkloadName[];
+  readonly startTimeoutMs?: number;
+  readonly leaderTimeoutMs?: number;
+}
+
+/** The experiment with the values of its fields' former names under the current ones. */
+export function upgradeExperiment<Experiment extends RenamedFields>(experiment: Experiment): Experiment {
+  const { startTimeoutMs, leaderTimeoutMs = startTimeoutMs } = experiment;
+  if (startTimeoutMs !== undefined && leaderTimeoutMs !== startTimeoutMs)
+    warn('the experiment has startTimeoutMs and its former name leaderTimeoutMs; the latter is used');
+  const extraWorkloads = extraWorkloadsOf(experiment);
+  return { ...experiment, ...definedOf({ extraWorkloads, startTimeoutMs: leaderTimeoutMs }) };
+}
+
+export function extraWorkloadsOf({
+  extraWorkloads,
+  besides,
+}: RenamedFields): readonly ExtraWorkloadName[] | undefined {
+  if (extraWorkloads === undefined || besides === undefined) return extraWorkloads ?? besides;
+  return [...new Set([...extraWorkloads, ...besides])];
+}

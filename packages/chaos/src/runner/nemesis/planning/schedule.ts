@@ -1,0 +1,67 @@
+// The way from the goals of a run to the times of its faults.
+import { SeededRandom } from '@seaworthy/core';
+
+import type { ScheduledFault } from '../interface/fault-plan.ts';
+import type { Fault } from '../interface/fault.ts';
+import { shuffle } from '../interface/shuffle.ts';
+import { lackingTime, listLeftOut, scheduleBy, type Planner, type Schedule } from './fit-plan.ts';
+import { pacedSlots, spreadSlots } from './lengths.ts';
+import { windowsOf } from './paced-order.ts';
+import { chooseForDuration, chooseForOpenRun, timeForGoals, type PlannerOptions } from './planner.ts';
+import { thoroughWindows } from './thorough-plan.ts';
+import { assignTimes, hasNodesFor } from './timetable.ts';
+import { takeTurns } from './turns.ts';
+import { joinEverySecond, type Window } from './windows.ts';
+
+export const NOT_CHOSEN = 'no goal needs it, and the seed has chosen others';
+
+/** Which of these faults to inject when; the same options give the same plan. */
+function planFromGoals(among: readonly Fault[], options: PlannerOptions): ScheduledFault[] {
+  const { schedule, hasEveryKind } = options.policy;
+  const random = new SeededRandom(options.seed);
+  const faults = among.filter((fault) => hasNodesFor(fault, options));
+  const chooseWindows: Record<typeof schedule, () => Window[]> = {
+    thorough: () => thoroughWindows(faults, options, random),
+    paced: () => windowsOf(chooseForOpenRun(faults, options, hasEveryKind, random), faults, options, random),
+    spread: () =>
+      joinEverySecond(chooseForDuration(faults, options, random), faults, options.overlap ?? 1, random),
+  };
+  const slots = (schedule === 'spread' ? spreadSlots : pacedSlots)(
+    chooseWindows[schedule](),
+    options,
+    random,
+  );
+  return takeTurns(assignTimes(slots, options, random), shuffle(options.nodes, random));
+}
+
+/** The plan with its duration, and the kinds that it leaves out. */
+export function scheduleFromGoals(among: readonly Fault[], options: PlannerOptions): Schedule {
+  if (options.policy.schedule === 'spread') {
+    const planner: Planner = (some, times) => planFromGoals(some, { ...options, ...times });
+    return scheduleBy(planner, among, { ...options, durationMs: durationOfSpread(planner, among, options) });
+  }
+  const faults = planFromGoals(among, options);
+  const unplanned = among
+    .map(({ name }) => name)
+    .filter((name) => faults.every(({ action }) => action.kind !== name));
+  const endMs = faults.reduce((latest, { stopMs }) => Math.max(latest, stopMs), 0);
+  return {
+    faults,
+    // An application gets only what its goals need, so no seed would have the other kinds.
+    leftOut: listLeftOut(among, options, options.application === undefined ? unplanned : [], NOT_CHOSEN),
+    durationMs: 1000 * Math.ceil(endMs / 1000),
+  };
+}
+
+/**
+ * It is not less than that of `options`. The default faults get the time to serve every goal. A test that lists its faults has
+ * chosen what to test, and gets only the time in which each kind comes once.
+ */
+function durationOfSpread(planner: Planner, among: readonly Fault[], options: PlannerOptions): number {
+  const { choosesDuration, hasEveryGoal, hasEveryKind } = options.policy;
+  if (!choosesDuration) return options.durationMs;
+  const faults = among.filter((fault) => hasNodesFor(fault, options));
+  const durationMs = Math.max(options.durationMs, hasEveryGoal ? timeForGoals(faults, options) : 0);
+  // Some kinds need no time of their own, because they can overlap others.
+  return hasEveryKind ? lackingTime(planner, faults, { ...options, durationMs }).neededMs : durationMs;
+}

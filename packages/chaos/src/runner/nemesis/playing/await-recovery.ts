@@ -1,0 +1,60 @@
+// The wait between two faults. A later restart or election would repair a node that is stuck, and so hide it.
+import { formatDuration } from '../../../util/temporal.ts';
+import { awaitWrite } from '../interface/await-write.ts';
+import { idsOf } from '../interface/nodes.ts';
+import type { InjectorOptions } from './injector.ts';
+
+/** Between faults, a node gets this many times the time for a recovery, since a run that ends early has tested less. */
+const RECOVERY_FACTOR = 2;
+
+/** What an application adds to the wait. */
+export interface ServiceRecovery {
+  /** How much longer than usual it may take. */
+  readonly extraMs: number;
+  /** Whether the work that it accepts from now on gets done. */
+  awaitWork(timeoutMs: number): Promise<boolean>;
+  /** `failing`: such as `the system took no write`. */
+  reportFailures(failing: string, timeoutMs: number): Promise<void>;
+}
+
+/** False if the system has not recovered, which ends the faults. */
+export async function awaitRecovery(
+  options: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
+  description: string,
+  services?: ServiceRecovery,
+): Promise<boolean> {
+  const { run, signal } = options;
+  if (run === undefined || run.view.run?.waived.includes('liveness') === true) return true;
+  const timeoutMs = RECOVERY_FACTOR * run.recoveryMs + (services?.extraMs ?? 0);
+  // An application's operations that began during the fault may not have failed yet.
+  if (services !== undefined && run.view.service.hasWrites) await awaitWrite(run, run.idleMs / 2);
+  const failing = run.policy.awaitsRecovery ? await findFailing(options, timeoutMs) : undefined;
+  if (failing === undefined) return (await services?.awaitWork(timeoutMs)) ?? true;
+  if (signal.aborted) return false;
+  if (services !== undefined) await services.reportFailures(failing, timeoutMs);
+  else
+    run.report(
+      'not_recovered',
+      `the faults ended early, because ${failing} in the ${formatDuration(timeoutMs)} after "${description}"`,
+    );
+  return false;
+}
+
+/** What still fails after `timeoutMs` without faults, such as `n2 took no write`. */
+async function findFailing(
+  { run, environment }: Pick<InjectorOptions, 'run' | 'environment'>,
+  timeoutMs: number,
+): Promise<string | undefined> {
+  if (run === undefined) return undefined;
+  const { view } = run;
+  const members = (nodes: string[]): string[] => nodes.filter((node) => idsOf(environment).includes(node));
+  const find = (): string | undefined =>
+    [...view.service.subjects(members(view.writers()), members(view.silentReaders()))].find(
+      ([, { takenAt, failures, last }]) =>
+        takenAt >= 0 &&
+        takenAt < view.faults.healedAt &&
+        failures > 0 &&
+        run.now() - (last?.time ?? 0) <= run.idleMs * 1e6,
+    )?.[0];
+  return (await run.until(() => find() === undefined, timeoutMs)) ? undefined : find();
+}
