@@ -1,14 +1,20 @@
 /**
- * The first bugs of elections, log, reads, snapshots, storage and service by the SHA-256 of their ids. Two were passed over:
- * `lease-kept-over-a-pause`, since lease reads are off by default, and `failed-sync-ignored`, since on Linux a write syncs itself.
+ * The first bugs of elections, log, reads, snapshots, storage and service by the SHA-256 of their ids. Four were passed over,
+ * since no harm of theirs is known in a real process with default settings:
+ * - `lease-kept-over-a-pause`: lease reads are off.
+ * - `failed-sync-ignored`: on Linux a write syncs itself.
+ * - `truncates-what-matches`: a connection does not reorder appends.
+ * - `stuck-when-all-was-lost`: the transport tells the leader of lost appends.
+ *
+ * The next two by their hashes have the places of the last two.
  */
 export const LOT: readonly string[] = [
-  'truncates-what-matches',
+  'no-sessions',
   'read-request-confirms-any-leader',
   'checksums-ignored',
   'previous-term-ignored',
   'term-not-persisted',
-  'stuck-when-all-was-lost',
+  'read-index-before-own-entry',
   'self-vote-before-durable',
   'match-from-heartbeat',
   'valid-prefix-dropped',

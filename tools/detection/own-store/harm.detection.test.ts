@@ -1,0 +1,119 @@
+// A bug that `chaos:test` misses counts only if it does harm in a real process. Each script shows that, with default settings.
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+import { freePorts, TestProcess, until } from '@seaworthy/test-support';
+import { expect, it, onTestFinished } from 'vitest';
+
+import { PLANTED_BUGS } from '../bugs/catalog.ts';
+import type { Bug } from '../planting/bug.ts';
+import { bundle } from '../planting/bundle.ts';
+
+const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url));
+/** Thirty election timeouts. */
+const STALL_MS = 15_000;
+
+type Answer = Readonly<Record<string, unknown>>;
+
+class Server {
+  readonly dataDir: string;
+  readonly #args: readonly string[];
+  readonly #url: string;
+  #process: TestProcess | undefined;
+
+  constructor(folder: string, id: string, ports: readonly number[], flags: readonly string[]) {
+    const [clients, peers] = ports.map((port) => `127.0.0.1:${port}`) as [string, string];
+    this.dataDir = join(folder, id);
+    this.#url = `http://${clients}`;
+    this.#args = [
+      ...[join(folder, 'server.mjs'), '--node-id', id, '--data-dir', this.dataDir],
+      ...['--listen-clients', clients, '--listen-peers', peers, ...flags],
+    ];
+    onTestFinished(() => this.kill());
+  }
+
+  /** False if it refuses to start. */
+  async start(): Promise<boolean> {
+    const started = (this.#process = new TestProcess(process.execPath, this.#args));
+    const isReady = async (): Promise<boolean> =>
+      !started.isRunning || (await fetch(`${this.#url}/readyz`)).ok;
+    await until('a server to be ready', isReady, { retryOnError: true, details: () => started.output });
+    return started.isRunning;
+  }
+
+  async kill(): Promise<void> {
+    await this.#process?.stop('SIGKILL');
+  }
+
+  async ask(method: string, path: string, body?: object, headers = {}): Promise<Answer> {
+    const response = await fetch(`${this.#url}/v1/${path}`, {
+      method,
+      headers: { 'content-type': 'application/json', ...headers },
+      ...(body && { body: JSON.stringify(body) }),
+    });
+    return JSON.parse((await response.text()) || '{}') as Answer;
+  }
+}
+
+/** A voter and a learner, which are not started yet. */
+type Servers = readonly [Server, Server];
+
+async function serversWith(bug: Bug | null): Promise<Servers> {
+  const folder = await mkdtemp(join(tmpdir(), 'seaworthy-harm-'));
+  onTestFinished(() => rm(folder, { recursive: true, force: true }));
+  await bundle({
+    packages: PACKAGES,
+    entry: 'kv-server/src/cli.ts',
+    outfile: join(folder, 'server.mjs'),
+    bug,
+  });
+  const [first, second] = [await freePorts(2), await freePorts(2)];
+  const peers = `127.0.0.1:${first[1]}`;
+  return [
+    new Server(folder, 'n1', first, ['--cluster', `n1=${peers}`]),
+    new Server(folder, 'n2', second, ['--join', peers, '--join-as', 'learner']),
+  ];
+}
+
+/** Each answers whether the harm was seen. */
+const SCRIPTS: Readonly<Record<string, (servers: Servers) => Promise<boolean>>> = {
+  async 'checksums-ignored'([server]) {
+    await server.start();
+    for (const key of ['a', 'b']) await server.ask('PUT', `kv/${key}`, { value: `value of ${key}` });
+    await server.kill();
+    for (const entry of await readdir(server.dataDir, { recursive: true, withFileTypes: true })) {
+      const path = join(entry.parentPath, entry.name);
+      const bytes = entry.isFile() ? await readFile(path) : Buffer.alloc(0);
+      const at = bytes.indexOf('value of a');
+      if (at >= 0) await writeFile(path, bytes.fill('w', at, at + 1));
+    }
+    return (await server.start()) && (await server.ask('GET', 'kv/a'))['value'] === 'walue of a';
+  },
+
+  async 'expired-session-revived'([server]) {
+    await server.start();
+    const session = String((await server.ask('POST', 'sessions'))['session']);
+    const headers = { 'Seaworthy-Session': session, 'Seaworthy-Sequence': '1' };
+    await server.ask('POST', 'kv/a/append', { value: 'x' }, headers);
+    await server.ask('DELETE', `sessions/${session}`);
+    await server.ask('POST', 'kv/a/append', { value: 'x' }, headers);
+    return (await server.ask('GET', 'kv/a'))['value'] === 'xx';
+  },
+
+  async 'learners-decide'([voter, learner]) {
+    await voter.start();
+    await learner.start();
+    await learner.kill();
+    const isTaken = async (): Promise<boolean> =>
+      'revision' in (await voter.ask('PUT', 'kv/a', { value: 'x' }));
+    return !(await until('a write', isTaken, { timeoutMs: STALL_MS }).catch(() => false));
+  },
+};
+
+it.each(Object.entries(SCRIPTS))('%s does harm in a real process', async (id, script) => {
+  const bug = PLANTED_BUGS.find((one) => one.id === id) as Bug;
+  expect(await script(await serversWith(null))).toBe(false);
+  expect(await script(await serversWith(bug))).toBe(true);
+});
