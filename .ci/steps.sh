@@ -5,6 +5,7 @@ counts=$scratch/counts
 # Their titles are repeated at the end, which is all that some services keep of a long log.
 failed_tests=$scratch/failed-tests
 : >"$failed_tests"
+SKIPPED='^ ↓ .*: [0-9]+ skipped$'
 
 # What a log says about failures: those of tests, each in full, or else the last lines. The summaries of nx say less.
 explain() {
@@ -52,12 +53,13 @@ run_step() {
     sed -n '/^\(VALID\|INVALID\|UNKNOWN\)/,/^Report:/p' <<<"$plain"
   fi
   [ $ok -eq 1 ] || return
-  record_pass "$record" "$inputs" "$name"
+  # Skipped tests may run the next time, and must be reported again.
+  grep -qE "$SKIPPED" "$log" || record_pass "$record" "$inputs" "$name"
 }
 
 check_skipped() {
   local skipped
-  skipped=$(grep -hE '^ ↓ .*: [0-9]+ skipped$' "$logs"/*test*.log 2>/dev/null)
+  skipped=$(grep -hE "$SKIPPED" "$logs"/*test*.log 2>/dev/null)
   [ -n "$skipped" ] || return 0
   printf 'SKIPPED, for lack of root, namespaces or a program:\n%s\n' "$skipped"
   return 1

@@ -41,6 +41,12 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     expect(await perform(STEPS, '')).toEqual(['build', 'tests', 'chaos']);
   });
 
+  it('run again if tests were skipped', async () => {
+    const steps = "step tests echo ' ↓ a.test.ts: 2 skipped'";
+    await perform(steps);
+    expect(await perform(steps)).toEqual(['tests']);
+  });
+
   it.each([
     ['README.md', ['build', 'tests']],
     ['docs/picture.png', ['build', 'tests']],

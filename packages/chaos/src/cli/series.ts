@@ -118,7 +118,7 @@ export class SeriesRunner {
       keepData: settings.keep ?? false,
       stopAtFirstViolation:
         (ofShrinking ?? settings).stopAtFirstViolation ??
-        policyOf(plain.nemesis?.mode, plain).stopsAtFirstViolation,
+        policyOf(plain.nemesis?.planningMode, plain).stopsAtFirstViolation,
       command: (environment: Environment, directory: string) =>
         commandFor(
           ofShrinking ? { ...ofShrinking, plan: directory } : repeating(settings, plain, environment),

@@ -12,6 +12,7 @@ interface RenamedFields {
 
 /** The experiment with the values of its fields' former names under the current ones. */
 export function upgradeExperiment<Experiment extends RenamedFields>(experiment: Experiment): Experiment {
+  if (experiment.besides === undefined && experiment.leaderTimeoutMs === undefined) return experiment;
   const { startTimeoutMs, leaderTimeoutMs = startTimeoutMs } = experiment;
   if (startTimeoutMs !== undefined && leaderTimeoutMs !== startTimeoutMs)
     warn('the experiment has startTimeoutMs and its former name leaderTimeoutMs; the latter is used');

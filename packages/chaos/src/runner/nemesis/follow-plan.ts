@@ -10,7 +10,7 @@ import { FailoverWatch } from './playing/failover.ts';
 import { recordSkipped } from './playing/injector.ts';
 import { playPlan } from './playing/play-plan.ts';
 
-export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'mode'> {
+export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'planningMode'> {
   /** Every fault that a plan may have. */
   readonly faults: readonly Fault[];
   /** Those that a plan for this system may have. Default: all. */
@@ -40,7 +40,7 @@ export function requiredKinds({ faults, leftOut, named }: Plan): string[] {
 
 /** A nemesis that plans once the nodes run, and then follows that plan. */
 export function followPlan(source: PlanSource): Nemesis {
-  const { names, facilities = [], faults, repeats, reacts, mode } = source;
+  const { names, facilities = [], faults, repeats, reacts, planningMode: mode } = source;
   const isThorough = mode?.isThorough === true;
   const overtimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'limited'];
   const openEndedOvertimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'openEnded'];
@@ -57,7 +57,7 @@ export function followPlan(source: PlanSource): Nemesis {
     names,
     facilities,
     isDefault: mode?.faults === 'default' && mode.isStrict !== true,
-    mode,
+    planningMode: mode,
     overtimeMs,
     openEndedOvertimeMs,
     preflight: (environment) =>

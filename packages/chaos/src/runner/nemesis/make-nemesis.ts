@@ -84,7 +84,7 @@ export function makeNemesis(
   const faultsIn = (environment: Environment, run?: RunParameters): readonly Fault[] =>
     listsFaults ? faults : suitedTo(environment, faults, run?.application);
   const made = followPlan({
-    mode: {
+    planningMode: {
       ...traits,
       faults: listsFaults ? 'listed' : 'default',
       hasInterval: given.intervalMs !== undefined,
@@ -206,7 +206,7 @@ function replay({ faults: planned, isThorough }: FaultPlan, given: readonly Faul
   const own = given.filter(({ name }) => names.includes(name));
   const faults = [...own, ...faultsNamed(names.filter((kind) => !own.some(({ name }) => name === kind)))];
   return followPlan({
-    mode: { faults: 'stored', isStrict: true, isThorough },
+    planningMode: { faults: 'stored', isStrict: true, isThorough },
     names,
     facilities: facilitiesOf(faults),
     faults,

@@ -64,7 +64,7 @@ export class NemesisDriver {
     const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
     const keepsMajority = parts.needsOperator ? 'the system waits for an operator after an outage' : waived;
     this.#parameters = { isOpenEnded, keepsMajority };
-    this.policy = policyOf(experiment.nemesis?.mode, this.#parameters);
+    this.policy = policyOf(experiment.nemesis?.planningMode, this.#parameters);
     this.required = experiment.nemesis?.names ?? [];
     this.timeLimitSeconds = experiment.timeLimitSeconds;
     parts.recorder.subscribe((event) => this.#announceSkipped(event));

@@ -266,7 +266,7 @@ function minOperationsOf(experiment: Experiment, systemGroup: SystemGroup | unde
   const allPerSecond = ratePerSecond + (experiment.extraWorkloads === undefined ? 0 : extraRate);
   const seconds = Math.min(
     timeLimitSeconds,
-    experiment.nemesis?.mode?.isThorough === true ? THOROUGH_SECONDS : Infinity,
+    experiment.nemesis?.planningMode?.isThorough === true ? THOROUGH_SECONDS : Infinity,
   );
   return experiment.minOperations ?? Math.floor(seconds * allPerSecond * minShare);
 }

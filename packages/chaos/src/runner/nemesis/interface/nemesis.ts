@@ -89,7 +89,7 @@ export interface Nemesis {
   /** @internal Set if the test names no faults. The run then goes without an aid with which the system does not work. */
   readonly isDefault?: boolean;
   /** @internal */
-  readonly mode?: NemesisMode | undefined;
+  readonly planningMode?: NemesisMode | undefined;
   /** @internal The same nemesis for a thorough run. */
   thorough?(): Nemesis;
   /** @internal The nemesis that follows a stored plan, with the same faults of the test's own. */
