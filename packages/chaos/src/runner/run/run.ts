@@ -4,7 +4,6 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
-import { connectorOf } from '../clients/test-client.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Mistake } from '../environment/message-relay.ts';
 import type { NoteRecord } from '../history/event.ts';
@@ -21,6 +20,7 @@ import { environmentReasons } from './environment-reasons.ts';
 import { LiveCheck } from './live-check.ts';
 import type { AcceptedWork } from './load/accepted-work.ts';
 import { settleAndRead } from './load/settle.ts';
+import { connectorOf } from './load/test-client.ts';
 import { watchApplication } from './load/watch-application.ts';
 import { WorkloadRunner } from './load/workload-runner.ts';
 import { awaitNodes } from './monitoring/await-nodes.ts';
@@ -270,13 +270,8 @@ export class Run {
 
   async #setUp(): Promise<void> {
     const environment = this.#environment;
-    const run = describeRun(
-      this.#experiment,
-      environment,
-      this.#workload,
-      this.#startTimeoutMs,
-      this.faults.policy,
-    );
+    const { policy } = this.faults;
+    const run = describeRun(this.#experiment, environment, this.#workload, this.#startTimeoutMs, policy);
     this.#phase('set-up', 'starting the nodes', { run });
     environment.relay?.observe({
       now: () => this.recorder.now(),

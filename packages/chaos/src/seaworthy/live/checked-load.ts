@@ -2,11 +2,11 @@ import { performance } from 'node:perf_hooks';
 
 import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
 
-import { testClientConnector } from '../../runner/clients/test-client.ts';
 import type { Environment } from '../../runner/environment/environment.ts';
 import type { OperationSource } from '../../runner/generators/generator.ts';
 import { isOfKeys, type HistoryEvent } from '../../runner/history/event.ts';
 import { Recorder } from '../../runner/history/recorder.ts';
+import { testClientConnector } from '../../runner/run/load/test-client.ts';
 import { WorkloadRunner } from '../../runner/run/load/workload-runner.ts';
 import { storeSource } from '../../runner/workloads/single-key/store-workload.ts';
 import type { Workload } from '../../runner/workloads/workload.ts';

@@ -8,10 +8,10 @@ import { freePorts, until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { EtcdClient } from '../../runner/clients/etcd-client.ts';
-import { testClientConnector } from '../../runner/clients/test-client.ts';
 import { gen } from '../../runner/generators/gen.ts';
 import { Recorder } from '../../runner/history/recorder.ts';
 import { judge } from '../../runner/run/load/run-workload.test.support.ts';
+import { testClientConnector } from '../../runner/run/load/test-client.ts';
 import { WorkloadRunner } from '../../runner/run/load/workload-runner.ts';
 import { workloads } from '../../runner/workloads/workloads.ts';
 import { SeaworthyClient } from './seaworthy-client.ts';

@@ -1,20 +1,20 @@
 // Adapts a `TestClient`, which `makeClient` returns, to `Connection`, the only client interface that the runner calls.
 import type { Step } from '@seaworthy/porcupine';
 
-import { ChaosError, messageOf } from '../../errors.ts';
-import { withDeadline } from '../../util/deadline.ts';
-import type { Operation, Outcome } from '../history/operation.ts';
-import type { Invocation, KeysInvocation } from '../history/recorder.ts';
-import { transactionModelOf } from '../workloads/resolve-workload.ts';
-import { toStoreOperation, type MakeClient, type Routing, type TestClient } from './client.ts';
-import type { Client, Connection } from './connection.ts';
+import { ChaosError, messageOf } from '../../../errors.ts';
+import { withDeadline } from '../../../util/deadline.ts';
+import { toStoreOperation, type MakeClient, type Routing, type TestClient } from '../../clients/client.ts';
+import type { Client, Connection } from '../../clients/connection.ts';
 import {
   clientConnector,
   LIFECYCLE_MS,
   type ClientProcess,
   type ClientWorkload,
   type Connector,
-} from './connector.ts';
+} from '../../clients/connector.ts';
+import type { Operation, Outcome } from '../../history/operation.ts';
+import type { Invocation, KeysInvocation } from '../../history/recorder.ts';
+import { transactionModelOf } from '../../workloads/resolve-workload.ts';
 
 /** A client should time out by itself; the runner abandons the operation after this multiple of the timeout. */
 const TIMEOUT_FACTOR = 3;

@@ -1,7 +1,7 @@
 import { expect, it, vi } from 'vitest';
 
-import { ConnectionPool } from '../run/load/connection-pool.ts';
-import type { ClientContext, TestClient } from './client.ts';
+import type { ClientContext, TestClient } from '../../clients/client.ts';
+import { ConnectionPool } from './connection-pool.ts';
 import { testClientConnector } from './test-client.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map((id, at) => ({ id, clientUrl: `http://127.0.0.1:${at + 1}` }));
