@@ -37,7 +37,7 @@ const MIN_SAMPLE_MS = 10;
 const MAX_SAMPLE_MS = 1_000;
 const LIMIT_MS = 500;
 
-/** The one sampler of a node's memory. Every decision that depends on memory reads its level. */
+/** Samples a node's memory, and gives the level by which admission control decides. */
 export class Headroom {
   /** May set `limitBytes`. Called when `sample` is read, at most twice a second, so a limit that can change needs no timer. */
   refreshLimit: () => void = () => undefined;
