@@ -1,12 +1,14 @@
 import { expect, it } from 'vitest';
 
+import { upgradeExperiment } from '../../runner/compat/upgrade-experiment.ts';
 import { planGroups } from '../../runner/run/load/plan-groups.ts';
 import type { Experiment } from '../../runner/run/setup/experiment.ts';
 import { planOrderedKeys } from './plan-group.ts';
 
 /** The name, the processes and the rate of each group. */
 function groupsOf(fields: object): (string | number)[][] {
-  const experiment = { workload: 'kv', concurrency: 9, ratePerSecond: 100, ...fields } as Experiment;
+  const given = { workload: 'kv', concurrency: 9, ratePerSecond: 100, ...fields } as Experiment;
+  const experiment = upgradeExperiment(given);
   const groups = planGroups(experiment, planOrderedKeys(experiment));
   return groups.map((group) => [group.workload.name, group.processes, group.ratePerSecond]);
 }
