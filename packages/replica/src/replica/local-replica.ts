@@ -273,6 +273,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       through: check.through,
       before: check.base,
       after,
+      results: machine.ownResults,
       stored,
     };
   }

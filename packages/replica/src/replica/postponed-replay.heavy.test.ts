@@ -154,6 +154,15 @@ const FORWARD_ONLY = {
       Object.assign(this.items, items);
     },
   }),
+  'merges a snapshot that holds the time': () => ({
+    ...jsonList(quiet),
+    snapshot() {
+      return { ...this.items, savedAt: performance.now() };
+    },
+    restore({ savedAt: _, ...items }: { savedAt: number }): void {
+      Object.assign(this.items, items);
+    },
+  }),
   'keeps an index of its items': () => ({
     ...jsonList(quiet),
     seen: new Set<number>(),
@@ -175,6 +184,18 @@ for (const [habit, machine] of Object.entries(FORWARD_ONLY))
       expect(replica.stateMachine.items).toEqual([1, 2, 3]);
     },
   );
+
+it('accepts a second replay that gives the stored results, although the snapshot holds the time', async () => {
+  const start = await withThreeItems();
+  const list = catchingList((item) => item * rates.unit);
+  await using replica = await start('a', {
+    apply: (item: number) => list.apply(item),
+    snapshot: () => ({ items: list.items, savedAt: performance.now() }),
+    restore: ({ items = [] }: { items?: number[] }) => list.restore(items),
+  });
+  const rates = { unit: 1 };
+  expect(await replica.read(() => list.items, LONG)).toEqual([1, 2, 3]);
+});
 
 it('replays once if the member had committed more than it had applied', async () => {
   const start = await withThreeItems();

@@ -7,8 +7,8 @@ import type { StateHold } from '../machine/state-hold.ts';
 import type { AnyStateMachine } from '../machine/types.ts';
 import type { AppliedDigest } from '../membership/member-record.ts';
 import { pause } from '../util/pause.ts';
-import type { ReplayCheck } from './replay-check.ts';
-import { stateDigestOf } from './state-digest.ts';
+import { hasResults, type ReplayCheck } from './replay-check.ts';
+import { stateDigestOf, STREAMED } from './state-digest.ts';
 
 const CHECK_MS = 5;
 
@@ -24,6 +24,8 @@ export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachin
   /** The digests of the state before and after that replay; the latter only if it ended without an error. */
   readonly before: string | undefined;
   readonly after: string | undefined;
+  /** The checksum of that replay's results. */
+  readonly results: number;
   readonly stored: AppliedDigest | undefined;
 }
 
@@ -63,7 +65,10 @@ export class PostponedReplay implements StateMachine<Outcome> {
       this.#finished === null ? 0 : entries.findIndex(({ index }) => index >= this.#first.through) + 1;
     if (end === 0) return this.#machine.apply(entries);
     const outcomes = this.#machine.apply(entries.slice(0, end));
-    this.#checkReset();
+    if (this.#hasResetFailed())
+      throw invalidMachine(
+        "a second replay has given another state, and restore() seems not to have undone the first. It must replace the whole state. The data are intact: with the option replay: 'before' or 'after', the log is applied once",
+      );
     this.#finish();
     return end === entries.length ? outcomes : [...outcomes, ...this.#machine.apply(entries.slice(end))];
   }
@@ -89,7 +94,7 @@ export class PostponedReplay implements StateMachine<Outcome> {
     if (this.#base === null) return;
     const { machine, after } = this.#first;
     // A snapshot that holds the time has another digest at each call.
-    const isComparable = after !== undefined && after === stateDigestOf(machine);
+    const isComparable = after !== undefined && after !== STREAMED && after === stateDigestOf(machine);
     const restoring = this.#machine.restore(this.#base());
     this.#resetting = restoring.catch(() => undefined);
     await restoring;
@@ -97,14 +102,15 @@ export class PostponedReplay implements StateMachine<Outcome> {
   }
 
   /** A `restore` that only adds to the state serves every other purpose, since it otherwise gets only later states. */
-  #checkReset(): void {
-    const { machine, before = this.#afterReset, after, stored } = this.#first;
-    if (this.#afterReset === undefined || this.#machine.doubt(stored) === null) return;
+  #hasResetFailed(): boolean {
+    const { machine, before = this.#afterReset, after, results, stored } = this.#first;
+    if (after === undefined) return false;
+    // Where the states cannot be compared, the results can.
+    if (this.#afterReset === undefined)
+      return machine.ownResults !== results && !hasResults(stored, machine.ownResults);
+    if (this.#machine.doubt(stored) === null) return false;
     const now = stateDigestOf(machine);
-    if (now !== after && (this.#afterReset !== before || this.#afterReset === now))
-      throw invalidMachine(
-        "a second replay has given another state, and restore() seems not to have undone the first. It must replace the whole state. The data are intact: with the option replay: 'before' or 'after', the log is applied once",
-      );
+    return now !== after && (this.#afterReset !== before || this.#afterReset === now);
   }
 
   #finish(): void {

@@ -87,3 +87,8 @@ export class ReplayCheck implements StateMachine<Outcome> {
       : 'it has not given the state and the results that this member had';
   }
 }
+
+/** Whether a digest of {@link ReplayCheck.capture} has this checksum of the results, whatever its state. */
+export function hasResults(digest: AppliedDigest | undefined, results: number): boolean {
+  return digest?.value.startsWith(`${results} `) === true;
+}
