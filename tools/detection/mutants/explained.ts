@@ -54,10 +54,6 @@ export const EXPLAINED: readonly Explained[] = [
     why: 'It only decides whether a frame that fills a slab exactly goes into that one or into a new one.',
   },
   {
-    id: 'core/node/raft-node:order:5296694e',
-    why: 'The schedule of snapshots is reset, and an event is emitted; no listener reads the schedule.',
-  },
-  {
     id: 'storage-fs/snapshot/snapshot-writer:order:70203c66',
     why: 'The offset only spaces the syncs of one writer, which writes nothing during a sync and is given up if it fails.',
   },
@@ -197,10 +193,6 @@ export const HARMLESS: readonly Explained[] = [
     why: 'The log is also compacted to where it begins already, which removes nothing.',
   },
   {
-    id: 'core/raft/leader:bound:7cfc6dfc',
-    why: 'Heartbeats come every six ticks instead of every five, still well within an election timeout.',
-  },
-  {
     id: 'storage-fs/wal/segment-reader:bound:39356dcb',
     why: 'The rest of one segment is read at once instead of in windows, with the same bytes.',
   },
@@ -215,10 +207,6 @@ export const HARMLESS: readonly Explained[] = [
   {
     id: 'client/connection/channel:forgotten:da7c2982',
     why: 'A queue that is in order is sorted again, which leaves it as it is.',
-  },
-  {
-    id: 'core/raft/idle-ticks:bound:4420ec3d',
-    why: 'An idle follower sleeps until its shortest election timeout, instead of for two heartbeats.',
   },
   {
     id: 'core/raft/leader:bound:1985a7e7',
