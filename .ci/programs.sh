@@ -1,7 +1,7 @@
 # Installs and starts the programs of others that the stages of .ci/run need.
 programs=$scratch/programs
 PATH=$PATH:$programs/bin:/usr/sbin
-started_dockerd=
+preparation=
 
 # The programs that some tests need, each with its package in Debian and Ubuntu. Without them, those tests are skipped.
 declare -A PACKAGE_OF=(
@@ -78,7 +78,7 @@ install_from_conda_forge() {
 start_docker() {
   docker info >/dev/null 2>&1 && return
   setsid dockerd >"$logs/dockerd.log" 2>&1 </dev/null &
-  started_dockerd=$!
+  echo $! >"$scratch/dockerd.pid"
   for _ in $(seq 60); do
     docker info >/dev/null 2>&1 && return
     sleep 1
@@ -93,7 +93,8 @@ base_image() {
 }
 
 stop_docker() {
-  [ -z "$started_dockerd" ] || { kill "$started_dockerd" && wait "$started_dockerd"; } 2>/dev/null
+  local pid
+  { pid=$(cat "$scratch/dockerd.pid") && kill "$pid" && timeout 30 tail --pid "$pid" -f /dev/null; } 2>/dev/null
 }
 
 # once FUNCTION: runs a preparation for the first stage that needs it. It is no test: if it fails, the steps fail and say why.
@@ -107,15 +108,26 @@ required_on_request() {
   if [ -n "${CI_REQUIRE_PROGRAMS:-}" ]; then setup_step "$@"; else "${@:2}"; fi
 }
 
+# prepare_in_background STAGE…: installing mostly waits for downloads and the disk, and the build leaves a core idle.
+prepare_in_background() {
+  {
+    if [[ $* =~ unit|integration|system|nightly ]] && command -v apt-get >/dev/null; then once install_packages; fi
+    if [[ $* =~ integration|system|nightly ]]; then
+      once start_docker
+      once base_image
+    fi
+  } &
+  preparation=$!
+}
+
+await_preparation() {
+  [ -z "$preparation" ] || wait "$preparation"
+  preparation=
+}
+
 need_programs() {
-  if command -v apt-get >/dev/null; then once install_packages; fi
+  await_preparation
   once install_from_conda_forge
   if CHROMIUM_PATH=$(find_browser); then export CHROMIUM_PATH; else unset CHROMIUM_PATH; fi
   required_on_request 'programs of others' check_programs
-}
-
-need_docker() {
-  need_programs
-  once start_docker
-  once base_image
 }

@@ -24,8 +24,9 @@ explain() {
 }
 
 # step NAME COMMAND…: runs a step with its output in a file, and counts the tests it reports, or the step itself.
-step() { run_step all "$@"; }
-# The same for a step that does not read the manual, and for one that must run every time; see passed.sh.
+step() { run_step 'code manual' "$@"; }
+# The same for a step that reads every file, one that does not read the manual, and one that must run every time; see passed.sh.
+check_step() { run_step all "$@"; }
 code_step() { run_step code "$@"; }
 setup_step() { run_step none "$@"; }
 
@@ -65,12 +66,15 @@ check_skipped() {
   return 1
 }
 
-# together FUNCTION FUNCTION: runs two sequences of steps at the same time.
+# together FUNCTION…: runs sequences of steps at the same time.
 together() {
-  "$1" &
-  local first=$!
-  "$2"
-  wait "$first"
+  local sequence others=()
+  for sequence in "${@:2}"; do
+    "$sequence" &
+    others+=($!)
+  done
+  "$1"
+  wait "${others[@]}"
 }
 
 failures() {

@@ -38,7 +38,7 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     expect(await perform('step tests false; code_step chaos true')).toEqual(['tests', 'chaos']);
     expect(await perform(STEPS)).toEqual(['build', 'tests']);
     expect(await perform(STEPS)).toEqual(['build']);
-    expect(await perform(STEPS, '')).toEqual(['build', 'tests', 'chaos']);
+    for (const off of ['', '0']) expect(await perform(STEPS, off)).toEqual(['build', 'tests', 'chaos']);
   });
 
   it('run again if tests were skipped', async () => {
@@ -55,6 +55,18 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     await perform(STEPS);
     await shell(commit(file));
     expect(await perform(STEPS)).toEqual(expected);
+  });
+
+  it.each([
+    ['a.sweep.test.ts', ['lint', 'sweeps']],
+    ['a.slow.cluster.test.ts', ['lint']],
+    ['a.sweep.test.support.ts', ['lint', 'tests', 'sweeps']],
+    ['a.test.ts', ['lint', 'tests', 'sweeps']],
+  ])('depend on a nightly test only if they run or check it: %s', async (file, expected) => {
+    const steps = "check_step lint true; step tests true; run_step 'code sweep' sweeps true";
+    await perform(steps);
+    await shell(commit(file));
+    expect(await perform(steps)).toEqual(expected);
   });
 
   it('count for nothing while files are not committed, or change during a step', async () => {
