@@ -11,9 +11,8 @@ it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1').for(Object.entries(SHORT_
   'the nightly program %s runs its short case',
   async ([target, { args, prints, exitCode = 0 }], { expect }) => {
     const [project, script = ''] = target.split(':');
-    const workspace = project === 'tools' ? project : `packages/${project}`;
     // Without nx, which would restore the build while other tests read it.
-    const command = ['run', script, '--workspace', workspace, '--', ...args.split(' ')];
+    const command = ['run', script, '--workspace', `@seaworthy/${project}`, '--', ...args.split(' ')];
     const program = new TestProcess('npm', command, { cwd: ROOT });
     expect(await program.exited({ timeoutMs: 300_000 }), program.output).toBe(exitCode);
     expect(program.output).toMatch(prints);
