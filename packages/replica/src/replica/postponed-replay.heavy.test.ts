@@ -154,15 +154,6 @@ const FORWARD_ONLY = {
       Object.assign(this.items, items);
     },
   }),
-  'merges a snapshot that holds the time': () => ({
-    ...jsonList(quiet),
-    snapshot() {
-      return { ...this.items, savedAt: performance.now() };
-    },
-    restore({ savedAt: _, ...items }: { savedAt: number }): void {
-      Object.assign(this.items, items);
-    },
-  }),
   'keeps an index of its items': () => ({
     ...jsonList(quiet),
     seen: new Set<number>(),
@@ -185,17 +176,35 @@ for (const [habit, machine] of Object.entries(FORWARD_ONLY))
     },
   );
 
-it('accepts a second replay that gives the stored results, although the snapshot holds the time', async () => {
+it('stops after a second replay if restore merges a snapshot that holds the time', async () => {
   const start = await withThreeItems();
-  const list = catchingList((item) => item * rates.unit);
-  await using replica = await start('a', {
-    apply: (item: number) => list.apply(item),
-    snapshot: () => ({ items: list.items, savedAt: performance.now() }),
-    restore: ({ items = [] }: { items?: number[] }) => list.restore(items),
+  await using stopped = await start('a', {
+    ...jsonList(quiet),
+    snapshot() {
+      return { items: this.items, savedAt: performance.now() };
+    },
+    restore({ items }: { items?: number[] }): void {
+      Object.assign(this.items, items);
+    },
   });
-  const rates = { unit: 1 };
-  expect(await replica.read(() => list.items, LONG)).toEqual([1, 2, 3]);
+  await expect(stopped.read(({ items }) => items, LONG)).rejects.toThrow();
+  await expect(stopped.closed).rejects.toThrow('must replace the whole state');
 });
+
+it.each([true, false])(
+  'accepts a second replay although the snapshot holds the time (digest: %s)',
+  async (hasDigest) => {
+    const start = await withThreeItems({ hasDigest });
+    const list = catchingList((item) => item * rates.unit);
+    await using replica = await start('a', {
+      apply: (item: number) => list.apply(item),
+      snapshot: () => ({ items: list.items, savedAt: performance.now() }),
+      restore: ({ items = [] }: { items?: number[] }) => list.restore(items),
+    });
+    const rates = { unit: 1 };
+    expect(await replica.read(() => list.items, LONG)).toEqual([1, 2, 3]);
+  },
+);
 
 it('replays once if the member had committed more than it had applied', async () => {
   const start = await withThreeItems();

@@ -8,7 +8,7 @@ import type { AnyStateMachine } from '../machine/types.ts';
 import type { AppliedDigest } from '../membership/member-record.ts';
 import { pause } from '../util/pause.ts';
 import { hasResults, type ReplayCheck } from './replay-check.ts';
-import { stateDigestOf, STREAMED } from './state-digest.ts';
+import { stateDigestOf } from './state-digest.ts';
 
 const CHECK_MS = 5;
 
@@ -94,7 +94,7 @@ export class PostponedReplay implements StateMachine<Outcome> {
     if (this.#base === null) return;
     const { machine, after } = this.#first;
     // A snapshot that holds the time has another digest at each call.
-    const isComparable = after !== undefined && after !== STREAMED && after === stateDigestOf(machine);
+    const isComparable = after !== undefined && after === stateDigestOf(machine);
     const restoring = this.#machine.restore(this.#base());
     this.#resetting = restoring.catch(() => undefined);
     await restoring;
@@ -105,9 +105,8 @@ export class PostponedReplay implements StateMachine<Outcome> {
   #hasResetFailed(): boolean {
     const { machine, before = this.#afterReset, after, results, stored } = this.#first;
     if (after === undefined) return false;
-    // Where the states cannot be compared, the results can.
-    if (this.#afterReset === undefined)
-      return machine.ownResults !== results && !hasResults(stored, machine.ownResults);
+    // Where the states cannot be compared, only the loss of the stored results is evidence.
+    if (this.#afterReset === undefined) return hasResults(stored, results) && machine.ownResults !== results;
     if (this.#machine.doubt(stored) === null) return false;
     const now = stateDigestOf(machine);
     return now !== after && (this.#afterReset !== before || this.#afterReset === now);

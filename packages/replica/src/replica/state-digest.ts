@@ -3,9 +3,6 @@ import { jsonChecksumInPieces } from '../machine/json-checksum.ts';
 import { PIECE_SIZE } from '../machine/json-splitter.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 
-/** Stands for any state whose snapshot is a stream. */
-export const STREAMED = 'streamed';
-
 /**
  * The digest by which a member compares its state with its own earlier one, computed at once. Unlike between members, the bytes of a
  * snapshot count, since a needless difference only costs a replay. Undefined if the state is larger than `mostBytes`, or the machine throws.
@@ -16,7 +13,7 @@ export function stateDigestOf(
 ): string | undefined {
   try {
     if (user.digest !== undefined) return textOf(user.digest());
-    if (isStreamed) return STREAMED;
+    if (isStreamed) return 'streamed';
     const snapshot = user.snapshot();
     if (kind === 'binary')
       return snapshot instanceof Uint8Array && snapshot.length <= mostBytes ? hashOf(snapshot) : undefined;
