@@ -121,6 +121,7 @@ prepare_in_background() {
 }
 
 await_preparation() {
+  ! kill -0 "$preparation" 2>/dev/null || echo 'waiting for the installation of programs'
   [ -z "$preparation" ] || wait "$preparation"
   preparation=
 }

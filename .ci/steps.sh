@@ -70,11 +70,12 @@ check_skipped() {
 together() {
   local sequence others=()
   for sequence in "${@:2}"; do
-    "$sequence" &
+    { "$sequence"; true; } &
     others+=($!)
   done
   "$1"
-  wait "${others[@]}"
+  # A sequence that has died has not counted its remaining steps.
+  for sequence in "${others[@]}"; do wait "$sequence" || echo '0 1' >>"$counts"; done
 }
 
 failures() {

@@ -116,7 +116,7 @@ export default defineConfig({
         maxWorkers: cores,
         sequence: { groupOrder: 6 },
       }),
-      // These chaos runs would disturb each other's timing.
+      // Each of these files has several chaos runs at a time.
       project({
         name: 'detection',
         ...secondTier,

@@ -45,6 +45,14 @@ it('no test of the first tier needs a browser or containers', () => {
   expect(quick.filter(({ file }) => needsMore.test(readFileSync(file, 'utf8')))).toEqual([]);
 });
 
+it('the nightly stage runs every kind of its projects', () => {
+  const script = readFileSync(join(root, '.ci/run'), 'utf8');
+  const steps = listed
+    .filter(({ projectName }) => ['slow', 'long', 'detection'].includes(projectName))
+    .map(({ file, projectName }) => `${projectName} ${basename(file).split('.').slice(1, -2).join('.')}`);
+  expect(new Set(script.match(/(?<=^ +nightly_tests )\S+ \S+/gm))).toEqual(new Set(steps));
+});
+
 it('the manual names every kind', () => {
   const page = readFileSync(join(root, 'docs/internals/testing.md'), 'utf8');
   const kinds = new Set(listed.flatMap(({ file }) => basename(file).split('.').slice(1, -2)));

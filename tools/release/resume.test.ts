@@ -41,6 +41,12 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     for (const off of ['', '0']) expect(await perform(STEPS, off)).toEqual(['build', 'tests', 'chaos']);
   });
 
+  it('fail if a sequence of them dies in the background', async () => {
+    const steps = 'a() { step a true; }; b() { exit 3; }; together a b; summary; :';
+    const output = await shell(`source "$scripts/passed.sh"; source "$scripts/steps.sh"; ${steps}`);
+    expect(output).toContain('1 passed, 1 failed');
+  });
+
   it('run again if tests were skipped', async () => {
     const steps = "step tests echo ' ↓ a.test.ts: 2 skipped'";
     await perform(steps);
