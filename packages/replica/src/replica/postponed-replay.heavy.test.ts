@@ -178,7 +178,7 @@ for (const [habit, machine] of Object.entries(FORWARD_ONLY))
 
 it('stops after a second replay if restore merges a snapshot that holds the time', async () => {
   const start = await withThreeItems();
-  await using stopped = await start('a', {
+  const machine = {
     ...jsonList(quiet),
     snapshot() {
       return { items: this.items, savedAt: performance.now() };
@@ -186,7 +186,8 @@ it('stops after a second replay if restore merges a snapshot that holds the time
     restore({ items }: { items?: number[] }): void {
       Object.assign(this.items, items);
     },
-  });
+  };
+  await using stopped = await start('a', machine);
   await expect(stopped.read(({ items }) => items, LONG)).rejects.toThrow();
   await expect(stopped.closed).rejects.toThrow('must replace the whole state');
 });
