@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
+import { withoutNx } from '../release/without-nx.mjs';
+
 const REPOSITORY = fileURLToPath(new URL('../../', import.meta.url));
 /** The last release that `tools:release` did not make. */
 const UNNUMBERED_RELEASE = 'f4369abc';
@@ -26,10 +28,7 @@ export function buildLastRelease(directory) {
   console.log(`Building the last release: ${git(REPOSITORY, 'log', '-1', '--format=%h %s', commit)}`);
   git(directory, 'clone', '--quiet', '--shared', '--no-checkout', REPOSITORY, checkout);
   git(checkout, 'checkout', '--quiet', commit);
-  // Under nx, these variables would send the build to this workspace.
-  const env = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !/^(?:NX_|npm_(?!config))/.test(name)),
-  );
+  const env = withoutNx();
   // The lock files up to 0.2.0 lack an optional peer dependency, for which npm 10 refuses them. The npm that a release names
   // in its manifest wrote its lock file, and so accepts it.
   const { packageManager } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));

@@ -8,6 +8,7 @@ import { parseArgs } from 'node:util';
 import { releaseVersion } from 'nx/release/index.js';
 
 import { unreleasedNotes, withRelease } from './release-notes.mjs';
+import { withoutNx } from './without-nx.mjs';
 
 const USAGE = `usage: npx nx run tools:release --bump major|minor|patch|X.Y.Z [--dry-run] [--skip-tests]
 
@@ -115,5 +116,5 @@ function git(...args) {
 
 function show(command, ...args) {
   console.log(`\n> ${command} ${args.join(' ')}`);
-  execFileSync(command, args, { stdio: 'inherit' });
+  execFileSync(command, args, { stdio: 'inherit', env: withoutNx() });
 }

@@ -143,9 +143,9 @@ async function reuseBuild(): Promise<void> {
   );
 }
 
-/** Replaces the long checks, which include this test, by a script that prints its stages. */
+/** Replaces the long checks, which include this test, by a script that prints its stages, and a variable of nx if it gets that. */
 async function stubChecks(): Promise<void> {
-  const script = 'echo "stub: CI_RESUME=$CI_RESUME $*"; exit "${CI_EXIT_CODE:-0}"';
+  const script = 'echo "stub: CI_RESUME=$CI_RESUME $*$NX_CACHE_DIRECTORY"; exit "${CI_EXIT_CODE:-0}"';
   await writeFile(join(repository, '.ci/run'), script);
 }
 
