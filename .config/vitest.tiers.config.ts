@@ -16,12 +16,12 @@ const resultsFile = process.env['SEAWORTHY_TEST_RESULTS'];
 // Some tests start Vitest themselves.
 delete process.env['SEAWORTHY_TEST_RESULTS'];
 
-/** The files of the first tier run in this order; those that match nothing come last. */
+/** The files of a project run in this order; those that match nothing come last. */
 const ORDER = [
   // These allocate many buffers, and collecting them is cheap while a worker has not yet loaded the server.
   /\/packages\/(?:storage-fs|transport-ws|core|replica|client|porcupine)\//,
   // These wait for processes. Started late, they would end the run with idle cores.
-  /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples|nightly-programs)(?:\.heavy|\.docker)?\.test\./,
+  /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples|(?:nightly|released)-programs)(?:\.\w+)?\.test\./,
 ];
 
 class OrderedSequencer extends BaseSequencer {
