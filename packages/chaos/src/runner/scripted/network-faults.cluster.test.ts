@@ -61,12 +61,14 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
   });
 
   it('a node that vanishes leaves its peer an established connection, and keeps no socket that could close it', async () => {
-    await ask(system, 'n1', '/echo/n2/echo');
-    await system.inject('vanish', 'n2');
-    await system.heal();
-    expect(await ask(system, 'n1', '/states')).toContain('01');
-    expect(await ask(system, 'n2', '/states')).toEqual([]);
-    expect(await ask(system, 'n1', '/echo/n2/echo')).toEqual(ANSWERED);
+    // In the shared system, a connection that an earlier test has begun may still repeat its handshake.
+    await using own = await startSystem({ system: echoSystem, nodes: 2, env: 'namespaces' });
+    await ask(own, 'n1', '/echo/n2/echo');
+    await own.inject('vanish', 'n2');
+    await own.heal();
+    expect(await ask(own, 'n1', '/states')).toContain('01');
+    expect(await ask(own, 'n2', '/states')).toEqual([]);
+    expect(await ask(own, 'n1', '/echo/n2/echo')).toEqual(ANSWERED);
   });
 
   it('another process injects faults and reads logs, and its faults are healed before the next one connects', async () => {
