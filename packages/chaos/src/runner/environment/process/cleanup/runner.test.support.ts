@@ -10,9 +10,9 @@ import { temporaryFolder } from './temporary-folder.ts';
 const [choice, runId, directory] = process.argv.slice(2) as [EnvironmentChoice, string, string];
 /** Its command line has the id of the run, as a file that does not exist. */
 const waiter = `tail -f /dev/null ${runId}`;
-/** A shell, a daemon and two children. */
+/** A shell, a daemon and two children. dash starts a child in the foreground with vfork, and cannot stop until that has called exec. */
 const command = (): NodeCommand => ({
-  argv: ['sh', '-c', `(setsid ${waiter} &); ${waiter} & ${waiter}; true`],
+  argv: ['sh', '-c', `(setsid ${waiter} &); ${waiter} & ${waiter} & wait`],
 });
 const { container } = seaworthyServer();
 const environment = await chooseEnvironment(choice, {
