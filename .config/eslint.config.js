@@ -309,7 +309,7 @@ export default tseslint.config(
     },
   },
   {
-    files: ['**/cli.ts', '**/cli/**/*.ts', 'tools/**', 'packages/chaos/src/runner/run/progress*.ts'],
+    files: ['**/cli.ts', '**/cli/**/*.ts', 'tools/**'],
     rules: { 'no-console': 'off' },
   },
   {

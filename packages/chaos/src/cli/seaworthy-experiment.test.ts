@@ -25,5 +25,5 @@ it.each<[RunSettings, boolean]>([
   [{ system: 'naive' }, false],
 ])('with the settings %o, the policy to stop at the first violation is %s', (settings, stops) => {
   const experiment = seaworthyExperiment(settings, 1);
-  expect(policyOf(experiment.nemesis?.planningMode, experiment).stopsAtFirstViolation).toBe(stops);
+  expect(policyOf(experiment.nemesis, experiment).stopsAtFirstViolation).toBe(stops);
 });

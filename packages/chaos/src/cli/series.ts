@@ -4,7 +4,6 @@ import { resolve } from 'node:path';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Environment } from '../runner/environment/environment.ts';
 import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
-import { policyOf } from '../runner/nemesis/interface/policy.ts';
 import type { SecondInstance } from '../runner/run/load/second-instance.ts';
 import { needsChecker } from '../runner/run/load/work-probes.ts';
 import type { Output } from '../runner/run/output/progress.ts';
@@ -113,12 +112,11 @@ export class SeriesRunner {
     const plain = await experimentOf(series, seed, plan);
     const isExample = test !== undefined && settings.system !== undefined;
     const experiment = ofShrinking ? plain : announced(isExample ? needingFaults(plain) : plain, output);
+    const { stopAtFirstViolation } = ofShrinking ?? settings;
     const options = {
       store: resolve(settings.store ?? defaultStore(startFolder())),
       keepData: settings.keep ?? false,
-      stopAtFirstViolation:
-        (ofShrinking ?? settings).stopAtFirstViolation ??
-        policyOf(plain.nemesis?.planningMode, plain).stopsAtFirstViolation,
+      ...(stopAtFirstViolation !== undefined && { stopAtFirstViolation }),
       command: (environment: Environment, directory: string) =>
         commandFor(
           ofShrinking ? { ...ofShrinking, plan: directory } : repeating(settings, plain, environment),

@@ -44,10 +44,12 @@ export function followPlan(source: PlanSource): Nemesis {
   const isThorough = mode?.isThorough === true;
   const overtimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'limited'];
   const openEndedOvertimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'openEnded'];
+  const traits = { planningMode: mode, isDefault: mode?.faults === 'default' && mode.isStrict !== true };
   const runs = new WeakMap<Environment, PlannedRun>();
   const planFor = (environment: Environment, run?: RunParameters): PlannedRun => {
     if (run !== undefined || !runs.has(environment)) {
-      const policy = policyOf(mode, run);
+      // The run's policy will not do: a test may call this nemesis without a run, or from a nemesis of its own.
+      const policy = policyOf(traits, run);
       const plan = source.plan(environment, run, policy);
       runs.set(environment, { plan, policy, callTimeoutMs: run?.callTimeoutMs });
     }
@@ -56,8 +58,7 @@ export function followPlan(source: PlanSource): Nemesis {
   return {
     names,
     facilities,
-    isDefault: mode?.faults === 'default' && mode.isStrict !== true,
-    planningMode: mode,
+    ...traits,
     overtimeMs,
     openEndedOvertimeMs,
     preflight: (environment) =>
@@ -76,7 +77,7 @@ export function followPlan(source: PlanSource): Nemesis {
           run.timeLimitSeconds,
           policy.extendsTime ? (plan.durationMs ?? 0) / 1000 : 0,
         ),
-        ...(isThorough && { isThorough }),
+        ...(policy.depth === 'thorough' && { isThorough: true }),
         faults: plan.faults.map(toScheduled),
         leftOut: plan.leftOut.filter(({ kind }) => !plan.named.includes(kind)),
       };
@@ -101,7 +102,7 @@ export function followPlan(source: PlanSource): Nemesis {
         );
       for (const { kind, reason } of leftOut)
         if (named.includes(kind)) recordSkipped(sink, `unplanned-${kind}`, kind, reason);
-      const endMs = isStored || isThorough ? Infinity : timeLimitMs;
+      const endMs = isStored || policy.depth === 'thorough' ? Infinity : timeLimitMs;
       for (const { id, action } of planned.filter(({ startMs }) => startMs >= endMs))
         recordSkipped(sink, id, action.kind, 'it was planned for after the time limit');
       const inTime = planned

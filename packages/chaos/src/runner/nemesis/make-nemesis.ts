@@ -131,7 +131,7 @@ export function makeNemesis(
         : await withoutFallbacks(faultsIn(environment, run), environment, run?.callTimeoutMs);
       const allowed = needed.map((fault) => {
         const obstacle = selection.harsh.includes(fault)
-          ? obstacleOfDefault(fault, environment, run?.keepsMajority)
+          ? obstacleOfDefault(fault, environment, policy.keepsMajority)
           : undefined;
         return obstacle === undefined ? fault : { ...fault, unsupported: () => obstacle };
       });

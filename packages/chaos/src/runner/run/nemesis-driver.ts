@@ -11,10 +11,8 @@ import {
   OVERTIME_MS,
   type Nemesis,
   type NemesisContext,
-  type RunParameters,
   type LiveRun,
 } from '../nemesis/interface/nemesis.ts';
-import { policyOf, type Policy } from '../nemesis/interface/policy.ts';
 import { servicesOf } from '../nemesis/planning/services-of.ts';
 import { deprecatedFeedback } from '../nemesis/playing/deprecated-feedback.ts';
 import { byReason } from '../report/by-reason.ts';
@@ -25,14 +23,12 @@ import { untilView } from './setup/until-view.ts';
 import type { RunFolder } from './storing/run-folder.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
 
-interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'recoveryMs' | 'idleMs'> {
+interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'policy' | 'recoveryMs' | 'idleMs'> {
   readonly environment: Environment;
   readonly recorder: Recorder;
   readonly guard: CallGuard;
   readonly progress: Progress;
   readonly folder: RunFolder;
-  /** Set if an earlier run has shown that the system does not recover from an outage by itself. */
-  readonly needsOperator: boolean;
   readonly callTimeoutMs: number;
   readonly minOperations: () => number;
 }
@@ -44,9 +40,7 @@ export class NemesisDriver {
   leftOut: FaultPlan['leftOut'] = [];
   /** That of the experiment, until the plan of an open-ended run needs more. */
   timeLimitSeconds: number;
-  readonly policy: Policy;
   readonly #experiment: Experiment;
-  readonly #parameters: Pick<RunParameters, 'isOpenEnded' | 'keepsMajority'>;
   readonly #parts: DriverParts;
   /** The kinds of faults of which the user was told that they cannot be injected. */
   readonly #announced = new Set<string>();
@@ -60,11 +54,6 @@ export class NemesisDriver {
   constructor(experiment: Experiment, parts: DriverParts) {
     this.#experiment = experiment;
     this.#parts = parts;
-    const { isOpenEnded = false, waive = [] } = experiment;
-    const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
-    const keepsMajority = parts.needsOperator ? 'the system waits for an operator after an outage' : waived;
-    this.#parameters = { isOpenEnded, keepsMajority };
-    this.policy = policyOf(experiment.nemesis?.planningMode, this.#parameters);
     this.required = experiment.nemesis?.names ?? [];
     this.timeLimitSeconds = experiment.timeLimitSeconds;
     parts.recorder.subscribe((event) => this.#announceSkipped(event));
@@ -78,16 +67,17 @@ export class NemesisDriver {
 
   /** The default plan of an application follows from the traffic between its services. */
   get plansUnderLoad(): boolean {
-    return this.#experiment.nemesis?.isDefault === true && servicesOf(this.#parts.environment) !== undefined;
+    return this.#parts.policy.adaptsToSystem && servicesOf(this.#parts.environment) !== undefined;
   }
 
   /** Has the nemesis draw its plan, and stores that. */
   async plan(): Promise<void> {
     const { seed, timeLimitSeconds } = this.#experiment;
-    const { environment, callTimeoutMs, progress, view, folder } = this.#parts;
-    const { extendsTime, endsAtLimit, depth } = this.policy;
+    const { environment, callTimeoutMs, progress, view, folder, policy } = this.#parts;
+    const { extendsTime, endsAtLimit, depth, keepsMajority } = policy;
     const parameters = {
-      ...this.#parameters,
+      isOpenEnded: extendsTime,
+      keepsMajority,
       seed,
       timeLimitSeconds,
       callTimeoutMs,
@@ -116,10 +106,10 @@ export class NemesisDriver {
     end: AbortSignal,
   ): Promise<readonly Reason[]> {
     const { nemesis } = this.#experiment;
-    const { environment, recorder, view } = this.#parts;
+    const { environment, recorder, view, policy } = this.#parts;
     const timeLimitMs = this.timeLimitSeconds * 1000;
     const { overtimeMs: limited = 0, openEndedOvertimeMs = limited } = nemesis ?? {};
-    const overtimeMs = this.policy.extendsTime ? openEndedOvertimeMs : limited;
+    const overtimeMs = policy.extendsTime ? openEndedOvertimeMs : limited;
     const faults = new AbortController();
     const abort = (): void => faults.abort();
     let timer: NodeJS.Timeout | undefined;
@@ -169,8 +159,8 @@ export class NemesisDriver {
 
   /** In a run without a time limit this wait takes no time from the faults, since a worker may be much slower than the clients. */
   async #awaitWork(wait: () => Promise<string | undefined>): Promise<string | undefined> {
-    const { recorder } = this.#parts;
-    if (this.policy.extendsTime) this.#haltedAt = recorder.now();
+    const { recorder, policy } = this.#parts;
+    if (policy.extendsTime) this.#haltedAt = recorder.now();
     try {
       return await (this.#waiting = wait());
     } finally {
@@ -193,13 +183,13 @@ export class NemesisDriver {
   }
 
   #liveRun(work: LiveRun['work'], end: AbortSignal): LiveRun {
-    const { view, recorder, recoveryMs, idleMs, clients } = this.#parts;
+    const { view, recorder, recoveryMs, idleMs, clients, policy } = this.#parts;
     return {
       view,
       clients,
       recoveryMs,
       idleMs,
-      policy: this.policy,
+      policy,
       now: () => recorder.now(),
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
@@ -219,10 +209,10 @@ export class NemesisDriver {
 
   /** A run does not go on for operations that it would not reach at its rate so far, or while nothing succeeds. */
   #lacksOperations(): boolean {
-    const { view, recorder, recoveryMs, minOperations } = this.#parts;
+    const { view, recorder, recoveryMs, minOperations, policy } = this.#parts;
     // A run with a time limit makes up for the outages that it has caused.
     const hadOutage = view.faults.latestOfMajority !== undefined;
-    const overtimeMs = this.policy.extendsTime ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
+    const overtimeMs = policy.extendsTime ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
     const { succeeded, service } = view;
     const reachable = (succeeded * (this.timeLimitSeconds * 1000 + overtimeMs)) / this.#elapsedMs;
     const isStalled = service.hasWrites && (recorder.now() - service.writes.takenAt) / 1e6 > recoveryMs;

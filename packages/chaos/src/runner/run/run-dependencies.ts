@@ -1,5 +1,6 @@
 import type { Environment } from '../environment/environment.ts';
 import type { Recorder } from '../history/recorder.ts';
+import type { Policy } from '../nemesis/interface/policy.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { Groups } from './load/plan-groups.ts';
 import type { SecondInstance } from './load/second-instance.ts';
@@ -24,8 +25,7 @@ export interface RunDependencies {
   readonly guard: CallGuard;
   readonly check: HistoryCheck;
   readonly stopAtFirstViolation: boolean;
-  /** Set if an earlier run has shown that the system does not recover from an outage by itself. */
-  readonly needsOperator: boolean;
+  readonly policy: Policy;
   /** How many operations must succeed, unless the generator decides how many there are. */
   readonly minOperations: number;
   readonly folder: RunFolder;

@@ -14,6 +14,7 @@ import type { Aid, Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { INTERRUPTED, type Reason } from '../history/reason.ts';
 import { storeTroubles } from '../history/troubles.ts';
+import { policyOf, type Policy } from '../nemesis/interface/policy.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
@@ -121,6 +122,7 @@ async function runOnce(
 ): Promise<RunOutcome> {
   const experiment = upgradeExperiment(given);
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
+  const policy = policyOfRun(experiment, afterOutage !== undefined);
   const workload = resolveWorkload(experiment);
   // A short deadline is meant for the environment; a built-in checker must not miss it on a busy machine.
   const limits = {
@@ -133,7 +135,7 @@ async function runOnce(
   const instant = anchorNow();
   const folder = await RunFolder.create(options.store, experiment.name, instant);
   const guard = new CallGuard();
-  const { output, signal, stopAtFirstViolation = false } = options;
+  const { output, signal, stopAtFirstViolation = policy.stopsAtFirstViolation } = options;
   let onWaiting = (what: string): void => output?.write(`Waiting for ${what}.\n`);
   const startTimeoutMs = experiment.startTimeoutMs ?? START_TIMEOUT_MS;
   const isGiven = (facility: string): boolean => !withheld.some((aid) => aid === facility);
@@ -162,6 +164,7 @@ async function runOnce(
   const environment = guardEnvironment(made, guard, callTimeoutMs, environmentOptions);
   // A service with replicas is several nodes.
   const nodes = made.name === 'compose' ? made.nodes.map(({ id }) => id) : experiment.nodes;
+  const plannedMinimum = minOperationsOf(experiment, systemGroup, policy);
   const run = new Run(
     { ...experiment, nodes },
     {
@@ -177,8 +180,8 @@ async function runOnce(
       mustServe,
       check,
       stopAtFirstViolation,
-      needsOperator: afterOutage !== undefined,
-      minOperations: minOperationsOf(experiment, systemGroup),
+      policy,
+      minOperations: plannedMinimum,
     },
   );
   facts.directory = folder.path;
@@ -190,7 +193,7 @@ async function runOnce(
   try {
     await folder.becomeLatest();
     record = {
-      ...describe({ ...experiment, nodes }, systemGroup, environment, toIso(instant)),
+      ...describe({ ...experiment, nodes }, plannedMinimum, environment, toIso(instant)),
       ...recordOfWorkload(workload),
       ...(options.command === undefined ? {} : { command: options.command(environment, folder.path) }),
     };
@@ -201,7 +204,7 @@ async function runOnce(
     stopStamping();
     facts.hasServed = run.hasServed;
     facts.hasWritten = check.view.service.hasAnsweredWrite;
-    if (experiment.nemesis?.isDefault === true) facts.aids = aidsOf(made).filter(isGiven);
+    if (policy.adaptsToSystem) facts.aids = aidsOf(made).filter(isGiven);
     await run.tearDown();
     facts.lateSetUps = made.lateSetUps ?? [];
   }
@@ -250,6 +253,13 @@ async function runOnce(
   };
 }
 
+/** `needsOperator`: an earlier run has shown that the system does not recover from an outage by itself. */
+function policyOfRun({ nemesis, isOpenEnded, waive = [] }: Experiment, needsOperator: boolean): Policy {
+  const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
+  const keepsMajority = needsOperator ? 'the system waits for an operator after an outage' : waived;
+  return policyOf(nemesis, { isOpenEnded, keepsMajority });
+}
+
 function aidsOf({ disks, hasReplacedClocks }: Environment): Aid[] {
   const has = { disk: disks?.wereMade, clock: hasReplacedClocks };
   return (['disk', 'clock'] as const).filter((aid) => has[aid] === true);
@@ -260,20 +270,21 @@ const MIN_SHARE = 1 / 4;
 /** A thorough run spends much of its time in outages, so no more of it counts towards that number. */
 const THOROUGH_SECONDS = 120;
 
-function minOperationsOf(experiment: Experiment, systemGroup: SystemGroup | undefined): number {
+function minOperationsOf(
+  experiment: Experiment,
+  systemGroup: SystemGroup | undefined,
+  { depth }: Policy,
+): number {
   const { timeLimitSeconds, ratePerSecond } = experiment;
   const { minShare = MIN_SHARE, ratePerSecond: extraRate = 0 } = systemGroup ?? {};
   const allPerSecond = ratePerSecond + (experiment.extraWorkloads === undefined ? 0 : extraRate);
-  const seconds = Math.min(
-    timeLimitSeconds,
-    experiment.nemesis?.planningMode?.isThorough === true ? THOROUGH_SECONDS : Infinity,
-  );
+  const seconds = Math.min(timeLimitSeconds, depth === 'thorough' ? THOROUGH_SECONDS : Infinity);
   return experiment.minOperations ?? Math.floor(seconds * allPerSecond * minShare);
 }
 
 function describe(
   experiment: Experiment,
-  systemGroup: SystemGroup | undefined,
+  minOperations: number,
   environment: Environment,
   startedAt: string,
 ): Omit<ExperimentRecord, 'model'> {
@@ -296,7 +307,7 @@ function describe(
     startedAt,
     version: VERSION,
     operationTimeoutMs: experiment.operationTimeoutMs ?? OPERATION_TIMEOUT_MS,
-    minOperations: minOperationsOf(experiment, systemGroup),
+    minOperations,
     hasRaftLogs: experiment.hasRaftLogs ?? true,
     hasLeader: environment.system.leadership !== 'none',
   };

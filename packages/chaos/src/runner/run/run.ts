@@ -270,7 +270,7 @@ export class Run {
 
   async #setUp(): Promise<void> {
     const environment = this.#environment;
-    const { policy } = this.faults;
+    const { policy } = this.#parts;
     const run = describeRun(this.#experiment, environment, this.#workload, this.#startTimeoutMs, policy);
     this.#phase('set-up', 'starting the nodes', { run });
     environment.relay?.observe({
@@ -320,7 +320,7 @@ export class Run {
       check: this.#check,
       progress: this.#progress,
       nemesis: this.#experiment.nemesis,
-      policy: this.faults.policy,
+      policy: this.#parts.policy,
       signal: this.#decided.signal,
     });
     if (this.faults.plansUnderLoad) await this.faults.plan();

@@ -27,6 +27,19 @@ it('leaves the repetitions of kills and sequences to a thorough run, which other
   expect(Math.min(...(await countsOf(thoroughNemesis(seaworthyNemesis()))))).toBeGreaterThan(2);
 });
 
+it.each([
+  [{}, true],
+  [{ stopAtFirstViolation: false }, false],
+])('with the options %o, whether its default run stops at a lost write is %s', async (options, stops) => {
+  const setUp = ({ store }: Cluster): unknown => setTimeout(() => store.forget(), 20_000);
+  const { experiment, results } = await run(
+    { setUp, ...options },
+    { nemesis: seaworthyNemesis({ except: ['membership'] }) },
+  );
+  expect(results.verdict).toBe('invalid');
+  expect(experiment.stoppedAtSeconds !== undefined).toBe(stops);
+});
+
 it('lets clients reach a replaced leader while its monotonic clock is slow, and resets that clock', async () => {
   const slow = new Set<string>();
   let isAsked = false;

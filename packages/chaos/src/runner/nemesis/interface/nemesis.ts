@@ -86,7 +86,7 @@ export interface Nemesis {
   readonly names: readonly string[];
   /** What the environment must set up for these faults before the nodes start. */
   readonly facilities?: readonly Facility[];
-  /** @internal Set if the test names no faults. The run then goes without an aid with which the system does not work. */
+  /** @internal Set if the test names no faults. A run reads {@link Policy.adaptsToSystem}. */
   readonly isDefault?: boolean;
   /** @internal */
   readonly planningMode?: NemesisMode | undefined;

@@ -35,15 +35,20 @@ export interface Policy {
   readonly extendsTime: boolean;
   /** Whether the plan is longer than the time limit, and ends there. */
   readonly endsAtLimit: boolean;
-  /** Unless the command line says otherwise. */
+  /** Unless the options of the run say otherwise. */
   readonly stopsAtFirstViolation: boolean;
+  /** Whether an application's plan follows from its traffic, and the run goes without an aid with which the system does not work. */
+  readonly adaptsToSystem: boolean;
+  /** Why a majority of the nodes must keep running, if it must. */
+  readonly keepsMajority: string | undefined;
 }
 
 /** A nemesis of the test's own has no mode. */
 export function policyOf(
-  mode: NemesisMode = { faults: 'listed' },
-  run: { readonly isOpenEnded?: boolean; readonly keepsMajority?: string | undefined } = {},
+  nemesis: { readonly planningMode?: NemesisMode | undefined; readonly isDefault?: boolean } | undefined,
+  run: { readonly isOpenEnded?: boolean | undefined; readonly keepsMajority?: string | undefined } = {},
 ): Policy {
+  const mode = nemesis?.planningMode ?? { faults: 'listed' };
   const { isThorough = false, isStrict = false, hasInterval = false, hasTimeLimit = false } = mode;
   const { isOpenEnded = false, keepsMajority } = run;
   const [isDefault, isStored] = [mode.faults === 'default', mode.faults === 'stored'];
@@ -66,5 +71,7 @@ export function policyOf(
     extendsTime: isOpenEnded,
     endsAtLimit: isThorough && !isOpenEnded && !isStored,
     stopsAtFirstViolation: isStrict && isDefault && choosesDuration && !isThorough && !hasInterval,
+    adaptsToSystem: nemesis?.isDefault === true,
+    keepsMajority,
   };
 }
