@@ -1,7 +1,6 @@
 // Builds the manual's site into store/site/html, with the API reference and the report of a stored run. Fails on a dead link.
 // npx nx run tools:site [--port 4173] builds and serves it; npx nx run tools:site-build [--base /PATH/] only builds.
-import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
@@ -10,11 +9,11 @@ import { preview } from 'vite';
 import { build } from 'vitepress';
 
 import { deadLinks } from './dead-links.ts';
+import { writeApiReference, writeReport } from './generated-pages.ts';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 const ROOT = join(HERE, '..', '..', '..');
 const STORE = join(ROOT, 'store', 'site');
-const INVALID = 1;
 
 const { values: flags } = parseArgs({
   options: {
@@ -30,7 +29,7 @@ const base = `/${flags.base}/`.replaceAll(/\/+/g, '/');
 
 rmSync(STORE, { recursive: true, force: true });
 writeApiReference(join(STORE, 'public', 'api'));
-writeReport(join(STORE, 'public', 'report', 'index.html'));
+writeReport(join(STORE, 'public', 'report', 'index.html'), join(STORE, 'run'));
 await build(HERE, { base });
 const outDir = join(STORE, 'html');
 const dead = deadLinks(outDir, base);
@@ -40,24 +39,3 @@ if (flags.serve)
     await preview({ configFile: false, appType: 'mpa', base, build: { outDir }, preview: { port } })
   ).printUrls();
 else console.log(`The site is in ${outDir}`);
-
-function writeApiReference(out: string): void {
-  const program = ['--import', 'tsx', join(HERE, 'api-reference.ts')];
-  execFileSync(process.execPath, [...program, '--out', out, '--logLevel', 'Error'], {
-    stdio: 'inherit',
-  });
-}
-
-/** Analyzes a stored run of the deliberately naive store, so that the report has a violation to look at. */
-function writeReport(file: string): void {
-  // The analysis writes into the run's folder.
-  const run = join(STORE, 'run');
-  cpSync(join(HERE, 'testdata', 'naive-run'), run, { recursive: true });
-  const command = join(ROOT, 'packages', 'chaos', 'bin', 'seaworthy-chaos.js');
-  const { status, stdout, stderr } = spawnSync(process.execPath, [command, 'analyze', run], {
-    encoding: 'utf8',
-  });
-  if (status !== INVALID)
-    throw new Error(`the analysis for the report ended with ${status}, not INVALID:\n${stdout}${stderr}`);
-  cpSync(join(run, 'index.html'), file);
-}

@@ -39,7 +39,8 @@ export async function runScenarios(node, settings, signal) {
   }
 }
 
-async function stage(directory) {
+/** Fills a directory with the runner, and with all that its scenarios read and run. */
+export async function stage(directory) {
   await build({
     entryPoints: [join(ROOT, 'tools/scenarios/kubernetes/runner/main.mjs')],
     outfile: join(directory, 'runner.mjs'),
