@@ -1,7 +1,17 @@
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+import { TestProcess } from '@seaworthy/test-support';
+import { it } from 'vitest';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
 /** A run of seconds, which shows that a nightly program still works. */
 interface ShortCase {
   readonly args: string;
   readonly prints: RegExp;
+  /** The kind of its test file. Default `docker`; only tests of the kind `package` may use the npm registry. */
+  readonly kind?: 'docker' | 'package';
   /** A program without which the case is skipped. */
   readonly needs?: string;
   /** Default: only 0. */
@@ -20,6 +30,7 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   'chaos:jepsen': {
     args: 'mariadb --seeds 1 --skip-twins',
     prints: /mariadb, seed 1: caught/,
+    kind: 'package',
     needs: 'mariadbd',
   },
   'chaos:mutants': { args: '--list --package core --each 1', prints: /^core\/\S+:condition:/m },
@@ -37,3 +48,26 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   'tools:site-build': { args: '--port none', prints: /--port: expected a port/, exitCodes: [1] },
   'tools:toolchains': { args: 'none', prints: /^usage: .*node-22/m, exitCodes: [2] },
 };
+
+export function testShortCases(wanted: ShortCase['kind']): void {
+  const cases = Object.entries(SHORT_CASES).filter(([, { kind = 'docker' }]) => kind === wanted);
+  it.for(cases)(
+    'the nightly program %s runs its short case',
+    async ([target, { args, prints, needs, exitCodes = [0] }], { expect, skip }) => {
+      skip(needs !== undefined && spawnSync(needs, ['--version']).error !== undefined);
+      const [project, script = ''] = target.split(':');
+      // Without nx, which would restore the build while other tests read it.
+      const command = [
+        'run',
+        script,
+        '--workspace',
+        `@seaworthy/${project}`,
+        '--',
+        ...(args.match(/\S+/g) ?? []),
+      ];
+      const program = new TestProcess('npm', command, { cwd: ROOT });
+      expect(await program.exited({ timeoutMs: 300_000 }), program.output).toBeOneOf([...exitCodes]);
+      expect(program.output).toMatch(prints);
+    },
+  );
+}

@@ -1,0 +1,3 @@
+import { testShortCases } from './nightly-programs.test.support.ts';
+
+testShortCases('package');
