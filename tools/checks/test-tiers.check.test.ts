@@ -29,6 +29,7 @@ function testFilesIn(directory: string, isSource = false): string[] {
 }
 
 const isFirstTier = (project: string | undefined): boolean => project === 'quick' || project === 'heavy';
+const isNightly = (project: string): boolean => ['slow', 'long', 'detection'].includes(project);
 
 it('every test file is in exactly one tier', () => {
   expect(listed.map(({ file }) => resolve(file)).sort()).toEqual(testFilesIn(root).sort());
@@ -48,9 +49,15 @@ it('no test of the first tier needs a browser or containers', () => {
 it('the nightly stage runs every kind of its projects', () => {
   const script = readFileSync(join(root, '.ci/run'), 'utf8');
   const steps = listed
-    .filter(({ projectName }) => ['slow', 'long', 'detection'].includes(projectName))
+    .filter(({ projectName }) => isNightly(projectName))
     .map(({ file, projectName }) => `${projectName} ${basename(file).split('.').slice(1, -2).join('.')}`);
   expect(new Set(script.match(/(?<=^ +nightly_tests )\S+ \S+/gm))).toEqual(new Set(steps));
+});
+
+it('a resumed release takes exactly the tests of those projects for nightly ones', () => {
+  const script = readFileSync(join(root, '.ci/passed.sh'), 'utf8');
+  const pattern = new RegExp(/^NIGHTLY_TESTS='(.+)'$/m.exec(script)?.[1] ?? '');
+  expect(listed.filter(({ file, projectName }) => pattern.test(file) !== isNightly(projectName))).toEqual([]);
 });
 
 it('the manual names every kind', () => {
