@@ -12,8 +12,8 @@ interface ShortCase {
   readonly prints: RegExp;
   /** The kind of its test file. Default `docker`; only tests of the kind `package` may use the npm registry. */
   readonly kind?: 'docker' | 'package';
-  /** A program without which the case is skipped. */
-  readonly needs?: string;
+  /** The programs without which the case is skipped. */
+  readonly needs?: readonly string[];
   /** Default: only 0. */
   readonly exitCodes?: readonly number[];
 }
@@ -21,17 +21,18 @@ interface ShortCase {
 /** By nx target. `chaos:test` has its short runs in the stage `system`. */
 export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   'chaos:conformance': { args: 'namespaces --only ^pause.is', prints: /^ok namespaces: pause/m },
-  // Its verdict depends on latencies and elections, which the tests beside it disturb.
+  // The tests beside it disturb latencies and elections, so it may fail for those reasons, and for no other.
   'chaos:hostile': {
     args: '--time-limit 20s --only long-keys --seed 1',
-    prints: /long-keys: .* responses: [^]*^The servers have ([1-9][\d,]*) of \1 keys/m,
+    prints:
+      /responses: (?!none)[^]*^The servers have .*\n(?:(?:(?!- )|- .*(?:the p99|the leader)).*\n)*(?:PASSED|FAILED)$/m,
     exitCodes: [0, 1],
   },
   'chaos:jepsen': {
     args: 'mariadb --seeds 1 --skip-twins',
     prints: /mariadb, seed 1: caught/,
     kind: 'package',
-    needs: 'mariadbd',
+    needs: ['mariadbd', 'mariadb'],
   },
   'chaos:mutants': { args: '--list --package core --each 1', prints: /^core\/\S+:condition:/m },
   'tools:bench': { args: 'check --short --against .. --only quiet', prints: /one put after another/ },
@@ -53,8 +54,8 @@ export function testShortCases(wanted: ShortCase['kind']): void {
   const cases = Object.entries(SHORT_CASES).filter(([, { kind = 'docker' }]) => kind === wanted);
   it.for(cases)(
     'the nightly program %s runs its short case',
-    async ([target, { args, prints, needs, exitCodes = [0] }], { expect, skip }) => {
-      skip(needs !== undefined && spawnSync(needs, ['--version']).error !== undefined);
+    async ([target, { args, prints, needs = [], exitCodes = [0] }], { expect, skip }) => {
+      skip(needs.some((name) => spawnSync(name, ['--version']).error !== undefined));
       const [project, script = ''] = target.split(':');
       // Without nx, which would restore the build while other tests read it.
       const command = [

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
+import { parseArgs, promisify } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
 import { freePorts, until } from '@seaworthy/test-support';
@@ -22,6 +22,9 @@ const SERVER = fileURLToPath(new URL('../../packages/kv-server/dist/cli.js', imp
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const WRITERS = 4;
 const PASSWORD = randomBytes(12).toString('hex');
+
+// Refuses any argument.
+parseArgs();
 
 const run = promisify(execFile);
 const certs = (...args) => run(process.execPath, [SERVER, 'certs', ...args]);
