@@ -185,8 +185,14 @@ it('closes the connections that are not read, and only while the node is at its 
   // The server itself is slow to write these bytes.
   busy.account.hold(30 * MIB);
   clock.advance(1_000);
+  expect(blocked.socket.destroyed).toBe(true);
+  // The kernel's delayed acknowledgement comes in real time, and counts as progress whenever it does.
+  await until('the unread connection to be closed', () => {
+    clock.advance(1_000);
+    return unread.socket.destroyed;
+  });
   expect(states()).toEqual([true, true, false]);
-  expect([budget.drops, logged.map((line) => line.split(': ')[0])]).toEqual([2, addresses]);
+  expect([budget.drops, logged.map((line) => line.split(': ')[0]).sort()]).toEqual([2, addresses.sort()]);
 });
 
 it.runIf(process.platform === 'linux')(
