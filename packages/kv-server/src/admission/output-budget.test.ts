@@ -177,7 +177,10 @@ it('closes the connections that are not read, and only while the node is at its 
   const logged: string[] = [];
   budget.onDrop = (message) => logged.push(message);
   const addresses = [unread, blocked].map(({ client }) => `127.0.0.1:${client.localPort}`);
+  // The bytes stay out of the kernel, whose delayed acknowledgement comes in real time and counts as progress.
+  unread.socket.cork();
   unread.socket.write(Buffer.alloc(40 * MIB));
+  unread.account.hold(0);
   blocked.account.isBlocked = true;
   blocked.account.hold(MIB);
   clock.advance(2 * UNREAD_MS);
@@ -185,14 +188,20 @@ it('closes the connections that are not read, and only while the node is at its 
   // The server itself is slow to write these bytes.
   busy.account.hold(30 * MIB);
   clock.advance(1_000);
-  expect(blocked.socket.destroyed).toBe(true);
-  // The kernel's delayed acknowledgement comes in real time, and counts as progress whenever it does.
+  expect(states()).toEqual([true, true, false]);
+  expect([budget.drops, logged.map((line) => line.split(': ')[0])]).toEqual([2, addresses]);
+});
+
+it("closes a connection at the limit once the kernel's buffers take no more of it", async () => {
+  const { clock, budget, connections } = await setUp(2);
+  const [unread, busy] = connections;
+  unread.socket.write(Buffer.alloc(40 * MIB));
+  busy.account.hold(30 * MIB);
   await until('the unread connection to be closed', () => {
     clock.advance(1_000);
     return unread.socket.destroyed;
   });
-  expect(states()).toEqual([true, true, false]);
-  expect([budget.drops, logged.map((line) => line.split(': ')[0]).sort()]).toEqual([2, addresses.sort()]);
+  expect([budget.drops, busy.socket.destroyed]).toEqual([1, false]);
 });
 
 it.runIf(process.platform === 'linux')(
