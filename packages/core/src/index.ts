@@ -18,6 +18,7 @@ export type {
   ReadOutcome,
   StepWatch,
 } from './node/types.ts';
+export { keptBytes, owned } from './owned-bytes.ts';
 export type * from './ports/index.ts';
 export {
   configuration,

@@ -19,16 +19,6 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && Buffer.compare(a, b) === 0;
 }
 
-/**
- * The same bytes, fit to be kept for long: a view of a much larger buffer, such as a received frame, would keep all
- * of it alive and is copied.
- */
-export function detached<Bytes extends Uint8Array>(bytes: Bytes): Bytes {
-  return bytes.buffer.byteLength > bytes.length * 2 + 64
-    ? (Uint8Array.prototype.slice.call(bytes) as Bytes)
-    : bytes;
-}
-
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -1,6 +1,6 @@
 import { CommandReader, stampChecked } from '@seaworthy/client/wire';
 import type { ErrorCode, ErrorReply, Limits, Operation, Reply } from '@seaworthy/client/wire';
-import type { NodeId, RaftError, Role } from '@seaworthy/core';
+import { owned, type NodeId, type RaftError, type Role } from '@seaworthy/core';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';
 import { MemoryGuard } from '../admission/memory-guard.ts';
@@ -9,7 +9,6 @@ import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/reques
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/semaphore.ts';
 import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
-import { detached } from '../machine/bytes.ts';
 import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import type { Tracer } from '../tracing/tracer.ts';
@@ -270,7 +269,7 @@ export class KvService extends DeprecatedMethods {
    */
   openWatch(given: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch | null {
     // The watch keeps its request, to check the caller's rights before each answer.
-    const encoded = detached(given);
+    const encoded = owned(given);
     const caller = requireCaller(context);
     const end = (reply: Reply): void => onChanges(reply, false);
     const isAudited = this.#audit !== null && caller !== 'trusted';

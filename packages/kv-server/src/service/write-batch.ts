@@ -1,7 +1,7 @@
 import { encodeTrace, stampTime, type TraceContext } from '@seaworthy/client/wire';
+import { owned } from '@seaworthy/core';
 
 import { encodeSender, isSender, type Sender } from '../machine/access/sender.ts';
-import { detached } from '../machine/bytes.ts';
 import { encodeBatch, LENGTH_BYTES } from '../machine/entries/batch.ts';
 import { encodeTraces } from '../machine/entries/traces.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
@@ -82,7 +82,7 @@ export class WriteBatch {
     const [only] = this.#commands;
     if (this.#traces.length > 0) return encodeBatch([encodeTraces(this.#traces), ...this.#commands]);
     // The log keeps its entries in memory, and a command may be a small part of a frame.
-    return this.#commands.length === 1 && only !== undefined ? detached(only) : encodeBatch(this.#commands);
+    return this.#commands.length === 1 && only !== undefined ? owned(only) : encodeBatch(this.#commands);
   }
 
   /**

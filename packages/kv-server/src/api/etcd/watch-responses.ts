@@ -1,21 +1,24 @@
-import { decodeChanges, type KeyChange } from '@seaworthy/client/wire';
+import { decodeChanges, encodeChange, type KeyChange } from '@seaworthy/client/wire';
 
 import { itemBytes } from '../../machine/transactions/ranges.ts';
+import { chargeToPage } from '../../service/watch/watch-page-cache.ts';
 import { SharedFields } from '../grpc/message-type.ts';
-import { watchResponse, type Event, type Header } from './messages.ts';
+import { watchResponse, type Event, type Header, type WatchResponse } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 
 /** For a watch with `fragment`, larger responses are split. */
 const FRAGMENT_BYTES = 1_048_576;
+/** The objects of a response, without its encoding. */
+const RESPONSE_BYTES = 768;
 
 /**
  * Changes encoded once as watch responses, whole or in fragments, for all watchers that receive them. Only
- * `watch_id` is left to add.
+ * `watch_id` is left to add. They live as long as the cached page of the changes, and count as part of it.
  */
 export class WatchResponses {
   readonly #store: EtcdStore;
   readonly #header: Header;
-  readonly #changes: readonly KeyChange[];
+  readonly #result: Uint8Array;
   #whole: readonly SharedFields[] | null = null;
   #parts: readonly SharedFields[] | null = null;
 
@@ -23,25 +26,27 @@ export class WatchResponses {
   constructor(store: EtcdStore, header: Header, result: Uint8Array) {
     this.#store = store;
     this.#header = header;
-    this.#changes = decodeChanges(result);
+    this.#result = result;
   }
 
   get whole(): readonly SharedFields[] {
-    return (this.#whole ??= this.#encode([this.#changes]));
+    return (this.#whole ??= this.#encode([this.#result]));
   }
 
   get parts(): readonly SharedFields[] {
-    return (this.#parts ??= this.#encode(partsOf(this.#changes)));
+    return (this.#parts ??= this.#encode(partsOf(this.#result)));
   }
 
-  #encode(parts: readonly (readonly KeyChange[])[]): readonly SharedFields[] {
+  #encode(parts: readonly Uint8Array[]): readonly SharedFields[] {
+    const charge = (bytes: number): void => chargeToPage(this.#result, bytes);
+    charge(parts.length * RESPONSE_BYTES);
     return parts.map((part, position) => {
-      const fragment = position < parts.length - 1;
-      return new SharedFields(watchResponse, {
+      const draft = (): WatchResponse => ({
         header: this.#header,
-        fragment,
-        events: part.map((change) => this.#eventOf(change)),
+        fragment: position < parts.length - 1,
+        events: decodeChanges(part).map((change) => this.#eventOf(change)),
       });
+      return new SharedFields(watchResponse, draft, charge);
     });
   }
 
@@ -53,17 +58,18 @@ export class WatchResponses {
   }
 }
 
-function partsOf(changes: readonly KeyChange[]): readonly (readonly KeyChange[])[] {
-  const parts: KeyChange[][] = [[]];
-  let bytes = 0;
-  for (const change of changes) {
+/** Cuts encoded changes into those of each fragment. */
+function partsOf(result: Uint8Array): readonly Uint8Array[] {
+  const parts: Uint8Array[] = [];
+  let [start, end, bytes] = [0, 0, 0];
+  for (const change of decodeChanges(result)) {
     const more = itemBytes(change.item) + (change.previous === null ? 0 : itemBytes(change.previous));
     if (bytes > 0 && bytes + more > FRAGMENT_BYTES) {
-      parts.push([]);
-      bytes = 0;
+      parts.push(result.subarray(start, end));
+      [start, bytes] = [end, 0];
     }
-    parts.at(-1)?.push(change);
+    end += encodeChange(change).length;
     bytes += more;
   }
-  return parts;
+  return [...parts, result.subarray(start)];
 }

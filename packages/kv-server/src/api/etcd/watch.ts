@@ -1,4 +1,5 @@
 import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworthy/client/wire';
+import { owned } from '@seaworthy/core';
 
 import type { LimitRefusal } from '../../machine/refused.ts';
 import type { OpenWatch } from '../../service/watch/watches.ts';
@@ -118,9 +119,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     const longest = Math.max(request.key.length, request.range_end.length);
     const { keyBytes } = this.#store.service.limits;
     if (longest > keyBytes) return this.#refuse(keyTooLong(longest, keyBytes));
-    const key = request.key.length === 0 ? Buffer.alloc(1) : new Uint8Array(request.key);
-    // `Buffer.from` would copy into a slab of the pool, all of which the watch would keep alive.
-    const range = rangeOf(key, new Uint8Array(request.range_end));
+    const key = request.key.length === 0 ? Buffer.alloc(1) : owned(request.key);
+    const range = rangeOf(key, owned(request.range_end));
     if (request.start_revision < 0)
       return this.#refuse('etcdserver: mvcc: required revision has been compacted');
     if (isReversed(range)) return this.#refuse('mvcc: watcher range is empty');
@@ -131,7 +131,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     if (!memoryGuard.admitsAnother('watch', watching + pending))
       return this.#refuse(`etcdserver: too many requests: ${NO_MEMORY}`);
     const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
-    const number = new SharedFields(watchResponse, { watch_id: id });
+    const number = new SharedFields(watchResponse, () => ({ watch_id: id }));
     const watcher: Watcher = {
       id,
       number,

@@ -1,4 +1,5 @@
-import { detached } from '../../machine/bytes.ts';
+import { keptBytes, owned } from '@seaworthy/core';
+
 import type { List } from './lazy-list.ts';
 import { malformed, ProtoReader } from './proto-reader.ts';
 import { ProtoWriter, varintLength, type Int } from './proto-writer.ts';
@@ -240,21 +241,34 @@ export class MessageType<All extends Fields = Fields> {
   }
 }
 
-/** Fields that many messages have in common, which are encoded once for all of them. */
+/** gRPC's prefix of a message: a flag, and the length in four bytes. */
+const PREFIX_BYTES = 5;
+
+/**
+ * Fields that many messages have in common, which are encoded once for all of them. Only the encoding is kept: the
+ * objects of a draft take many times its memory.
+ */
 export class SharedFields<All extends Fields = Fields> {
-  readonly draft: Draft<All>;
   readonly #type: MessageType<All>;
+  readonly #draft: () => Draft<All>;
+  readonly #onKept: ((bytes: number) => void) | undefined;
   #bytes: Buffer | null = null;
   #framed: Buffer | null = null;
   #moreBytes = 0;
 
-  constructor(type: MessageType<All>, draft: Draft<All>) {
+  /** `onKept` is told the memory of each encoding that these fields keep. */
+  constructor(type: MessageType<All>, draft: () => Draft<All>, onKept?: (bytes: number) => void) {
     this.#type = type;
-    this.draft = draft;
+    this.#draft = draft;
+    this.#onKept = onKept;
+  }
+
+  get draft(): Draft<All> {
+    return this.#draft();
   }
 
   get bytes(): Buffer {
-    return (this.#bytes ??= detached(this.#type.encode(this.draft)));
+    return (this.#bytes ??= this.#keep(this.#type.encode(this.draft)));
   }
 
   /**
@@ -262,10 +276,20 @@ export class SharedFields<All extends Fields = Fields> {
    * fields in any order.
    */
   framed(moreBytes: number): Buffer {
-    if (this.#framed === null || this.#moreBytes !== moreBytes)
-      this.#framed = detached(this.#type.encodeFramed(this.draft, moreBytes));
+    if (this.#framed === null) this.#framed = this.#keep(this.#type.encodeFramed(this.draft, moreBytes));
+    else if (this.#moreBytes !== moreBytes) {
+      // A copy, because a stream may not have sent the other one yet.
+      this.#framed = owned(Buffer.from(this.#framed));
+      this.#framed.writeUInt32BE(this.#framed.length - PREFIX_BYTES + moreBytes, 1);
+    }
     this.#moreBytes = moreBytes;
     return this.#framed;
+  }
+
+  #keep(encoded: Buffer): Buffer {
+    const kept = owned(encoded);
+    this.#onKept?.(keptBytes(kept));
+    return kept;
   }
 }
 

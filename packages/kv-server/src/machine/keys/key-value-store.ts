@@ -1,6 +1,7 @@
 import type { Comparison, ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
+import { owned } from '@seaworthy/core';
 
-import { detached, lengthOf, sameBytes } from '../bytes.ts';
+import { lengthOf, sameBytes } from '../bytes.ts';
 import type { ChangeOutcome } from './change-outcome.ts';
 import type { HashSecret } from './key-hash.ts';
 import { JournalIndex } from './journal-index.ts';
@@ -253,7 +254,7 @@ export class KeyValueStore {
       current === null || expected === null ? current === expected : sameBytes(current.value, expected);
     if (matches) return this.#set(key, key.length, [key, value], 0);
     // A session may remember the answer for long.
-    const kept = current === null ? null : { ...current, value: detached(current.value) };
+    const kept = current === null ? null : { ...current, value: owned(current.value) };
     return { changed: false, reason: 'mismatch', current: kept };
   }
 

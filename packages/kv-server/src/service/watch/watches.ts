@@ -1,4 +1,4 @@
-import type { Cancel, Clock } from '@seaworthy/core';
+import { owned, type Cancel, type Clock } from '@seaworthy/core';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
 import type { OutputAccount } from '../../admission/output-account.ts';
@@ -225,11 +225,7 @@ export class Watches {
     const name = `${only} ${previous} ${maxRevisionBytes === undefined} ${nameOf(range)}`;
     const known = this.#groups.get(name);
     if (known !== undefined) return known;
-    // The key is a view of a frame that may be much larger.
-    const kept = {
-      key: new Uint8Array(range.key),
-      end: range.end === null ? null : new Uint8Array(range.end),
-    };
+    const kept = { key: owned(range.key), end: range.end === null ? null : owned(range.end) };
     const group: Group = {
       name,
       request: { range: kept, previous, only, maxRevisionBytes },
@@ -246,6 +242,7 @@ export class Watches {
 
   #drop(group: Group): void {
     this.#groups.delete(group.name);
+    this.#pageCache.forget(group);
     const { key, end } = group.request.range;
     if (end !== null) return this.#ranges.delete(group.request.range, group);
     const others = this.#byKey.get(mapKeyOf(key));
@@ -356,6 +353,8 @@ export class Watches {
     // The page is empty if only filtered changes occurred.
     if (!page.isEmpty && !waiter.stays) return this.#end(group, waiter, page.reply);
     if (!page.isEmpty) waiter.onChanges(page.reply, true);
+    if (this.#pageCache.isOverfull && ![...group.waiters].some((other) => other.since === since))
+      this.#pageCache.trim();
     if (page.through < revision) this.#notify(waiter);
   }
 
@@ -366,9 +365,10 @@ export class Watches {
     if (changes === null && request.maxRevisionBytes !== undefined)
       changes = readChanges(store, request, since, request.maxRevisionBytes());
     if (changes === null) return null;
-    const { result, isEmpty, through } = changes;
+    const { isEmpty, through } = changes;
+    const result = owned(changes.result);
     const reply = answerOf(through, !isEmpty, result);
-    const page = { since, revision, through, isEmpty, reply, bytes: result.length };
+    const page = { since, revision, through, isEmpty, reply, result, bytes: result.length };
     this.#pageCache.add(group, page);
     return page;
   }

@@ -1,0 +1,98 @@
+import { liveBytes } from '@seaworthy/test-support';
+import { expect, it } from 'vitest';
+
+import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
+import type { Outgoing } from '../grpc/method.ts';
+import { only } from '../shared/store-calls.ts';
+import { watchRequest, watchResponse, type WatchResponse } from './messages.ts';
+import { WatchStream } from './watch.ts';
+
+const MIB = 1_048_576;
+const KEY = Buffer.from('k');
+
+function setUp() {
+  const { store, done, respond } = virtualEtcd();
+  const ignore = (): void => undefined;
+  const watch = async (sendShared: Outgoing<WatchResponse>['sendShared'], request: object = {}) => {
+    const stream = new WatchStream(store, { send: ignore, sendShared, end: ignore, fail: ignore }, ANONYMOUS);
+    stream.onMessage(
+      watchRequest.complete({ create_request: { key: KEY, range_end: Buffer.from('l'), ...request } }),
+    );
+    await respond();
+    return stream;
+  };
+  const put = (count: number, value: Uint8Array) => {
+    const puts = Array.from({ length: count }, (_, at) => {
+      return { do: 'put', key: Buffer.from(`k${at}`), value, lease: 0, previous: false } as const;
+    });
+    return done(store.transact(only(...puts), ANONYMOUS));
+  };
+  return { watch, put };
+}
+
+/** The memory that `watches` open watches add to a store while it takes `revisions` transactions. */
+async function keptBy(watches: number, revisions: number, changes: number, valueBytes: number) {
+  const encodings = new WeakSet<object>();
+  let encoded = 0;
+  const send: Outgoing<WatchResponse>['sendShared'] = (shared, own) => {
+    const framed = shared.framed(own.bytes.length);
+    if (!encodings.has(framed)) encoded++;
+    encodings.add(framed);
+    // Other requests use up the slab of Node's buffer pool.
+    for (let count = 0; count < 4; count++) Buffer.allocUnsafe(Buffer.poolSize / 4);
+  };
+  const growthWith = async (count: number): Promise<number> => {
+    const { watch, put } = setUp();
+    for (let opened = 0; opened < count; opened++) await watch(send);
+    const before = await liveBytes();
+    for (let made = 0; made < revisions; made++) await put(changes, new Uint8Array(valueBytes));
+    const after = await liveBytes();
+    // The store must be in use until here.
+    await put(0, KEY);
+    return after - before;
+  };
+  const unwatched = await growthWith(0);
+  return { bytes: (await growthWith(watches)) - unwatched, encoded };
+}
+
+it.each([
+  { revisions: 6_000, changes: 1, valueBytes: 4 },
+  { revisions: 400, changes: 100, valueBytes: 4 },
+  { revisions: 400, changes: 1, valueBytes: 40_000 },
+])(
+  'keeps about the capacity of the cache after $revisions revisions of $changes x $valueBytes bytes',
+  async ({ revisions, changes, valueBytes }) => {
+    const { bytes, encoded } = await keptBy(1, revisions, changes, valueBytes);
+    expect(encoded).toBe(revisions);
+    expect(bytes).toBeLessThan(10 * MIB);
+  },
+);
+
+it('shares a page that exceeds the cache among its watches, and then lets go of it', async () => {
+  const { bytes, encoded } = await keptBy(2, 1, 5, MIB - 1_000);
+  expect(encoded).toBe(1);
+  expect(bytes).toBeLessThan(2 * MIB);
+});
+
+it('frames shared fragments for watch ids of different lengths', async () => {
+  const { watch, put } = setUp();
+  const messages: Buffer[][] = [];
+  for (const watch_id of [1, 1_000_000])
+    await watch((shared, own) => messages.push([shared.framed(own.bytes.length), own.bytes]), {
+      watch_id,
+      fragment: true,
+    });
+  await put(3, new Uint8Array(400_000));
+  const received = messages.map((pieces) => {
+    const message = Buffer.concat(pieces);
+    expect(message.readUInt32BE(1)).toBe(message.length - 5);
+    const { watch_id, fragment, events } = watchResponse.decode(message.subarray(5));
+    return [watch_id, fragment, events.length];
+  });
+  expect(received).toEqual([
+    [1, true, 2],
+    [1, false, 1],
+    [1_000_000, true, 2],
+    [1_000_000, false, 1],
+  ]);
+});
