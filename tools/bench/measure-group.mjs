@@ -117,6 +117,10 @@ export function summarize(runs, plan) {
     eachServerMicros: runs[0].serverCpuSeconds.map((_, position) =>
       round(median(runs.map((run) => (run.serverCpuSeconds[position] / run.result.operations) * 1e6))),
     ),
+    diskWrites:
+      runs[0].diskWrites === undefined
+        ? undefined
+        : spread(runs.map(({ diskWrites, result }) => diskWrites / result.operations)),
     loadMicros: spread(runs.map(loadMicros)),
     loadBusy: first(({ busy }) => busy),
     residentMib: runs.at(-1).residentBytes.map((bytes) => Math.round(bytes / 2 ** 20)),

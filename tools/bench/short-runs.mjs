@@ -20,6 +20,7 @@ export const SHORT_RUNS = {
   scaling: '--keys 1000,1000 --leases 5,5 --watches 5,5 --users 5,5 --jobs 0.01,0.01',
   security: '--rounds 1 --seconds 0.2',
   sim: '--runs 1',
+  sites: '--short',
   size: '--keys 2000',
   storage: '',
   watches: '--seconds 0.2 --rate 1000',

@@ -35,26 +35,34 @@ async function findEtcdctl(program) {
 }
 
 /** Starts the process of one of the `members`. */
-export function spawnEtcd(program, directory, { name, port, peer }, members, flags = []) {
+export function spawnEtcd(program, directory, { name, port, peer, listen = peer }, members, flags = []) {
   const cluster = members.map((member) => `${member.name}=${member.peer}`).join(',');
   return spawnProgram(program, [
     ...['--name', name, '--data-dir', join(directory, name), '--initial-cluster', cluster],
-    ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
+    ...['--listen-peer-urls', listen, '--initial-advertise-peer-urls', peer],
     ...['--listen-client-urls', `http://127.0.0.1:${port}`],
     ...['--advertise-client-urls', `http://127.0.0.1:${port}`],
     ...flags,
   ]);
 }
 
-/** etcd with its default settings. The load goes straight to its leader, which suits it best. */
-export async function startEtcd(directory, { nodes = 3, program = 'etcd' } = {}) {
+/**
+ * etcd with its default settings, but for `flags`. The load goes straight to its leader, which suits it best. `advertise`
+ * returns the port through which the others reach a peer port.
+ */
+export async function startEtcd(
+  directory,
+  { nodes = 3, program = 'etcd', flags = [], advertise = async (port) => port } = {},
+) {
   const ports = await freePorts(2 * nodes);
+  const advertised = await Promise.all(ports.slice(nodes).map(advertise));
   const members = Array.from({ length: nodes }, (_, position) => ({
     name: `e${position + 1}`,
     port: ports[position],
-    peer: `http://127.0.0.1:${ports[nodes + position]}`,
+    peer: `http://127.0.0.1:${advertised[position]}`,
+    listen: `http://127.0.0.1:${ports[nodes + position]}`,
   }));
-  const processes = members.map((member) => spawnEtcd(program, directory, member, members));
+  const processes = members.map((member) => spawnEtcd(program, directory, member, members, flags));
   const leader = () => findLeader(members);
   try {
     return {
@@ -64,7 +72,7 @@ export async function startEtcd(directory, { nodes = 3, program = 'etcd' } = {})
       target: { system: 'etcd', host: '127.0.0.1', port: members[await leader()].port },
       leader,
       restart: (position) =>
-        (processes[position] = spawnEtcd(program, directory, members[position], members)),
+        (processes[position] = spawnEtcd(program, directory, members[position], members, flags)),
       stop: (signal) => stop(processes, signal),
     };
   } catch (error) {

@@ -36,7 +36,7 @@ export function spawnSeaworthy(
 
 /**
  * Real server processes with their default settings, which sync every write. `flags` go to each of them, and
- * `ownFlags` has further ones for each position.
+ * `ownFlags` has further ones for each position. `advertise` returns the port through which the others reach a peer port.
  */
 export async function startSeaworthy(
   directory,
@@ -47,16 +47,18 @@ export async function startSeaworthy(
     ownFlags = /** @type {string[][]} */ ([]),
     checkout = REPOSITORY,
     name = 'seaworthy',
+    advertise = async (/** @type {number} */ port) => port,
   } = {},
 ) {
   const ports = await freePorts(2 * nodes);
+  const advertised = await Promise.all(ports.slice(nodes).map(advertise));
   const members = Array.from({ length: nodes }, (_, position) => ({
     id: `n${position + 1}`,
     client: `127.0.0.1:${ports[position]}`,
     peer: `127.0.0.1:${ports[nodes + position]}`,
     flags: ownFlags[position],
   }));
-  const cluster = members.map(({ id, peer }) => `${id}=${peer}`).join(',');
+  const cluster = members.map(({ id }, position) => `${id}=127.0.0.1:${advertised[position]}`).join(',');
   const start = (member, way = ['--cluster', cluster], tree = checkout) =>
     spawnSeaworthy(directory, member, {
       nodeFlags,

@@ -32,19 +32,22 @@ export class Loader {
 
   /**
    * Puts the cluster under a load and measures what it costs: `result` as `runLoad` gives it, CPU seconds of each
-   * server, the memory each has at the end, and what share of all cores was busy with something else.
+   * server, the memory each has at the end, and what share of all cores was busy with something else. A cluster that
+   * counts its `diskWrites` reports those, too.
    */
   async run(plan) {
     const { processes } = this.#cluster;
     const ours = [...processes, this.#child];
     const before = ours.map(({ pid }) => cpuSeconds(pid));
     const machineBefore = machineSeconds();
+    const writesBefore = this.#cluster.diskWrites?.();
     const answer = await this.#ask({ plan });
     const used = ours.map(({ pid }, position) => cpuSeconds(pid) - before[position]);
     const machine = machineSeconds();
     const others = machine.busy - machineBefore.busy - sum(used);
     return {
       ...answer,
+      ...(writesBefore !== undefined && { diskWrites: this.#cluster.diskWrites() - writesBefore }),
       serverCpuSeconds: used.slice(0, -1),
       othersShare: Math.max(0, others / (machine.all - machineBefore.all)),
       residentBytes: processes.map(({ pid }) => residentBytes(pid)),

@@ -1,0 +1,52 @@
+// @ts-check
+// Imitates distance with a proxy, which needs neither privileges nor netem. It loses nothing and limits no bandwidth.
+import { once } from 'node:events';
+import { connect, createServer } from 'node:net';
+
+/** @typedef {import('node:net').Socket} Socket */
+
+/**
+ * Listens on the loopback, and passes each connection on to `port`, half a round trip late in each direction.
+ *
+ * @param {number} port
+ * @param {number} roundTripMs
+ * @returns {Promise<{ port: number, close: () => void }>}
+ */
+export async function distantLink(port, roundTripMs) {
+  const server = createServer({ noDelay: true }, (near) => {
+    const far = connect({ host: '127.0.0.1', port, noDelay: true });
+    // The kernel has accepted the connection at once, so the first bytes wait for the handshake's round trip.
+    passLate(near, far, roundTripMs / 2, performance.now() + roundTripMs);
+    passLate(far, near, roundTripMs / 2, 0);
+  });
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const address = /** @type {import('node:net').AddressInfo} */ (server.address());
+  return { port: address.port, close: () => void server.close() };
+}
+
+/**
+ * @param {Socket} from
+ * @param {Socket} to
+ * @param {number} delayMs
+ * @param {number} notBefore the time at which the first bytes may leave.
+ */
+function passLate(from, to, delayMs, notBefore) {
+  /** @type {{ dueAt: number, chunk: Buffer | null }[]} */
+  const queue = [];
+  const drain = () => {
+    for (let next = queue[0]; next !== undefined; next = queue[0]) {
+      const waitMs = next.dueAt - performance.now();
+      if (waitMs > 0) return void setTimeout(drain, waitMs);
+      queue.shift();
+      if (next.chunk === null) to.destroySoon();
+      else to.write(next.chunk);
+    }
+  };
+  /** @param {Buffer | null} chunk null for the end. */
+  const pass = (chunk) => {
+    if (queue.push({ dueAt: Math.max(performance.now(), notBefore) + delayMs, chunk }) === 1) drain();
+  };
+  // An error is followed by 'close'.
+  from.on('error', () => undefined);
+  from.on('data', pass).on('close', () => pass(null));
+}

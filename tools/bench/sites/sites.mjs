@@ -1,0 +1,81 @@
+// @ts-check
+// A site is a place where people run a cluster. It wraps the function that starts a cluster, of either store.
+import { readFileSync } from 'node:fs';
+
+import { sum } from '../numbers.mjs';
+import { CloudDisk, diskOf, findHierarchy } from './cloud-disk.mjs';
+import { distantLink } from './distant-link.mjs';
+
+const WRITES_PER_SECOND = 300;
+const ROUND_TRIP_MS = 30;
+
+/**
+ * @typedef {import('node:child_process').ChildProcess} ChildProcess
+ *
+ * @typedef {object} Cluster
+ * @property {string} name
+ * @property {ChildProcess[]} processes
+ * @property {string[]} endpoints
+ * @property {() => Promise<number>} leader the position of the node that leads.
+ * @property {(position: number) => ChildProcess} restart
+ * @property {() => Promise<void>} stop
+ * @property {() => number} [diskWrites] the write requests so far, as the mean of the nodes.
+ *
+ * @typedef {(directory: string, options?: { advertise?: (port: number) => Promise<number> }) => Promise<Cluster>} Start
+ * @typedef {{ title: string, place: (start: Start) => Start }} Site
+ */
+
+/** @type {Record<string, Site>} */
+export const SITES = {
+  disk: { title: `A cloud disk: ${WRITES_PER_SECOND} writes a second for each node`, place: onCloudDisks },
+  regions: { title: `Three regions: ${ROUND_TRIP_MS} ms for a round trip between nodes`, place: inRegions },
+};
+
+/** @type {Site['place']} */
+function onCloudDisks(start) {
+  return async (directory) => {
+    const hierarchy = findHierarchy(readFileSync('/proc/mounts', 'utf8'));
+    const device = diskOf(directory);
+    const cluster = await start(directory);
+    const disks = cluster.processes.map(({ pid }) => {
+      const disk = new CloudDisk(hierarchy, device, WRITES_PER_SECOND);
+      disk.attach(pid);
+      return disk;
+    });
+    return {
+      ...cluster,
+      diskWrites: () => sum(disks.map(({ writes }) => writes)) / disks.length,
+      restart(position) {
+        const child = cluster.restart(position);
+        disks[position]?.attach(child.pid);
+        return child;
+      },
+      async stop() {
+        await cluster.stop();
+        for (const disk of disks) disk.remove();
+      },
+    };
+  };
+}
+
+/** @type {Site['place']} */
+function inRegions(start) {
+  return async (directory) => {
+    /** @type {{ close: () => void }[]} */
+    const links = [];
+    const cluster = await start(directory, {
+      async advertise(port) {
+        const link = await distantLink(port, ROUND_TRIP_MS);
+        links.push(link);
+        return link.port;
+      },
+    });
+    return {
+      ...cluster,
+      async stop() {
+        await cluster.stop();
+        for (const link of links) link.close();
+      },
+    };
+  };
+}
