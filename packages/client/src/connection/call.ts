@@ -23,7 +23,7 @@ export interface CallOptions extends PendingOptions {
   /** Converts the answer to the promise's result. */
   readonly toResult: (answer: Answer) => unknown;
   /** The channel that carries the call. */
-  readonly channel: FailureSource & { readonly isTransferring: boolean };
+  readonly channel: FailureSource & { readonly isTransferring: boolean; readonly hasStuckWrites?: boolean };
   /** How often the timeout starts again if it expires while the channel is transferring. Default 0. */
   readonly extensions?: number;
 }
@@ -149,8 +149,15 @@ export class Call extends Pending {
     return this.#channel.isTransferring;
   }
 
+  /** Whether the answer needs an entry in the cluster's log. */
+  get isLogged(): boolean {
+    return this.changes || this.request.op === 'open-session';
+  }
+
+  /** The transfers of other calls are no excuse for a write that waits for the cluster. */
   get #mayExtend(): boolean {
-    return this.#extensions > 0 && this.isTransferring;
+    if (this.#extensions === 0 || !this.isTransferring) return false;
+    return !this.isLogged || this.#channel.hasStuckWrites !== true;
   }
 
   override expire(): void {

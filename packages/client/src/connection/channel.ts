@@ -73,6 +73,11 @@ export class Channel implements LinkOwner {
     return this.#current?.isTransferring === true || [...this.#draining].some((link) => link.isTransferring);
   }
 
+  /** Whether the server answers other calls, but not the writes. */
+  get hasStuckWrites(): boolean {
+    return this.#current?.hasStuckWrites === true;
+  }
+
   submit(call: Call): void {
     call.order = ++this.#orders;
     this.#enqueue(call);

@@ -59,6 +59,11 @@ export class InFlight {
     return this.#sent().map(({ call }) => call);
   }
 
+  /** Whether a call that was sent before `time` is unanswered and `matches`. */
+  hasSentBefore(time: number, matches: (call: Call) => boolean): boolean {
+    return this.#slots.some((sent) => sent !== undefined && sent.sentAt < time && matches(sent.call));
+  }
+
   /** The id that a call has; undefined if it was not sent, or has its answer. */
   idOf(call: Call): number | undefined {
     return this.#sent().find((sent) => sent.call === call)?.id;

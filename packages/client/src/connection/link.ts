@@ -25,6 +25,7 @@ import { FrameJoiner } from '../wire/parts.ts';
 import type { Call } from './call.ts';
 import { FailureDetector } from './failure-detector.ts';
 import { InFlight } from './in-flight.ts';
+import { StuckWrites } from './stuck-writes.ts';
 
 /** Receives a link's events, and decides when to close it. */
 export interface LinkOwner {
@@ -60,6 +61,7 @@ export class Link {
   readonly #attemptTimeoutMs: number;
   readonly #socket: Socket;
   readonly #inFlight = new InFlight();
+  readonly #stuckWrites = new StuckWrites(this.#inFlight);
   readonly #joiner = new FrameJoiner();
   readonly #detector: FailureDetector;
   readonly #openedAt: number;
@@ -123,6 +125,11 @@ export class Link {
 
   get isTransferring(): boolean {
     return this.#detector.isTransferring(this.#ports.clock.monotonicNow());
+  }
+
+  /** Whether the server answers other calls, but not the writes. */
+  get hasStuckWrites(): boolean {
+    return this.#stuckWrites.exist;
   }
 
   /** Whether the server supports forwarding to the leader. */
@@ -235,9 +242,11 @@ export class Link {
     checkReply(call.request.op, reply);
     // A watch is answered when something changes, so its delay says nothing about the link.
     const bytes = call.request.op === 'watch' ? 0 : call.bytes.length + replyBytes;
+    const sentAt = this.#inFlight.sentAt(id);
+    const now = this.#ports.clock.monotonicNow();
     // A user with few permissions is denied the heartbeat watch; that error proves liveness too.
-    if (reply.ok || call.request.op === 'watch')
-      this.#detector.noteAnswer(this.#inFlight.sentAt(id), this.#ports.clock.monotonicNow(), bytes);
+    if (reply.ok || call.request.op === 'watch') this.#detector.noteAnswer(sentAt, now, bytes);
+    this.#stuckWrites.noteReply(sentAt, now);
     if (!call.staysOpenAfter(reply)) this.#inFlight.delete(id);
     if (this.#timed?.call === call) {
       // Errors come back quickly, so they are no sample of the write latency.

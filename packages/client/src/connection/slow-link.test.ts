@@ -91,3 +91,37 @@ it('a long answer arrives on a connection that the client has left meanwhile', a
   await world.failure(client.get('short', { timeoutMs: 100 }));
   expect(await world.until(long)).toBeNull();
 });
+
+describe('beside reads that are answered slowly, one after another', () => {
+  /** Each read takes 600 ms, during which the link shows progress. `putMs` is how long a put takes. */
+  async function busyClient(putMs: number) {
+    const world = new World(1);
+    let handlers: SocketHandlers | undefined;
+    const client = world.client({
+      connectSocket: (url, given) => world.network.connectSocket(url, (handlers = given)),
+    });
+    await world.until(client.put('k', 'first'));
+    world.server(1).onRequest = (received) => {
+      const isRead = received.command.request.op === 'get';
+      if (isRead) for (const ms of [200, 400]) world.clock.schedule(ms, () => handlers?.onProgress?.());
+      world.clock.schedule(isRead ? 600 : putMs, () => received.reply(world.store.apply(received.bytes)));
+    };
+    const read = (): void => void client.get('k').then(read, () => undefined);
+    read();
+    return { world, client };
+  }
+
+  it('a write that the cluster does not answer ends at the default timeout', async () => {
+    const { world, client } = await busyClient(200_000);
+    const since = world.clock.monotonicNow();
+    await expect(world.clock.until(client.put('k', 'v'), 200_000)).rejects.toMatchObject({
+      outcome: 'unknown',
+    });
+    expect(world.clock.monotonicNow() - since).toBe(5000);
+  });
+
+  it('a write that takes less than that succeeds', async () => {
+    const { world, client } = await busyClient(4900);
+    await expect(world.until(client.put('k', 'v'))).resolves.toHaveProperty('revision');
+  });
+});
