@@ -28,7 +28,7 @@ const MIN_TLS_SLICE_BYTES = 16_000;
 export type OutputKind = 'answer' | 'piece' | 'write';
 
 /** Where the producer of an answer asks before it encodes. */
-export type OutputGate = Pick<OutputAccount, 'admits' | 'wait'>;
+export type OutputGate = Pick<OutputAccount, 'admits' | 'wait' | 'delayedReads'>;
 
 /** A protocol whose answers share a connection and may overtake each other. */
 export interface Multiplexer {
@@ -66,7 +66,7 @@ export class OutputAccount {
   multiplexer: Multiplexer | null = null;
   /** The connection is closed when its client has read nothing for this long, even if the node has room. */
   maxUnreadMs = Infinity;
-  /** How many reads wait for their turn to scan. */
+  /** How many confirmed reads wait for the link, or for their turn to scan. */
   delayedReads = 0;
   /** When a check last found that the client had sent something. */
   heardAt = -Infinity;

@@ -64,9 +64,10 @@ export class Reads {
       if (why !== null || whenWritable === undefined) return answer(why);
       const judgedAt = machine.lastIndex;
       const output = caller === 'trusted' ? undefined : caller.output;
-      if (output !== undefined) output.delayedReads++;
+      const gate = read.gate ?? output;
+      if (gate !== undefined) gate.delayedReads++;
       whenWritable((isWanted) => {
-        if (output !== undefined) output.delayedReads--;
+        if (gate !== undefined) gate.delayedReads--;
         if (!isWanted || isCancelled?.() === true) respond({ ok: false, refusal: CLIENT_GONE });
         else if (machine.lastIndex === judgedAt) answer(null);
         // The client controls how long its query waits, and may have lost the permission meanwhile.

@@ -118,10 +118,9 @@ export async function range(
 ): Promise<messages.RangeResponse> {
   checkRange(request);
   const plan = new RangePlan(store, request);
-  const query = (transaction: Transaction): Promise<Done> =>
-    store.query(transaction, request.serializable, call);
-  const whole = await query(only(plan.action)).then((done) => nullIfQueued(done, call));
-  const { revision } = whole ?? (await query(withoutReads(only(plan.action))));
+  const query = only(plan.action);
+  const whole = await store.query(query, request.serializable, call).then((done) => nullIfQueued(done, call));
+  const { revision } = whole ?? (await readAgain(store, query, call));
   return {
     header: store.header(revision),
     ...(await plan.finish(store, call, whole?.outcomes[0] ?? unread(plan.action), revision)),
@@ -135,6 +134,14 @@ export async function range(
 function nullIfQueued(done: Done | null, { gate }: CallContext): Done | null | Promise<null> {
   if (gate === undefined || (done !== null && !isLong(done.outcomes))) return done;
   return gate.beginList()?.then(() => null) ?? done;
+}
+
+/**
+ * Repeats a query without its reads, from this node's own state. The first attempt has confirmed that state, and a node never
+ * goes back, so the answer stays linearizable. Asking the leader again would make the lists of a queue wait for it one by one.
+ */
+function readAgain(store: EtcdStore, query: Transaction, call: CallContext): Promise<Done> {
+  return store.query(withoutReads(query), true, { ...call, needsLeader: false });
 }
 
 function startPut(
@@ -210,8 +217,9 @@ async function deleteInPieces(
   for (let { key } = all; ;) {
     // A page of keys also ends by its bytes, so long keys make smaller batches.
     const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'keys' } as const;
+    // The page only finds the end of the batch, so the leader confirms just the first one.
     const found = await store
-      .query(only({ ...page, range: { key, end: all.end } }), false, attemptCall)
+      .query(only({ ...page, range: { key, end: all.end } }), key !== all.key, attemptCall)
       .catch(fail);
     const { next } = found.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const piece = { key, end: next ?? all.end };
@@ -259,7 +267,10 @@ export async function txn(
           (answer) => inTurn(doneOf(answer)),
           (error: unknown) => inTurn(nullIfTooLarge(error)),
         );
-    const { succeeded, revision, outcomes } = whole ?? doneOf(await run(withoutReads(planned)));
+    const again = (): Promise<Done> =>
+      mayChange ? run(withoutReads(planned)).then(doneOf) : readAgain(store, planned, call);
+    const done: Done = whole ?? (await again());
+    const { succeeded, revision, outcomes } = done;
     pin ??= store.history.pin();
     if (whole !== null) return await plan.respond(call, { succeeded, revision, outcomes });
     const ranges = withUnreadRanges(planned, succeeded, outcomes);

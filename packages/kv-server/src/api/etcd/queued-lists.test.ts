@@ -51,6 +51,23 @@ it.each([
   expect(JSON.parse(await done(queued))).toEqual(JSON.parse(expected));
 });
 
+it.each([
+  ['Range', all],
+  ['Txn', { success: [{ request_range: all }] }],
+])(
+  'a queued %s asks the leader once, before it waits, and sees what was written meanwhile',
+  async (name, draft) => {
+    const { node, queues, call, sendLists, done, respond } = await setUp();
+    const [first] = sendLists(MAX_LISTS);
+    const queued = call(name, draft, new CallGate(queues));
+    await respond();
+    await done(call('Put', { key: Buffer.from('k99') }));
+    node.held = true;
+    first?.close();
+    expect(await done(Promise.race([queued, respond().then(respond)]))).toContain('"count":"13"');
+  },
+);
+
 it('a list that is being sent delays no other while there are free places', async () => {
   const { queues, sendLists } = await setUp();
   const [sent] = sendLists(1);

@@ -82,7 +82,14 @@ export class RangeScan {
       this.#call.onProgress?.();
       return count;
     };
-    return new Promise((resolve) => this.#store.service.scans.take(this.#client, () => resolve(run())));
+    const { gate } = this.#call;
+    if (gate !== undefined) gate.delayedReads++;
+    return new Promise((resolve) =>
+      this.#store.service.scans.take(this.#client, () => {
+        if (gate !== undefined) gate.delayedReads--;
+        resolve(run());
+      }),
+    );
   }
 }
 

@@ -23,6 +23,12 @@ export class CallQueues {
   readonly writes: Semaphore;
   /** The lists that have selected their keys. */
   sending = 0;
+  /** The writes that have left their queue, and have no answer from the cluster yet. */
+  readonly unansweredWrites = new Set<CallGate>();
+  /** Whether the cluster has answered one of them since the last {@link checkWrites}. */
+  hasAnsweredWrite = false;
+  /** Whether the queue of writes stands still because of the cluster, and not because of the client. */
+  areWritesStuck = false;
 
   constructor(output: OutputAccount | undefined, unsentBytes: () => number) {
     this.output = output;
@@ -34,19 +40,35 @@ export class CallQueues {
   get isFull(): boolean {
     return this.sending >= MAX_LISTS || (this.sending > 0 && this.output?.budget.hasSpareMemory === false);
   }
+
+  /** Call it before each check of the calls' timeouts. */
+  checkWrites(): void {
+    this.areWritesStuck =
+      !this.hasAnsweredWrite && [...this.unansweredWrites].some((gate) => !gate.isWaiting);
+    this.hasAnsweredWrite = false;
+  }
 }
 
 /** The place of one unary call in the queues of its connection. */
 export class CallGate implements OutputGate {
-  /** Whether the call waits for room for its answer, which does not count towards the server's timeout. */
-  isWaiting = false;
+  delayedReads = 0;
   readonly #queues: CallQueues;
+  #waitsFor: 'output' | 'lists' | 'writes' | null = null;
   #list: 'none' | 'selecting' | 'sending' = 'none';
   #expectedBytes = 0;
   #isClosed = false;
 
   constructor(queues: CallQueues) {
     this.#queues = queues;
+  }
+
+  /**
+   * Whether the call waits for its turn or for room for its answer, which does not count towards the server's timeout. A
+   * wait behind writes that get no answer does count, or a queue of them would time out one after another.
+   */
+  get isWaiting(): boolean {
+    if (this.#waitsFor === 'writes') return !this.#queues.areWritesStuck;
+    return this.#waitsFor !== null || this.delayedReads > 0;
   }
 
   /** Whether other calls wait for the end of this one. */
@@ -65,26 +87,35 @@ export class CallGate implements OutputGate {
       this.#endWait();
       run(isWanted);
     };
-    this.isWaiting = true;
+    this.#waitsFor = 'output';
     this.#queues.output?.wait(bytes, resume, kind);
   }
 
   /** Takes a place among the lists until the call's end. Null if there is no need to wait. */
   beginList(): Promise<void> | null {
-    return this.#list === 'none'
-      ? this.#acquire(this.#queues.lists, 1, () => (this.#list = 'selecting'))
-      : null;
+    return this.#list === 'none' ? this.#acquire('lists', 1, () => (this.#list = 'selecting')) : null;
   }
 
   /** Counts the expected answer of a write until the call's end or its next write. Null if there is no need to wait. */
   expect(bytes: number): Promise<void> | null {
+    this.noteAnswer();
     this.#releaseExpected();
     if (bytes < SHORT_ANSWER_BYTES) return null;
-    return this.#acquire(this.#queues.writes, bytes, () => (this.#expectedBytes += bytes));
+    return this.#acquire('writes', bytes, () => {
+      this.#expectedBytes += bytes;
+      this.#queues.unansweredWrites.add(this);
+    });
+  }
+
+  /** The cluster has answered the call's write, if there was one. */
+  noteAnswer(): void {
+    if (this.#expectedBytes > 0 && this.#queues.unansweredWrites.delete(this))
+      this.#queues.hasAnsweredWrite = true;
   }
 
   /** The call's long answer now depends on the client. */
   beginSending(): void {
+    this.noteAnswer();
     // Other writes wait for its end only if as many are being sent as lists may be.
     this.#releaseExpected(FULL_FOR_WRITES_BYTES / MAX_LISTS);
     if (this.#list !== 'selecting') return;
@@ -93,7 +124,10 @@ export class CallGate implements OutputGate {
     this.#queues.lists.release();
   }
 
-  close(): void {
+  /** `wasAnswered`: whether the call ends with an answer of the cluster. */
+  close(wasAnswered = false): void {
+    if (wasAnswered) this.noteAnswer();
+    else if (this.#expectedBytes > 0) this.#queues.unansweredWrites.delete(this);
     const list = this.#list;
     this.#list = 'none';
     this.#isClosed = true;
@@ -102,19 +136,19 @@ export class CallGate implements OutputGate {
     this.#releaseExpected();
   }
 
-  #acquire(queue: Semaphore, amount: number, onTaken: () => void): Promise<void> | null {
+  #acquire(queue: 'lists' | 'writes', amount: number, onTaken: () => void): Promise<void> | null {
     const resume = (): void => {
       onTaken();
       this.#endWait();
     };
-    this.isWaiting = true;
-    const waiting = queue.acquire(amount);
+    this.#waitsFor = queue;
+    const waiting = this.#queues[queue].acquire(amount);
     if (waiting === null) resume();
     return waiting?.then(resume) ?? null;
   }
 
   #endWait(): void {
-    this.isWaiting = false;
+    this.#waitsFor = null;
     if (this.#isClosed) this.close();
   }
 

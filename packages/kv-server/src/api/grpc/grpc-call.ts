@@ -31,6 +31,9 @@ const MAX_UNREAD_BYTES = 64 * 1_048_576;
 /** The pieces of a long answer are written in one tick until this many bytes are unsent. */
 const SHORT_PIECES_BYTES = 4_096;
 
+/** A call that ends with one of these may have had no answer from the cluster. */
+const UNANSWERED: ReadonlySet<GrpcCode> = new Set(['unavailable', 'deadlineExceeded', 'canceled']);
+
 const TYPE = { name: 'content-type', value: 'application/grpc' } as const;
 const HEAD = encodeHeaders([{ name: ':status', value: '200' }, TYPE]);
 const DONE = encodeHeaders([
@@ -371,7 +374,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     if (!this.#isOver) meter.end(code, api.clock.monotonicNow() - this.#begunAt);
     this.#isOver = true;
     this.#reader?.close();
-    this.#options.context.gate?.close();
+    this.#options.context.gate?.close(!UNANSWERED.has(code));
     this.#options.onOver(this);
   }
 }

@@ -118,7 +118,10 @@ export class GrpcConnection implements TrackedConnection {
       return refuse(stream, noMemoryForStream());
     }
     const { caller, needsLeader } = read;
-    const onProgress = (): void => begun.extendDeadline();
+    const onProgress = (): void => {
+      gate?.noteAnswer();
+      begun.extendDeadline();
+    };
     const whenWritable =
       method.kind === 'stream'
         ? (run: Waiter) => this.#whenStreamWritable(stream, run)
@@ -219,8 +222,7 @@ export class GrpcConnection implements TrackedConnection {
 
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();
-    // These reads are confirmed, and wait only for the link or for other clients' scans.
-    if ((this.#caller.output?.delayedReads ?? 0) > 0) for (const call of this.#calls) call.extendDeadline();
+    this.#queues.checkWrites();
     for (const call of [...this.#calls]) call.check(now);
     this.#queues.lists.release();
     const blocking = new Set([...this.#calls].map((call) => call.blockingStream));

@@ -8,9 +8,11 @@ import {
 } from 'node:http2';
 import type { Socket } from 'node:net';
 
+import { encodeCommand } from '@seaworthy/client/wire';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
+import type { Waiter } from '../../admission/semaphore.ts';
 import { GrpcMeter } from '../../health/grpc-meter.ts';
 import { closeApis, openApis, type OpenApis } from '../../testing/apis.ts';
 import { fakeMemory } from '../../testing/fake-memory.ts';
@@ -25,6 +27,8 @@ let apis: OpenApis;
 let client: ClientHttp2Session;
 /** Each finishes a write that has begun. */
 let writes: (() => void)[];
+/** Each lets a confirmed read go on. */
+let delayed: Waiter[];
 let echoes: number;
 /** Added to the time of the API's clock. */
 let skippedMs: number;
@@ -46,6 +50,19 @@ const methods = new Map<string, Method>([
     ),
   ],
   [
+    '/test/Delayed',
+    unary(text, text, (_, { caller, gate }) => {
+      const context = {
+        caller,
+        gate,
+        delaysGets: true,
+        whenWritable: (run: Waiter) => void delayed.push(run),
+      };
+      const get = encodeCommand({ op: 'get', key: Buffer.from('k'), serializable: false });
+      return new Promise((resolve) => apis.service.execute(get, () => resolve({}), context));
+    }),
+  ],
+  [
     '/test/List',
     unary(text, text, async (_, { gate }) => {
       await gate?.beginList();
@@ -64,7 +81,7 @@ const methods = new Map<string, Method>([
 ]);
 
 beforeEach(async () => {
-  [writes, echoes, skippedMs] = [[], 0, 0];
+  [writes, delayed, echoes, skippedMs] = [[], [], 0, 0];
   const grpc = {
     take: (socket: Socket) => api.take(socket),
     close: () => api.close(),
@@ -155,6 +172,36 @@ it("does not count the wait for room towards the server's timeout", async () => 
   expect((await timedOut)[0]).toMatchObject({ 'grpc-status': '14' });
   release();
   expect(await Promise.all(lists)).toEqual(['0', '0']);
+});
+
+it('extends the timeout of a read that waits for its turn, and not that of a write beside it', async () => {
+  const read = statusOf(begin('/test/Delayed'));
+  const timedOut = once(begin('/test/Write'), 'response');
+  await until('both calls to begin', () => writes.length + delayed.length === 2);
+  skippedMs = 10_000;
+  expect((await timedOut)[0]).toMatchObject({ 'grpc-status': '14' });
+  delayed[0]?.(true);
+  expect(await read).toBe('0');
+});
+
+it('times out the writes that queue behind unanswered ones together with those', async () => {
+  const ended = Array.from({ length: 12 }, () => once(begin('/test/Write'), 'response'));
+  expect(await statusOf(begin('/test/Echo'))).toBe('0');
+  skippedMs = 10_000;
+  for (const [headers] of await Promise.all(ended)) expect(headers).toMatchObject({ 'grpc-status': '14' });
+});
+
+it('does not time out a write whose queue is moving', async () => {
+  const statuses = Array.from({ length: 4 }, () => statusOf(begin('/test/Write')));
+  const queued = Array.from({ length: 5 }, () => begin('/test/Write'));
+  const last = statusOf(queued[4] as ClientHttp2Stream);
+  const timedOut = once(queued[0] as ClientHttp2Stream, 'response');
+  expect(await statusOf(begin('/test/Echo'))).toBe('0');
+  for (const finish of writes.splice(0)) finish();
+  skippedMs = 10_000;
+  await Promise.all([...statuses, timedOut]);
+  (await until('the last write to begin', () => writes[4]))();
+  expect(await last).toBe('0');
 });
 
 it('resets a list that is not read when another waits for its end, and counts that', async () => {
