@@ -70,7 +70,7 @@ export class OutputAccount {
   delayedReads = 0;
   /** When a check last found that the client had sent something. */
   heardAt = -Infinity;
-  /** When a check last found that the client had taken some of the bytes that were waiting. */
+  /** When a check last found that bytes were waiting, less the time for which the client is known to have taken none. */
   progressAt = -Infinity;
   readonly budget: OutputBudget;
   readonly #socket: Socket;
@@ -88,9 +88,14 @@ export class OutputAccount {
   #reserved = 0;
   /** The value of `#written` at which the latest long answer has left. */
   #turnEndsAt = 0;
-  #stalled: { readonly since: number; readonly sent: number } | null = null;
-  /** The length of the kernel's send queue when the client's progress was last measured. */
-  #lastQueued = 0;
+  /** `sent` had reached the client at `since`, and all that waited then has reached it once that number is `end`. */
+  #stalled: { readonly since: number; readonly sent: number; readonly end: number } | null = null;
+  /** For how long the client had read nothing at the latest reading of the send queues. */
+  #unreadMs = 0;
+  /** Whether bytes have had to wait, and no reading has found the kernel's send queue empty since. */
+  #isLagging = false;
+  /** The value of `#written` when the latest reading began. */
+  #writtenBeforeReading = 0;
   /** Answers that were admitted and are not read yet. */
   #promised = 0;
   /** The queue whose answer is being resumed. */
@@ -135,7 +140,12 @@ export class OutputAccount {
 
   /** Whether bytes wait for the client, and not for the server. */
   get waitsForClient(): boolean {
-    return this.isBlocked || this.#inSocket + this.#inKernel + this.#lastQueued > 0;
+    return this.isBlocked || this.#inSocket + this.#inKernel > 0;
+  }
+
+  /** Whether only the kernel's send queue can tell if the client reads. */
+  get isLagging(): boolean {
+    return this.#isLagging;
   }
 
   get #nextQueue(): WaitingAnswer[] {
@@ -226,27 +236,45 @@ export class OutputAccount {
     return next.bytes;
   }
 
-  /** Notes what the client has sent, and what the kernel holds for it if that counts. */
-  refresh(now: number, queues: SendQueues | null): void {
+  /** Notes what the client has sent, and whether it lags. */
+  refresh(now: number): void {
     if (this.#socket.bytesRead > this.#heard) [this.#heard, this.heardAt] = [this.#socket.bytesRead, now];
-    const before = this.#inKernel;
-    this.#inKernel = queues?.(this.#socket) ?? 0;
-    this.hold(0);
-    // An answer may have been shorter than its estimate, or not sent at all.
-    this.#returnReserve(Math.max(before - this.#inKernel, this.#reserved - this.#bytes));
-    if (!this.waitsForClient) this.#stalled = null;
+    this.#setInKernel(this.budget.countsKernel ? this.#inKernel : 0);
+    this.#isLagging ||= this.waitsForClient;
+    // Readings may be far apart, and the client gets the benefit of the doubt in between.
+    if (this.#isLagging) this.progressAt = now - this.#unreadMs;
   }
 
-  /** For how long the client has read nothing of what waits for it. */
-  measureUnreadMs(now: number, queues: SendQueues): number {
-    if (!this.waitsForClient) return 0;
+  /** A reading of the send queues begins. It may miss the bytes that are written from now on. */
+  beginReading(): void {
+    this.#writtenBeforeReading = this.#written;
+  }
+
+  /** Takes a reading that began at `beganAt`, and returns for how long the client has read nothing of what waits for it. */
+  measureUnreadMs(beganAt: number, now: number, queues: SendQueues): number {
+    if (!this.#isLagging && !this.budget.countsKernel) return 0;
+    const queued = queues.bytesOf(this.#socket);
+    if (this.budget.countsKernel) this.#setInKernel(queued + this.#written - this.#writtenBeforeReading);
     // The kernel asks for more only when a third of its queue has left, which may be megabytes. This number also falls,
     // when the kernel takes a part of a slice.
-    const sent = this.#written - (this.#lastQueued = queues(this.#socket));
-    this.#stalled ??= { since: now, sent };
-    if (Math.abs(sent - this.#stalled.sent) >= MIN_PROGRESS_BYTES)
-      this.#stalled = { since: (this.progressAt = now), sent };
-    return now - this.#stalled.since;
+    const sent = this.#written - queued;
+    const stalled = this.#stalled;
+    const hasRead =
+      stalled === null ||
+      Math.abs(sent - stalled.sent) >= MIN_PROGRESS_BYTES ||
+      (sent >= stalled.end && !this.isBlocked);
+    this.#isLagging = queued > 0 || this.waitsForClient;
+    if (!this.#isLagging) this.#stalled = null;
+    else if (hasRead) this.#stalled = { since: now, sent, end: this.#written + this.#inSocket };
+    return (this.#unreadMs = Math.max(0, beganAt - (this.#stalled?.since ?? now)));
+  }
+
+  #setInKernel(bytes: number): void {
+    const left = this.#inKernel - bytes;
+    this.#inKernel = bytes;
+    this.hold(0);
+    // An answer may have been shorter than its estimate, or not sent at all.
+    this.#returnReserve(Math.max(left, this.#reserved - this.#bytes));
   }
 
   /** Every client takes a lost connection as the signal to reconnect and resume. */

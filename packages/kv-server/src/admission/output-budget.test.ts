@@ -3,18 +3,24 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 import { VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
-import { expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { fakeMemory } from '../testing/fake-memory.ts';
-import { OutputAccount, UNREAD_MS } from './output-account.ts';
+import type { ReadSendQueues } from '../util/send-queues.ts';
+import { OutputAccount, SLOW_READER_MS, UNREAD_MS } from './output-account.ts';
 import { OutputBudget } from './output-budget.ts';
 
 const MIB = 1_048_576;
 
-async function setUp(count: number, sockets = 0) {
+async function setUp(count: number, sockets = 0, readQueues?: ReadSendQueues) {
   const clock = new VirtualClock();
   const used = { bytes: 200 * MIB };
-  const budget = new OutputBudget(clock, fakeMemory(clock, { sockets }).headroom, () => used.bytes);
+  const budget = new OutputBudget(
+    clock,
+    fakeMemory(clock, { sockets }).headroom,
+    () => used.bytes,
+    readQueues,
+  );
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const connections: { client: Socket; socket: Socket; account: OutputAccount }[] = [];
@@ -124,10 +130,67 @@ it("sees a slow reader's progress in the kernel's send queue", async () => {
   const { connections } = await setUp(1);
   const [{ account }] = connections;
   account.isBlocked = true;
+  account.refresh(0);
   const unreadMs = [900, 890, 880, 880, 880].map((kib, at) =>
-    account.measureUnreadMs(at * 4_000, () => kib * 1_024),
+    account.measureUnreadMs(at * 4_000, at * 4_000, { bytesOf: () => kib * 1_024, sockets: 1 }),
   );
   expect(unreadMs).toEqual([0, 0, 0, 4_000, 8_000]);
+});
+
+describe.each([
+  { sockets: 10, dropsWithinMs: 32_000 },
+  { sockets: 100_000, dropsWithinMs: 42_000 },
+  { sockets: 1_000_000, dropsWithinMs: 202_000 },
+])('on a host with $sockets sockets', ({ sockets, dropsWithinMs }) => {
+  /** Two lagging readers, of which the first takes 200 bytes a second and the second none. */
+  async function setUpReaders() {
+    const table = { lines: 0 };
+    const { clock, connections } = await setUp(2, 0, (done) => {
+      table.lines += sockets;
+      const taken = clock.monotonicNow() / 5;
+      done({ bytesOf: (socket) => MIB - (socket === connections[0].socket ? taken : 0), sockets });
+    });
+    for (const { account } of connections) {
+      account.isBlocked = true;
+      account.maxUnreadMs = SLOW_READER_MS;
+      account.budget.startChecks();
+    }
+    return { clock, connections, table };
+  }
+
+  it('reads a bounded number of lines of the table each second', async () => {
+    const { clock, table } = await setUpReaders();
+    clock.advance(600_000);
+    expect(table.lines - sockets).toBeLessThanOrEqual(600 * 5_001);
+  });
+
+  it('closes a stalled reader, and keeps a slow one', async () => {
+    const { clock, connections } = await setUpReaders();
+    const [slow, stalled] = connections;
+    clock.advance(SLOW_READER_MS);
+    expect(stalled.socket.destroyed).toBe(false);
+    clock.advance(dropsWithinMs - SLOW_READER_MS);
+    expect(stalled.socket.destroyed).toBe(true);
+    for (let seconds = 0; seconds < 600; seconds++) {
+      clock.advance(1_000);
+      expect(clock.monotonicNow() - slow.account.progressAt).toBeLessThan(SLOW_READER_MS);
+    }
+    expect(slow.socket.destroyed).toBe(false);
+  });
+});
+
+it('begins no reading of the send queues during another, and does not blame a reader for its length', async () => {
+  const readings: Parameters<ReadSendQueues>[0][] = [];
+  const { clock, budget, connections } = await setUp(1, 0, (done) => readings.push(done));
+  const [{ account, socket }] = connections;
+  [account.isBlocked, account.maxUnreadMs] = [true, SLOW_READER_MS];
+  budget.startChecks();
+  for (const count of [1, 2]) {
+    clock.advance(2 * SLOW_READER_MS);
+    expect(readings).toHaveLength(count);
+    readings.at(-1)?.({ bytesOf: () => MIB, sockets: 1 });
+  }
+  expect(socket.destroyed).toBe(false);
 });
 
 it('has no limit while little memory is in use, as when all watches wait for the same bytes', async () => {
@@ -171,7 +234,7 @@ it('frees what a closed connection held, and gives it no more long answers', asy
 });
 
 it('closes the connections that are not read, and only while the node is at its limit', async () => {
-  const { clock, budget, connections } = await setUp(3);
+  const { clock, budget, connections } = await setUp(3, 0, (done) => done({ bytesOf: () => 0, sockets: 3 }));
   const [unread, blocked, busy] = connections;
   const states = (): boolean[] => connections.map(({ socket }) => socket.destroyed);
   const logged: string[] = [];

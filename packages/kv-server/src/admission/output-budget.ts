@@ -1,7 +1,7 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 
-import { sendQueues, type SendQueues } from '../util/send-queues.ts';
+import { readSendQueues, type ReadSendQueues } from '../util/send-queues.ts';
 import type { Headroom } from './headroom.ts';
 import { UNREAD_MS, type OutputAccount } from './output-account.ts';
 
@@ -25,10 +25,15 @@ const SHARE_OF_FREE_RESERVE = 1 / 16;
 export const MAX_RESERVED_BYTES: number = MIB / 2;
 /** With more unsent bytes, the connections are checked even if no socket is full. */
 const FEW_BYTES = 4 * MIB;
-/** Reading the send queues takes milliseconds, so they count only when socket buffers take this share of the memory. */
+/** Reading the send queues is costly, so they count only when socket buffers take this share of the memory. */
 const KERNEL_SHARE = 1 / 16;
 const CHECK_MS = 250;
 const READERS_CHECK_MS = 1_000;
+/**
+ * The kernel's table also lists the sockets of other programs. Each of them delays the next reading by this long, so readings
+ * take about 2 % of a core however many there are. While memory is short, they may take ten times as much.
+ */
+const MS_PER_OTHER_SOCKET = { usually: 0.2, whileShort: 0.02 };
 const ACTIVE_MS = 5_000;
 
 /**
@@ -54,7 +59,10 @@ export class OutputBudget {
   readonly #waiting = new Set<OutputAccount>();
   /** The bytes of the long answers that each connection has begun in this tick. */
   readonly #turnBytes = new Map<OutputAccount, number>();
-  #readersCheckedAt = -Infinity;
+  readonly #readQueues: ReadSendQueues;
+  /** When the latest reading of the send queues ended; Infinity during one. */
+  #readAt = -Infinity;
+  #otherSockets = 0;
   #maxBytes = 0;
   /** Whether little memory is in use, whatever the accounts say: a thousand watches may wait for the same bytes. */
   #isAmple = false;
@@ -65,7 +73,13 @@ export class OutputBudget {
   #cancelChecks: Cancel | null = null;
 
   /** `usedBytes` returns the memory that is in use beside the store. */
-  constructor(clock: Clock, headroom: Headroom, usedBytes: () => number) {
+  constructor(
+    clock: Clock,
+    headroom: Headroom,
+    usedBytes: () => number,
+    readQueues: ReadSendQueues = readSendQueues,
+  ) {
+    this.#readQueues = readQueues;
     this.#usedBytes = usedBytes;
     this.#clock = clock;
     this.#headroom = headroom;
@@ -198,29 +212,41 @@ export class OutputBudget {
 
   #check(): void {
     this.#sample();
-    const queues = sendQueues();
     const now = this.#clock.monotonicNow();
-    for (const account of this.accounts) account.refresh(now, this.countsKernel ? queues : null);
-    if (now - this.#readersCheckedAt >= READERS_CHECK_MS) this.#dropUnread(now, queues);
+    for (const account of this.accounts) account.refresh(now);
+    const needsReading = [...this.accounts].some((account) => this.countsKernel || account.isLagging);
+    if (needsReading && now - this.#readAt >= this.#readingPauseMs) this.#checkReaders(now);
     if (this.isOverLimit) this.#admitActive(now);
     const delayed = [...this.accounts].filter(
       (account) => account.delayedReads > 0 || this.#waiting.has(account),
     );
     for (const account of delayed) if (!account.waitsForClient) account.multiplexer?.onDelay?.();
     if (delayed.length + this.#waiting.size > 0) return this.#onNextTick();
-    if (this.bytes > FEW_BYTES || this.reservedBytes > 0) return;
-    if ([...this.accounts].some((account) => this.countsKernel || account.waitsForClient)) return;
+    if (this.bytes > FEW_BYTES || this.reservedBytes > 0 || needsReading) return;
     this.#cancelChecks?.();
     this.#cancelChecks = null;
   }
 
-  #dropUnread(now: number, queues: SendQueues): void {
-    this.#readersCheckedAt = now;
-    const { isOverLimit } = this;
-    for (const account of this.accounts) {
-      const limitMs = isOverLimit ? UNREAD_MS : account.maxUnreadMs;
-      if (account.measureUnreadMs(now, queues) >= limitMs)
-        account.drop(`it read nothing for ${limitMs} ms${isOverLimit ? ' while memory was short' : ''}`);
-    }
+  get #readingPauseMs(): number {
+    const { usually, whileShort } = MS_PER_OTHER_SOCKET;
+    const forOthers = this.#otherSockets * (this.countsKernel || this.isOverLimit ? whileShort : usually);
+    // A reading ends a moment after a check, and the pause must not miss the check at which the next one is due.
+    return Math.max(forOthers, (this.countsKernel ? CHECK_MS : READERS_CHECK_MS) - CHECK_MS / 2);
+  }
+
+  /** Reads the send queues, and closes the connections that are not read. */
+  #checkReaders(beganAt: number): void {
+    this.#readAt = Infinity;
+    for (const account of this.accounts) account.beginReading();
+    this.#readQueues((queues) => {
+      const now = (this.#readAt = this.#clock.monotonicNow());
+      this.#otherSockets = Math.max(0, queues.sockets - this.accounts.size);
+      const { isOverLimit } = this;
+      for (const account of this.accounts) {
+        const limitMs = isOverLimit ? UNREAD_MS : account.maxUnreadMs;
+        if (account.measureUnreadMs(beganAt, now, queues) >= limitMs)
+          account.drop(`it read nothing for ${limitMs} ms${isOverLimit ? ' while memory was short' : ''}`);
+      }
+    });
   }
 }

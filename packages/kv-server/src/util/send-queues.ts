@@ -1,27 +1,66 @@
-// Node.js has no call for the length of a socket's send queue, nor for its limit.
+// Node.js has no call for the length of a socket's send queue, nor for its limit. Linux shows the lengths only in a table
+// of all TCP sockets of the network namespace, which takes the kernel a few microseconds for each of them.
 import { fstatSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 
-import { readOrNothing } from './read-or-nothing.ts';
-
-/** The bytes that the kernel holds for the peer of a socket. */
-export type SendQueues = (socket: Socket) => number;
-
-/** `tx_queue` and `inode` of a line. */
-const QUEUE = /^ *\d+: \S+ \S+ \S+ (?!0{8})(\w{8}):\S+(?: +\S+){4} +(\d+)/gm;
-
-/** The send queues of all TCP sockets at the first call of the result, on Linux. Elsewhere they are all 0. */
-export function sendQueues(): SendQueues {
-  let byInode: ReadonlyMap<number, number> | undefined;
-  return (socket) => ((byInode ??= readQueues()).size === 0 ? 0 : (byInode.get(inodeOf(socket)) ?? 0));
+/** One reading of the kernel's table. */
+export interface SendQueues {
+  /** The bytes that the kernel holds for the peer of a socket. */
+  readonly bytesOf: (socket: Socket) => number;
+  /** How many sockets the table had, those of other programs included. */
+  readonly sockets: number;
 }
 
-function readQueues(): ReadonlyMap<number, number> {
+/** Reads the send queues, and calls `done` once. */
+export type ReadSendQueues = (done: (queues: SendQueues) => void) => void;
+
+const TABLES = ['/proc/self/net/tcp', '/proc/self/net/tcp6'];
+/** `tx_queue` and `inode` of a line. */
+const QUEUE = /^ *\d+: \S+ \S+ \S+ (?!0{8})(\w{8}):\S+(?: +\S+){4} +(\d+)/gm;
+/**
+ * The kernel returns less than a page for each buffer, and ends a call at the first buffer that it cannot fill. With many small
+ * buffers, one call of the thread pool returns as many lines as take about a millisecond to parse.
+ */
+const BUFFER_BYTES = 2_048;
+const BUFFERS = 128;
+
+/** Reads in the thread pool, so the event loop goes on meanwhile. On other systems than Linux, all queues are 0. */
+export function readSendQueues(done: (queues: SendQueues) => void, tables: readonly string[] = TABLES): void {
   const byInode = new Map<number, number>();
-  for (const path of ['/proc/self/net/tcp', '/proc/self/net/tcp6'])
-    for (const [, bytes = '', inode] of readOrNothing(path).matchAll(QUEUE))
+  let sockets = 0;
+  const parse = (lines: string): void => {
+    for (let at = lines.indexOf('\n'); at >= 0; at = lines.indexOf('\n', at + 1)) sockets++;
+    for (const [, bytes = '', inode] of lines.matchAll(QUEUE))
       byInode.set(Number(inode), parseInt(bytes, 16));
-  return byInode;
+  };
+  const bytesOf = (socket: Socket): number => (byInode.size === 0 ? 0 : (byInode.get(inodeOf(socket)) ?? 0));
+  const readAll = async (): Promise<void> => {
+    const memory = Buffer.allocUnsafeSlow(BUFFERS * BUFFER_BYTES);
+    // A host without IPv6 lacks the second table.
+    for (const path of tables) await readLines(path, memory, parse).catch(() => undefined);
+  };
+  void readAll().then(() => done({ bytesOf, sockets }));
+}
+
+/** Passes the file to `onLines` in pieces of whole lines. */
+async function readLines(path: string, memory: Buffer, onLines: (lines: string) => void): Promise<void> {
+  const buffers = Array.from({ length: BUFFERS }, (_, at) =>
+    memory.subarray(at * BUFFER_BYTES, (at + 1) * BUFFER_BYTES),
+  );
+  const file = await open(path);
+  try {
+    for (let rest = ''; ;) {
+      const { bytesRead } = await file.readv(buffers);
+      if (bytesRead === 0) return;
+      const text = rest + memory.toString('latin1', 0, bytesRead);
+      const end = text.lastIndexOf('\n') + 1;
+      onLines(text.slice(0, end));
+      rest = text.slice(end);
+    }
+  } finally {
+    await file.close();
+  }
 }
 
 /** Closes with a reset, because after an orderly close the kernel would keep the send queue. */
