@@ -1,6 +1,6 @@
 export { freeBasePort, freePort, freePorts } from './free-ports.ts';
 export { codeSpans, ManualPage } from './manual.ts';
-export { liveBytes } from './live-bytes.ts';
+export { liveBytes, useUpSlab } from './live-bytes.ts';
 export { commandArgs, IS_BUILT, moduleOf, NODE_FLAGS, programArgs } from './program-args.ts';
 export { fullSweep, share, shareOf, sweepStep } from './sweep.ts';
 export { TestProcess } from './test-process.ts';

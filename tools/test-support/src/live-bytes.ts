@@ -14,3 +14,8 @@ export async function liveBytes(): Promise<number> {
   const { heapUsed, arrayBuffers } = process.memoryUsage();
   return heapUsed + arrayBuffers;
 }
+
+/** Uses up the current slab of Node's buffer pool, as other requests would. Whatever is a view of it then keeps it alone. */
+export function useUpSlab(): void {
+  for (let count = 0; count < 4; count++) Buffer.allocUnsafe(Buffer.poolSize / 4);
+}

@@ -2,6 +2,8 @@ import type { Answer } from '../wire/index.ts';
 
 /** The queue is full at this many bytes. */
 const MAX_BYTES = 4_194_304;
+/** The objects of a page and of its buffer, which take far more memory than a small change. */
+const PAGE_BYTES = 384;
 
 /** A bounded queue of watch pages that the reader has not consumed yet. */
 export class PageQueue {
@@ -16,7 +18,7 @@ export class PageQueue {
     // Copied, because the bytes are a view of a frame that holds other replies too.
     const result = page.result?.slice() ?? new Uint8Array(0);
     this.#pages.push({ ...page, result });
-    this.#bytes += result.length;
+    this.#bytes += PAGE_BYTES + result.length;
     this.#wake();
     return this.#bytes < MAX_BYTES;
   }
@@ -32,7 +34,7 @@ export class PageQueue {
     for (;;) {
       const page = this.#pages.shift();
       if (page !== undefined) {
-        this.#bytes -= page.result?.length ?? 0;
+        this.#bytes -= PAGE_BYTES + (page.result?.length ?? 0);
         return page;
       }
       if (this.#end !== undefined) {

@@ -117,7 +117,7 @@ function compareWithWhole(seed: number): void {
       (offset) => whole.slice(tail.lastOutOfMemory + 1 + offset, whole.last.index, 0)[0] as Entry,
     );
     expect(tail.bytes).toBe(
-      new RaftLog(tail.base, []).bytes + held.reduce((sum, { data }) => sum + 128 + data.length, 0),
+      new RaftLog(tail.base, []).bytes + held.reduce((sum, { data }) => sum + 320 + data.length, 0),
     );
   }
 }

@@ -15,8 +15,8 @@ import {
 /** Entries without data weigh nothing by their bytes; a message holds no more of them all the same. */
 const MAX_ENTRIES = 65_536;
 
-/** What an entry takes in memory beside its data, about. */
-const ENTRY_BYTES = 128;
+/** What an entry takes in memory beside its data, about: its object, its view, and the buffer of its own or of its frame. */
+const ENTRY_BYTES = 320;
 
 /** The log as this node knows it: everything after `base`; by its terms alone at first, with the entries of the tail. */
 export class RaftLog {

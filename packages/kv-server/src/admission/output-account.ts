@@ -74,6 +74,7 @@ export class OutputAccount {
   progressAt = -Infinity;
   readonly budget: OutputBudget;
   readonly #socket: Socket;
+  readonly #queueOverhead: () => number;
   /** Answers that wait for the budget, and those that also wait for the link; the oldest first. */
   readonly #waiting: WaitingAnswer[] = [];
   readonly #turns: WaitingAnswer[] = [];
@@ -107,16 +108,20 @@ export class OutputAccount {
     this.budget = budget;
     budget.accounts.add(this);
     const tlsSlice = (): number => Math.min(SLICE_BYTES, Math.max(MIN_TLS_SLICE_BYTES, budget.fairShare));
-    writeInSlices(socket, 'encrypted' in socket ? tlsSlice : () => SLICE_BYTES, (bytes) => {
-      this.#written += bytes;
-      if (budget.countsKernel) this.#inKernel += bytes;
-      else this.#returnReserve(bytes);
-      budget.onSent(bytes);
-      this.hold(0);
-      // Over TLS, even a short write waits for a moment.
-      if (this.#inSocket > (this.maxUnreadMs < Infinity ? 0 : SHORT_ANSWER_BYTES)) budget.startChecks();
-      this.resume();
-    });
+    this.#queueOverhead = writeInSlices(
+      socket,
+      'encrypted' in socket ? tlsSlice : () => SLICE_BYTES,
+      (bytes) => {
+        this.#written += bytes;
+        if (budget.countsKernel) this.#inKernel += bytes;
+        else this.#returnReserve(bytes);
+        budget.onSent(bytes);
+        this.hold(0);
+        // Over TLS, even a short write waits for a moment.
+        if (this.#inSocket > (this.maxUnreadMs < Infinity ? 0 : SHORT_ANSWER_BYTES)) budget.startChecks();
+        this.resume();
+      },
+    );
     socket.once('close', () => this.#close());
   }
 
@@ -169,7 +174,7 @@ export class OutputAccount {
     this.#held += bytes;
     // An API releases what it has written, so the socket need not be asked for each answer that is added.
     if (bytes <= 0) this.#inSocket = this.#socket.writableLength;
-    const total = this.#isClosed ? 0 : this.#held + this.#inSocket + this.#inKernel;
+    const total = this.#isClosed ? 0 : this.#held + this.#inSocket + this.#queueOverhead() + this.#inKernel;
     if (total !== this.#bytes) this.budget.add(total - this.#bytes);
     this.#bytes = total;
   }

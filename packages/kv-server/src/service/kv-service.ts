@@ -298,10 +298,7 @@ export class KvService extends DeprecatedMethods {
     const { body: key, isSerializable } = this.#request;
     const request = this.#readBody(op, key, context.isWide);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
-    if (request.op === 'watch') {
-      this.#watchService.open({ ...request.watch, stays: false }, encoded, respond, { caller });
-      return;
-    }
+    if (request.op === 'watch') return this.#watchService.poll(request.watch, encoded, respond, context);
     const { transaction, usesOrder } = request;
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
     if (op === 'txn') {

@@ -33,6 +33,8 @@ export interface RequestContext {
   readonly delaysGets?: boolean;
   /** @internal Whether the client no longer waits for the answer. A query that is still queued is then not run. */
   readonly isCancelled?: (() => boolean) | undefined;
+  /** @internal Receives the function that ends the wait of a long poll for changes. */
+  readonly onPoll?: ((end: () => void) => void) | undefined;
 }
 
 /** The context of the server's own requests. */

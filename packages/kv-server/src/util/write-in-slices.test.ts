@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 
+import { liveBytes, useUpSlab } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { writeInSlices } from './write-in-slices.ts';
@@ -21,12 +22,12 @@ function setUp(later: (done: (error?: Error) => void) => void) {
       later(done);
     },
   });
-  writeInSlices(
+  const overhead = writeInSlices(
     stream as Socket,
     () => 100,
     (bytes) => (progress += bytes),
   );
-  return { stream, writes, progress: () => progress };
+  return { stream, writes, overhead, progress: () => progress };
 }
 
 it.each([
@@ -47,4 +48,18 @@ it('fails the write at the first slice that fails', async () => {
   const { stream, writes } = setUp((done) => done(new Error('reset')));
   await expect(finished(stream.end(randomBytes(350)))).rejects.toThrow('reset');
   expect(writes).toHaveLength(1);
+});
+
+it('keeps no more for short writes that queue than it counts', async () => {
+  let resume: (() => void) | null = null;
+  const { stream, overhead } = setUp((done) => (resume === null ? (resume = done) : setImmediate(done)));
+  const before = await liveBytes();
+  for (let count = 0; count < 10_000; count++) {
+    stream.write(Buffer.allocUnsafe(80));
+    useUpSlab();
+  }
+  expect((await liveBytes()) - before).toBeLessThan(1.25 * (stream.writableLength + overhead()));
+  resume!();
+  await finished(stream.end());
+  expect(overhead()).toBe(0);
 });

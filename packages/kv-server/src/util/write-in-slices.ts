@@ -1,5 +1,7 @@
 import type { Socket } from 'node:net';
 
+import { owned } from '@seaworthy/core';
+
 type Done = (error?: Error | null) => void;
 
 interface Chunk {
@@ -9,25 +11,42 @@ interface Chunk {
 
 /** The encoding that a stream gives with a buffer. */
 const NO_ENCODING = 'buffer' as BufferEncoding;
+/** The size of the largest slabs. A view of more memory is a part of a long answer, which is counted as a whole. */
+const SLAB_BYTES = 65_536;
+/** The objects of a write in a socket's queue, and those of its buffer. */
+const WRITE_BYTES = 384;
 
 /**
  * Makes `socket` pass at most `sliceBytes()` at a time to TLS or the kernel. Node.js would encrypt a whole write at once,
  * keep a buffer of that size for as long as the connection lasts, and report no progress before its end.
  * `onProgress` is called with the bytes that were taken, and with 0 when a write has to wait.
+ *
+ * A write that queues behind another gets bytes of its own. Frames and their headers are cut from slabs that all
+ * connections share, so each short write would keep a slab alive for as long as the client does not read.
+ *
+ * @returns a function that tells the memory of the queued writes beyond `socket.writableLength`
  */
 export function writeInSlices(
   socket: Socket,
   sliceBytes: () => number,
   onProgress: (bytes: number) => void,
-): void {
+): () => number {
+  const enqueue = socket.write.bind(socket) as (
+    chunk: Chunk['chunk'],
+    encoding: unknown,
+    done: unknown,
+  ) => boolean;
   const write = socket._write.bind(socket);
   const writeMany = socket._writev?.bind(socket);
-  if (writeMany === undefined) return;
+  if (writeMany === undefined) return () => 0;
   // A stream has one write in flight, so the common case of a single slice needs no closure.
   let done: Done | null = null;
   let length = 0;
   /** What follows the slice in flight, in reverse order. */
   let rest: Uint8Array[] = [];
+  /** The number of writes in the queue, and of those that have left it and are in flight. */
+  let queued = 0;
+  let inFlight = 0;
 
   const onWritten: Done = (error) => {
     const bytes = length;
@@ -38,6 +57,7 @@ export function writeInSlices(
     const finish = done;
     if (rest.length > 0) rest = [];
     done = null;
+    inFlight = 0;
     finish?.(error);
     onProgress(bytes);
   };
@@ -58,21 +78,34 @@ export function writeInSlices(
     writeSlice();
   };
 
-  socket._write = (chunk: Chunk['chunk'], encoding, callback) => {
+  const begin = (callback: Done): void => {
     done = callback;
+    inFlight = queued;
+    queued = 0;
+  };
+
+  socket.write = (chunk: Chunk['chunk'], encoding?: unknown, callback?: unknown): boolean => {
+    if (done === null) return enqueue(chunk, encoding, callback);
+    queued++;
+    const isShared = typeof chunk !== 'string' && chunk.buffer.byteLength <= SLAB_BYTES;
+    return enqueue(isShared ? owned(chunk) : chunk, encoding, callback);
+  };
+  socket._write = (chunk: Chunk['chunk'], encoding, callback) => {
+    begin(callback);
     length = chunk.length;
     if (length <= sliceBytes()) write(chunk, encoding, onWritten);
     else writeAll([{ chunk, encoding }]);
     if (done !== null) onProgress(0);
   };
   socket._writev = (chunks: Chunk[], callback) => {
-    done = callback;
+    begin(callback);
     length = 0;
     for (const { chunk } of chunks) length += chunk.length;
     if (length <= sliceBytes()) writeMany(chunks, onWritten);
     else writeAll(chunks);
     if (done !== null) onProgress(0);
   };
+  return () => (queued + inFlight) * WRITE_BYTES;
 }
 
 function bytesOf({ chunk, encoding }: Chunk): Uint8Array {

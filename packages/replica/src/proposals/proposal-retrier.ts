@@ -1,4 +1,4 @@
-import type { Cancel, Clock, ProposalOutcome } from '@seaworthy/core';
+import { owned, type Cancel, type Clock, type ProposalOutcome } from '@seaworthy/core';
 
 import { ReplicaError, type ProposalId } from '../errors.ts';
 import { resultOf, type Answer } from '../machine/answer.ts';
@@ -251,7 +251,7 @@ export class ProposalRetrier {
     const entry = encodeEntry(kind, { type: 'command', stamp, session, sequence, floor, after, payload });
     node.propose(
       // The node does not copy a fenced entry, which would then keep a slab of the buffer pool alive in the log.
-      proposal.fence === undefined ? entry : new Uint8Array(entry),
+      proposal.fence === undefined ? entry : owned(entry),
       (outcome) => this.#settle(proposal, outcome),
       proposal.fence,
     );

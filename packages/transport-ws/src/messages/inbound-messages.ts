@@ -1,11 +1,8 @@
-import type { NodeId, TransportHandler } from '@seaworthy/core';
+import { owned, type NodeId, type TransportHandler } from '@seaworthy/core';
 
 import { badFrame } from '../codec/bytes.ts';
 import { decodeMessages, openFrame } from '../codec/frame.ts';
 import type { Pipe } from '../connection/pipe.ts';
-
-/** A frame that fills less than this part of the memory behind it is copied out of it. */
-const MIN_SHARE = 1 / 4;
 
 /** Takes the control frames of a peer. */
 export interface ControlHandler {
@@ -21,7 +18,8 @@ export function receiveMessages(
   control: ControlHandler,
 ): void {
   pipe.onFrame = (frame) => {
-    const { kind, body } = openFrame(detach(frame));
+    // The log keeps its entries as views of the frame.
+    const { kind, body } = openFrame(owned(frame));
     if (kind === 'keepalive') return;
     if (kind === 'redial') return control.onRedial();
     if (kind === 'notice') return control.onNotice(body);
@@ -31,9 +29,4 @@ export function receiveMessages(
       if (pipe.open) handler.onMessage(from, message);
     }
   };
-}
-
-/** Entries are kept for long, as views; so they must not keep alive a buffer that is mostly something else. */
-function detach(frame: Uint8Array): Uint8Array {
-  return frame.byteLength < frame.buffer.byteLength * MIN_SHARE ? new Uint8Array(frame) : frame;
 }

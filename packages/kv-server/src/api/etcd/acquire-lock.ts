@@ -1,3 +1,5 @@
+import { owned } from '@seaworthy/core';
+
 import { pastDeadline, type CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -58,40 +60,17 @@ export async function acquireLock(
     wake();
   });
   const lease = wanted === 0 ? (await grant(store, 0, DEFAULT_TTL_SECONDS, call)).lease.lease : wanted;
-  const prefix = prefixOf(name);
-  const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
-  const { rangeRequest, txnRequest } = messages;
-  const enqueue = txnRequest.complete({
-    compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: 0 }],
-    success: [{ request_put: { key, value, lease } }],
-    failure: [{ request_range: { key } }],
-  });
-  const taken = await txn(store, enqueue, call);
-  const existing = taken.responses?.[0]?.response_range?.kvs?.at(0)?.create_revision;
-  const revision = Number(existing ?? taken.header?.revision);
-  const holder = { key, revision, lease };
+  const prefix = owned(prefixOf(name));
+  const key = owned(Buffer.concat([prefix, Buffer.from(lease.toString(16))]));
+  const holder = { key, revision: await enqueue(store, key, value, lease, call), lease };
   const waiter = pastDeadline(pastLogin(call));
   for (;;) {
-    const older = rangeRequest.complete({
-      key: prefix,
-      range_end: prefixEnd(prefix),
-      limit: 1,
-      sort_order: messages.SORT.descend,
-      sort_target: messages.TARGETS.indexOf('CREATE'),
-      max_create_revision: revision - 1,
-      keys_only: true,
-    });
-    const ahead = await range(store, older, waiter);
-    const before = ahead.kvs?.at(0)?.key;
-    // Check that the own key still exists: if its lease has ended, the next waiter also finds no predecessor.
-    const own = await range(store, rangeRequest.complete({ key, keys_only: true }), waiter);
-    if (Number(own.kvs?.at(0)?.create_revision) !== revision)
-      throw new GrpcError('unknown', 'mutex: session is expired');
-    if (before === undefined) return holder;
+    const before = await predecessorOf(store, prefix, holder, waiter);
+    if (before === null) return holder;
     const cancel = wanted === 0 ? store.clock.schedule(RENEWAL_MS, () => wake()) : null;
     await new Promise<void>((resolve) => {
       if (isGone) return resolve();
-      whenDeleted(store, before, Number(ahead.header?.revision), waiter, resolve, (end) => (wake = end));
+      whenDeleted(store, before.key, before.seenAt, waiter, resolve, (end) => (wake = end));
     });
     cancel?.();
     if (!isGone && wanted === 0) await renew(store, [lease], waiter);
@@ -100,6 +79,53 @@ export async function acquireLock(
     await deleteRange(store, { key, range_end: NOTHING, prev_kv: false }, waiter);
     throw new GrpcError('canceled', 'context canceled');
   }
+}
+
+/** Puts `key` unless it exists, and returns its create revision. */
+async function enqueue(
+  store: EtcdStore,
+  key: Uint8Array,
+  value: Uint8Array,
+  lease: Int,
+  call: CallContext,
+): Promise<number> {
+  const request = messages.txnRequest.complete({
+    compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: 0 }],
+    success: [{ request_put: { key, value, lease } }],
+    failure: [{ request_range: { key } }],
+  });
+  const taken = await txn(store, request, call);
+  const existing = taken.responses?.[0]?.response_range?.kvs?.at(0)?.create_revision;
+  return Number(existing ?? taken.header?.revision);
+}
+
+/**
+ * The key ahead of a waiter, and the revision at which it was read; null if the waiter is first. This is a function of
+ * its own so that the waiter does not keep these requests and answers, which are views of shared buffers.
+ */
+async function predecessorOf(
+  store: EtcdStore,
+  prefix: Uint8Array,
+  { key, revision }: LockHolder,
+  call: CallContext,
+): Promise<{ readonly key: Uint8Array; readonly seenAt: number } | null> {
+  const { rangeRequest } = messages;
+  const older = rangeRequest.complete({
+    key: prefix,
+    range_end: prefixEnd(prefix),
+    limit: 1,
+    sort_order: messages.SORT.descend,
+    sort_target: messages.TARGETS.indexOf('CREATE'),
+    max_create_revision: revision - 1,
+    keys_only: true,
+  });
+  const ahead = await range(store, older, call);
+  const before = ahead.kvs?.at(0)?.key;
+  // Check that the own key still exists: if its lease has ended, the next waiter also finds no predecessor.
+  const own = await range(store, rangeRequest.complete({ key, keys_only: true }), call);
+  if (Number(own.kvs?.at(0)?.create_revision) !== revision)
+    throw new GrpcError('unknown', 'mutex: session is expired');
+  return before === undefined ? null : { key: owned(before), seenAt: Number(ahead.header?.revision) };
 }
 
 /**

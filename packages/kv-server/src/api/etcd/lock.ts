@@ -1,3 +1,5 @@
+import { owned } from '@seaworthy/core';
+
 import { stream, unary, type Method } from '../grpc/method.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -70,8 +72,7 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
       return {
         onMessage: (request) => {
           if (changes !== null) throw new GrpcError('invalidArgument', 'Observe takes one request');
-          // A view would keep the whole message in memory for as long as the stream lasts.
-          const name = new Uint8Array(request.name);
+          const name = owned(request.name);
           const refresh = (): void => void sendLeader(name).catch((error: unknown) => outgoing.fail(error));
           // Any change under the prefix may have changed the leader.
           const onChange = {

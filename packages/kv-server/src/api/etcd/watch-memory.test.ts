@@ -1,4 +1,4 @@
-import { liveBytes } from '@seaworthy/test-support';
+import { liveBytes, useUpSlab } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
@@ -38,8 +38,7 @@ async function keptBy(watches: number, revisions: number, changes: number, value
     const framed = shared.framed(own.bytes.length);
     if (!encodings.has(framed)) encoded++;
     encodings.add(framed);
-    // Other requests use up the slab of Node's buffer pool.
-    for (let count = 0; count < 4; count++) Buffer.allocUnsafe(Buffer.poolSize / 4);
+    useUpSlab();
   };
   const growthWith = async (count: number): Promise<number> => {
     const { watch, put } = setUp();

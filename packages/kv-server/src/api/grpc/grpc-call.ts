@@ -1,3 +1,5 @@
+import { owned } from '@seaworthy/core';
+
 import type { MethodMeter } from '../../health/grpc-meter.ts';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
@@ -255,7 +257,8 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     try {
       if (this.isCancelled) throw deadlineExceeded();
       if (this.#incoming !== null) this.#incoming.onMessage(method.request.decode(message, this.#maxFields));
-      else if (method.kind === 'unary' && !this.#hasBegun) this.#answer(method, message);
+      else if (method.kind === 'unary' && !this.#hasBegun)
+        this.#answer(method, this.isLongRunning ? owned(message) : message);
     } catch (error) {
       this.fail(error);
     }

@@ -1,3 +1,5 @@
+import { owned } from '@seaworthy/core';
+
 import {
   isDefault,
   MAX_MESSAGE_DEPTH,
@@ -79,7 +81,8 @@ function readBytes(value: unknown, name: string): Uint8Array {
     (value.endsWith('=') ? value.length % 4 === 0 : value.length % 4 !== 1) &&
     /^[A-Za-z0-9+/_-]*={0,2}$/.test(value);
   if (!isBase64) throw invalid(`expected ${name} to be base64`);
-  return Buffer.from(value, 'base64');
+  // A stream or a lock keeps its request for as long as it lasts.
+  return owned(Buffer.from(value, 'base64'));
 }
 
 function readInt(value: unknown, name: string): Int {

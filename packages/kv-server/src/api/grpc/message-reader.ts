@@ -1,5 +1,7 @@
 import { gunzipSync } from 'node:zlib';
 
+import { owned } from '@seaworthy/core';
+
 import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
 import { GrpcError } from './status.ts';
 
@@ -78,7 +80,7 @@ export class MessageReader {
   #begin(bytes: Buffer, at: number): number {
     const available = bytes.length - at;
     if (available < PREFIX_BYTES) {
-      this.#prefix = Buffer.from(bytes.subarray(at));
+      this.#prefix = owned(bytes.subarray(at));
       return available;
     }
     const length = bytes.readUInt32BE(at + 1);
@@ -99,7 +101,7 @@ export class MessageReader {
       this.#reservation = this.#memory.receive(bytes, onRevoked);
       if (this.#reservation === null) return this.#fail(noMemory());
     }
-    this.#arriving = Buffer.allocUnsafe(bytes);
+    this.#arriving = Buffer.allocUnsafeSlow(bytes);
     this.#filled = 0;
   }
 
@@ -136,7 +138,7 @@ export class MessageReader {
     // A client can send them faster than they are unzipped, so even an empty one counts.
     const bytes = UNCOUNTED_BYTES + view.length;
     if (!this.#memory.hold(bytes)) return this.#fail(noMemory());
-    const message = Buffer.from(view);
+    const message = owned(view);
     const done = (this.#unzipping ?? Promise.resolve())
       .then(() => (isZipped ? this.#unzip(message) : this.#onMessage(message)))
       .finally(() => {

@@ -15,6 +15,7 @@ import type { z } from 'zod';
 import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { storedBytesIn } from '../../service/read.ts';
+import type { RequestContext } from '../../service/request-context.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
 import { apiErrorOf, type ApiError } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
@@ -61,12 +62,13 @@ export async function execute(
   context: Context,
   operation: Operation,
   idempotencyKey: IdempotencyKey,
+  onPoll?: RequestContext['onPoll'],
 ): Promise<Answer> {
   const isLarge = commandBytes(operation) > LARGE_VALUE_BYTES;
   const encoded = isLarge
     ? await encodeCommandInSteps(operation, idempotencyKey, throttleOf(service))
     : encodeCommand(operation, idempotencyKey);
-  return await send(service, context, encoded);
+  return await send(service, context, encoded, onPoll);
 }
 
 /** Binds {@link execute} to a service and a request, for the store calls shared with other APIs. */
@@ -75,10 +77,15 @@ export function executorOf(
   context: Context,
   idempotencyKey: IdempotencyKey = NO_SESSION,
 ): Execute {
-  return (operation) => execute(service, context, operation, idempotencyKey);
+  return (operation, onPoll) => execute(service, context, operation, idempotencyKey, onPoll);
 }
 
-export async function send(service: KvService, context: Context, encoded: Uint8Array): Promise<Answer> {
+export async function send(
+  service: KvService,
+  context: Context,
+  encoded: Uint8Array,
+  onPoll?: RequestContext['onPoll'],
+): Promise<Answer> {
   // A redirect during a handover would lead to the node that is stopping.
   if (service.handoverGate.isClosed) await service.handoverGate.opened();
   const forwardWrites = shouldForward(service, context);
@@ -90,7 +97,7 @@ export async function send(service: KvService, context: Context, encoded: Uint8A
       holdForResponse(context, storedBytesIn(reply.answer));
       resolve(reply.answer);
     };
-    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites, isCancelled });
+    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites, isCancelled, onPoll });
   });
 }
 

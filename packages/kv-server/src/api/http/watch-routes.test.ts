@@ -167,3 +167,12 @@ it('ends when the server does', async () => {
   apis.service.refuseNew();
   await peer.until('the last chunk', ({ text }) => text.endsWith('\r\n0\r\n\r\n'));
 });
+
+it('stops waiting for changes when the client leaves', async () => {
+  const apis = await open();
+  const leaving = watch(apis, 'key=a');
+  await until('the watch to wait', () => apis.service.watching === 1);
+  leaving.socket.destroy();
+  // A poll ends by itself after 15 s.
+  await until('the watch to end', () => apis.service.watching === 0, { timeoutMs: 10_000 });
+});

@@ -61,6 +61,7 @@ function watchHandler(service: KvService, watchers: Semaphore): Handler {
       const texts = eventsOf(feed, first, (page) => chunksOf(pageText(page, form, previous), throttle));
       const onEnd = (): void => {
         ended.abort();
+        feed.close();
         leave();
       };
       return new Response(streamOf(context, texts, onEnd), { headers });

@@ -12,9 +12,9 @@ export class HeldAnswer {
 
   constructor(execute: Execute, output: OutputAccount | undefined) {
     this.#output = output;
-    this.execute = async (operation) => {
+    this.execute = async (operation, onPoll) => {
       this.release();
-      const answer = await execute(operation);
+      const answer = await execute(operation, onPoll);
       const bytes = storedBytesIn(answer);
       if (bytes >= SHORT_ANSWER_BYTES) this.#hold(bytes);
       return answer;

@@ -408,3 +408,15 @@ it('frees the slot of a watch whose client disconnected while it was starting', 
   node.release();
   await until('the connection to be released', () => leave.mock.calls.length > 0);
 });
+
+it('stops waiting for changes when a watch ends or its client leaves', async () => {
+  const { client, service } = await open();
+  const leaving = client().send({ op: 'watch', key: 'a' }).send({ op: 'watch', key: 'b' });
+  const watching = (count: number) =>
+    until(`${count} watches`, () => service.watching === count, { timeoutMs: 10_000 });
+  await watching(2);
+  leaving.send({ op: 'unwatch', watch: 1 });
+  await watching(1);
+  leaving.socket.resetAndDestroy();
+  await watching(0);
+});

@@ -63,9 +63,9 @@ interface Watch {
 
 /** One connection of the line protocol. Each line is a request; responses are sent in request order. */
 export class LineConnection {
-  readonly #execute: Execute = (operation) => {
+  readonly #execute: Execute = (operation, onPoll) => {
     // Small commands are submitted synchronously, which preserves their order.
-    if (commandBytes(operation) <= LARGE_VALUE_BYTES) return this.#send(encodeCommand(operation));
+    if (commandBytes(operation) <= LARGE_VALUE_BYTES) return this.#send(encodeCommand(operation), onPoll);
     return encodeCommandInSteps(operation, NO_SESSION, this.#throttle).then((encoded) => this.#send(encoded));
   };
   readonly #throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
@@ -194,7 +194,9 @@ export class LineConnection {
   }
 
   #unwatch(watch: number): boolean {
-    this.#watches.get(watch)?.leave();
+    const known = this.#watches.get(watch);
+    known?.leave();
+    known?.feed.close();
     return this.#watches.delete(watch);
   }
 
@@ -297,14 +299,14 @@ export class LineConnection {
     this.#endIfDone();
   }
 
-  #send(encoded: Uint8Array): Promise<Answer> {
+  #send(encoded: Uint8Array, onPoll?: RequestContext['onPoll']): Promise<Answer> {
     const isLightClient = this.#waiting <= LIGHT_CLIENT_REQUESTS;
     if (isLightClient !== this.#context.isLightClient) this.#context = { ...this.#context, isLightClient };
     return new Promise((resolve, reject) => {
       this.#options.service.execute(
         encoded,
         (reply) => (reply.ok ? resolve(reply.answer) : reject(apiErrorOf(reply.refusal))),
-        this.#context,
+        onPoll === undefined ? this.#context : { ...this.#context, onPoll },
       );
     });
   }

@@ -11,6 +11,7 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
+import type { RequestContext } from '../../service/request-context.ts';
 import { ApiError } from './api-error.ts';
 import { bytesOf, encodeTransactionInSteps } from './encode-in-steps.ts';
 import type { Members } from './outcome-text.ts';
@@ -18,7 +19,7 @@ import { fromBytes } from './values.ts';
 import type { Throttle } from './work.ts';
 
 /** Executes one operation. Rejects with an `ApiError` if the service refuses it. */
-export type Execute = (operation: Request) => Promise<Answer>;
+export type Execute = (operation: Request, onPoll?: RequestContext['onPoll']) => Promise<Answer>;
 
 /** The result of a transaction. */
 export interface Done {

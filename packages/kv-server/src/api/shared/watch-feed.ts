@@ -5,6 +5,7 @@ import {
   type KeyChange,
   type WatchRequest,
 } from '@seaworthy/client/wire';
+import { owned } from '@seaworthy/core';
 
 import { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -48,10 +49,13 @@ export class WatchFeed {
   /** The next revision to deliver. If undefined, {@link begin} starts after the current revision. */
   #since: number | undefined;
   #changes: KeyChange[] = [];
+  #endPoll: (() => void) | null = null;
+  #isClosed = false;
 
   constructor(execute: Execute, request: Pick<WatchRequest, 'range' | 'previous' | 'only'>, since?: number) {
     this.#execute = execute;
-    this.#request = request;
+    const { key, end } = request.range;
+    this.#request = { ...request, range: { key: owned(key), end: end === null ? null : owned(end) } };
     this.#since = since;
   }
 
@@ -77,12 +81,20 @@ export class WatchFeed {
     // The consumer's variables would keep the last page alive for as long as the next one takes.
     this.#changes.length = 0;
     const since = this.#since ?? 0;
-    const answer = await this.#execute({
-      op: 'watch',
-      body: encodeWatch({ ...this.#request, since, waitMs }),
+    const body = owned(encodeWatch({ ...this.#request, since, waitMs }));
+    const answer = await this.#execute({ op: 'watch', body }, (end) => {
+      if (this.#isClosed) end();
+      else this.#endPoll = end;
     });
+    this.#endPoll = null;
     this.#since = answer.revision + 1;
     this.#changes = [...decodeChanges(answer.result ?? new Uint8Array(0))];
     return { since, through: answer.revision, changes: this.#changes };
+  }
+
+  /** Makes reads return at once. A poll would otherwise keep the connection of a client that has left until its time is up. */
+  close(): void {
+    this.#isClosed = true;
+    this.#endPoll?.();
   }
 }

@@ -1,4 +1,5 @@
 import type { WatchRequest } from '@seaworthy/client/wire';
+import { owned } from '@seaworthy/core';
 
 import type { AccessGuard } from '../auth/access-guard.ts';
 import type { RequestContext } from '../request-context.ts';
@@ -42,6 +43,17 @@ export class WatchService {
       (guarded) => this.watches.watch({ ...watch, maxRevisionBytes }, guarded, whenWritable, output),
       (reply, hasMore) => onChanges(this.#counters.replied(reply), hasMore),
     );
+  }
+
+  /** A long poll: a watch that ends with its first answer. */
+  poll(
+    watch: WatchRequest,
+    encoded: Uint8Array,
+    respond: OnChanges,
+    { caller, onPoll }: RequestContext,
+  ): void {
+    const { end } = this.open({ ...watch, stays: false }, owned(encoded), respond, { caller });
+    onPoll?.(end);
   }
 
   stopTimers(): void {

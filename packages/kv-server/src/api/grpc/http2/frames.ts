@@ -1,3 +1,5 @@
+import { owned } from '@seaworthy/core';
+
 import { Http2Error } from './errors.ts';
 
 /** The connection preface, which every HTTP/2 client sends first (RFC 9113, section 3.4). */
@@ -62,8 +64,7 @@ export class FrameReader {
         yield { type, flags, stream, payload };
       }
     } finally {
-      // A view would keep the whole piece in memory.
-      this.#rest = at === bytes.length ? Buffer.alloc(0) : Buffer.from(bytes.subarray(at));
+      this.#rest = at === bytes.length ? Buffer.alloc(0) : owned(bytes.subarray(at));
     }
   }
 }

@@ -1,3 +1,5 @@
+import { owned } from '@seaworthy/core';
+
 import { Http2Error } from './errors.ts';
 import { contentOf } from './frame-rules.ts';
 import { FLAG, FRAME, type Frame } from './frames.ts';
@@ -41,7 +43,7 @@ export class HeaderBlocks {
     const content = this.#open === null ? contentOf(frame) : frame.payload;
     if (isWhole && this.#open === null) return this.#decode(stream, flags, content);
     const open = (this.#open ??= { stream, flags, pieces: [] });
-    open.pieces.push(Buffer.from(content));
+    open.pieces.push(owned(content));
     const bytes = open.pieces.reduce((sum, { length }) => sum + length, 0);
     if (open.pieces.length > MAX_HEADER_FRAMES || bytes > 2 * MAX_HEADER_BYTES)
       throw new Http2Error('calm', `headers of more than ${MAX_HEADER_BYTES} bytes`);

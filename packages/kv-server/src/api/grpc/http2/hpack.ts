@@ -1,3 +1,5 @@
+import { owned } from '@seaworthy/core';
+
 import { Http2Error } from './errors.ts';
 import { decodeHuffman } from './huffman.ts';
 
@@ -28,6 +30,7 @@ const STATIC_TABLE: readonly Header[] = [
 /** Maximum size of the dynamic table, as RFC 7541, section 4.1 measures it; the protocol's default. */
 const TABLE_BYTES = 4_096;
 const ENTRY_BYTES = 32;
+const NO_BYTES = Buffer.alloc(0);
 
 /** The HPACK decoder of one connection (RFC 7541). It is stateful: a header may refer to earlier ones. */
 export class HeaderDecoder {
@@ -36,7 +39,7 @@ export class HeaderDecoder {
   readonly #table: Header[] = [];
   #tableBytes = 0;
   #tableLimit = TABLE_BYTES;
-  #block: Buffer = Buffer.alloc(0);
+  #block: Buffer = NO_BYTES;
   #at = 0;
   #isTableChanged = false;
   /** The previous block, if it left the table as it was. Most clients send the same bytes with every call. */
@@ -56,7 +59,8 @@ export class HeaderDecoder {
     if (this.#previous?.block.equals(block) === true) return this.#previous.headers;
     this.#previous = null;
     const { headers, isTableChanged } = this.#decodeAnew(block);
-    if (!isTableChanged) this.#previous = { block: Buffer.from(block), headers };
+    this.#block = NO_BYTES;
+    if (!isTableChanged) this.#previous = { block: owned(block), headers };
     return headers;
   }
 

@@ -154,6 +154,11 @@ export class Outbox {
     if (this.#hasCapacity) this.#flushSoon();
   }
 
+  /** Whether more data of the stream would have to wait for the client. */
+  holdsUp({ window, unsentBytes }: Http2Stream): boolean {
+    return window <= unsentBytes || !this.#hasCapacity;
+  }
+
   forget(stream: Http2Stream): void {
     this.#ready.delete(stream);
     this.#count(stream, 0);

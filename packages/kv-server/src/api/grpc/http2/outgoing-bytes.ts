@@ -7,6 +7,7 @@ const LARGE_BYTES = 4_096;
 /** A slab allocator shared by all connections. It only appends, so bytes are never overwritten. */
 let slab: Buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
 let used = 0;
+const NO_SLAB = Buffer.alloc(0);
 
 /**
  * The pending output of one connection. Large chunks are not copied, as many connections may send the same
@@ -15,7 +16,7 @@ let used = 0;
 export class OutgoingBytes {
   #pieces: Uint8Array[] = [];
   /** The piece that is being written: a part of `#slab`. */
-  #slab: Buffer = slab;
+  #slab: Buffer = NO_SLAB;
   #start = 0;
   #end = 0;
   #length = 0;
@@ -47,6 +48,8 @@ export class OutgoingBytes {
     this.#seal();
     const pieces = this.#pieces;
     this.#pieces = [];
+    // Otherwise each idle connection would keep the slab of its last frame.
+    this.#slab = NO_SLAB;
     this.#length = 0;
     return pieces;
   }

@@ -176,6 +176,10 @@ export class Http2Session implements StreamLink {
   }
 
   /** @internal */
+  holdsUp(stream: Http2Stream): boolean {
+    return this.#outbox.holdsUp(stream);
+  }
+
   reset(stream: Http2Stream, code: Http2Code): void {
     stream.isOver = true;
     stream.tail = null;

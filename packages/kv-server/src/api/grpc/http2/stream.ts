@@ -1,4 +1,9 @@
+import { owned } from '@seaworthy/core';
+
 import type { Http2Code } from './errors.ts';
+
+/** Waiting pieces are joined up to this length, so that their objects take little memory beside their bytes. */
+const JOINED_BYTES = 2_048;
 
 /** What a stream needs of its connection. */
 export interface StreamLink {
@@ -6,6 +11,8 @@ export interface StreamLink {
   pump(stream: Http2Stream): void;
   /** Like `pump`, at the end of the tick. */
   pumpSoon(stream: Http2Stream): void;
+  /** Whether more data of the stream would have to wait for the client. */
+  holdsUp(stream: Http2Stream): boolean;
   reset(stream: Http2Stream, code: Http2Code): void;
   reportDrop(what: string): void;
 }
@@ -65,10 +72,18 @@ export class Http2Stream {
   write(...pieces: readonly Uint8Array[]): void {
     if (this.isOver) return;
     for (const piece of pieces) {
-      this.body.push(piece);
+      if (this.#link.holdsUp(this)) this.#keep(piece);
+      else this.body.push(piece);
       this.unsentBytes += piece.length;
     }
     this.#link.pumpSoon(this);
+  }
+
+  #keep(piece: Uint8Array): void {
+    const { body } = this;
+    const last = body.length > this.firstUnsent ? body.at(-1) : undefined;
+    if (last === undefined || last.length + piece.length > JOINED_BYTES) body.push(owned(piece));
+    else body[body.length - 1] = owned(Buffer.concat([last, piece]));
   }
 
   /** Ends the response with encoded trailers, after all data written so far. */
@@ -82,7 +97,7 @@ export class Http2Stream {
   answer(head: Buffer, body: Uint8Array, tail: Buffer): void {
     if (this.isOver) return;
     this.head = head;
-    this.body.push(body);
+    this.body.push(this.#link.holdsUp(this) ? owned(body) : body);
     this.unsentBytes += body.length;
     this.tail = tail;
     this.#link.pump(this);
