@@ -22,6 +22,7 @@ import { acceptedMembership, listOfChanges, stopped } from './refusals.ts';
 import { RemovalWatch } from './removal-watch.ts';
 import { withCheckedRestore } from './restore.ts';
 import { applierPaceOf, maxUnappliedBytesOf, raftConfigOf, tickMsOf } from './settings.ts';
+import { watchSlowElections } from './slow-elections.ts';
 import { statusOf } from './status.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { snapshotPositionOf, Snapshots, type SnapshotHost } from './snapshots.ts';
@@ -48,6 +49,7 @@ export class RaftNode<Result> {
   readonly #transfers = new Transfers((event) => this.#emit(event));
   readonly #listeners: Listeners;
   readonly #guard: DataLossGuard;
+  readonly #warnOfSlowElection: () => void;
   readonly #schedule: SnapshotSchedule;
   readonly #maxUnappliedBytes: number;
   readonly #ticker: Ticker;
@@ -80,6 +82,7 @@ export class RaftNode<Result> {
     const warn = (warning: NodeWarning): void => this.#emit(warning);
     const electionMs = config.electionTicks * tickMsOf(options);
     this.#guard = new DataLossGuard(this.#raft, options, warn, electionMs);
+    this.#warnOfSlowElection = watchSlowElections(this.#raft, electionMs, warn);
     const machine = withCheckedRestore(options.stateMachine, warn);
     const log = { store: options.logStore, durable: () => this.#raft.view().durable };
     this.#applier = new Applier(machine, applierPaceOf(options, electionMs), this.#raft.snapshotIndex, log, {
@@ -376,18 +379,15 @@ export class RaftNode<Result> {
         this.#reads.confirmed(effect.id, effect.index, this.#applier.applied);
         return;
       case 'reads-refused':
-        this.#reads.refuse(effect.id, effect.leader);
-        return;
+        return this.#reads.refuse(effect.id, effect.leader);
       case 'forward-ended':
-        this.#proposals.forwardEnded(effect);
-        return;
+        return this.#proposals.forwardEnded(effect);
       case 'transfer-ended':
-        this.#transfers.ended();
-        return;
+        return this.#transfers.ended();
       case 'role':
         if (effect.role !== 'leader') this.#abandonAsLeader();
         this.#emit(effect);
-        return;
+        return this.#warnOfSlowElection();
       case 'voted':
         this.#held.after(this.#held.newest, () => this.#emit(effect));
         return;

@@ -71,6 +71,7 @@ export type StepWatch = (input: Input, effects: readonly Effect[], view: RaftVie
  * - `empty_snapshot`: a snapshot of 0 bytes was found.
  * - `unreadable_snapshot`: the store failed to verify the newest snapshot with `error`, so the node takes a new one.
  * - `callback_threw`: a callback of `propose` or `read` threw `error`.
+ * - `slow_election`: the election timeout was too short to replace a leader at the first attempts.
  * - `suspicious_option`: an option seems misspelt, or the state machine lacks `snapshot` or `restore`.
  */
 export interface NodeWarning {
@@ -82,6 +83,7 @@ export interface NodeWarning {
     | 'empty_snapshot'
     | 'unreadable_snapshot'
     | 'callback_threw'
+    | 'slow_election'
     | 'suspicious_option';
   readonly message: string;
   readonly node?: NodeId;
@@ -171,7 +173,10 @@ export interface NodeOptions<Result> {
   readonly watchSteps?: (begin: NodeInspection) => StepWatch;
   /** Between two heartbeats of a leader. Default 100. */
   readonly heartbeatMs?: number;
-  /** A follower that hears nothing for this long, up to twice as long by chance, campaigns. Default 500. */
+  /**
+   * A follower that hears nothing for this long, up to twice as long by chance, campaigns. Each election that ends without a
+   * leader doubles the wait, up to eight times this value. Default 500.
+   */
   readonly electionTimeoutMs?: number;
   /** A snapshot is taken when this many entries were applied since the last one. Default 1,000,000. */
   readonly snapshotEveryEntries?: number;

@@ -22,11 +22,12 @@ export class CatchUp {
     this.#ticks++;
   }
 
-  /** The newcomer holds everything up to `match`, the leader up to `last`. */
-  reached(match: number, last: number): void {
+  /** The newcomer holds everything up to `match`, the leader up to `last`, and a majority up to `commit`. */
+  reached(match: number, last: number, commit: number): void {
     if (this.#done || match < this.#goal) return;
-    // A peer that holds all that there is has nothing left to be late with.
-    this.#done = this.#ticks < this.#limitTicks || match >= last;
+    // If the site is slower than the election timeout, no round is short enough under load. A peer that holds all that is
+    // committed keeps up with the voters all the same.
+    this.#done = this.#ticks < this.#limitTicks || match >= commit;
     this.#goal = last;
     this.#ticks = 0;
   }

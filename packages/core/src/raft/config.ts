@@ -10,8 +10,9 @@ export interface RaftConfig {
   /** The number of ticks between a leader's heartbeats. */
   readonly heartbeatTicks: number;
   /**
-   * A follower campaigns after hearing nothing for this many ticks, up to one less than twice as many by chance. Where the way
-   * to the leader broke as well, and leases are off, it waits for two heartbeats instead, in the same way.
+   * A follower campaigns after hearing nothing for this many ticks, up to one less than twice as many by chance. If the
+   * connection to the leader broke as well, and leases are off, its first attempt waits for two heartbeats instead. Each
+   * election that ends without a leader doubles the wait, up to eight times this value.
    */
   readonly electionTicks: number;
   /** Bytes of entry data in one append; a single larger entry still travels, alone. */

@@ -3,17 +3,22 @@ import { invariant } from './invariant.ts';
 import { becomeLeader } from './leader.ts';
 import type { PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse } from './message.ts';
 import { tally } from './quorum.ts';
-import type { RaftState, Votes } from './state.ts';
-import { term, type NodeId } from './types.ts';
+import type { PreCandidacy, RaftState, Votes } from './state.ts';
+import { term, type LogPosition, type NodeId } from './types.ts';
 
 /** Asks whether an election could be won, so that a node that cannot win disturbs no other (thesis §9.6). */
 export function preCampaign(state: RaftState): void {
   state.timer.redraw();
   const votes: Votes = new Map([[state.id, true]]);
-  state.setRole({ role: 'pre-candidate', votes }, null);
-  const request = { type: 'pre-vote-request', term: term(state.term + 1), last: state.log.last } as const;
+  const rivalry = state.current.role === 'pre-candidate' ? 'insists' : 'open';
+  state.setRole({ role: 'pre-candidate', votes, rivalry }, null);
+  const request = preVoteRequest(state);
   for (const peer of state.peers) state.out.send(peer, request);
   tallyPreVotes(state, votes);
+}
+
+function preVoteRequest(state: RaftState): PreVoteRequest {
+  return { type: 'pre-vote-request', term: term(state.term + 1), last: state.log.last };
 }
 
 /** Stands for election in a new term (Raft §5.2). */
@@ -45,10 +50,28 @@ export function handlePreVoteRequest(state: RaftState, from: NodeId, request: Pr
   const granted = state.maySupport(request.last) && canWin;
   // A refusal teaches the own term: a node that is behind would otherwise ask in vain for ever.
   state.out.send(from, { type: 'pre-vote-response', term: granted ? request.term : state.term, granted });
+  if (state.current.role === 'pre-candidate' && request.term === state.term + 1 && state.peers.includes(from))
+    meetRival(state, state.current, from, request.last);
+}
+
+/**
+ * Settles which of two pre-candidates goes on. Between distant nodes their requests nearly always cross, and if both
+ * campaigned they would split the vote and wait for another election timeout. The newer log wins, and otherwise the lower id.
+ * A node yields only once in a row, so a rival that can send but not receive cannot hold it back.
+ */
+function meetRival(state: RaftState, own: PreCandidacy, rival: NodeId, rivalLast: LogPosition): void {
+  const { last } = state.log;
+  if (!state.log.isUpToDate(rivalLast)) {
+    // The rival cannot have this node's vote. It may have refused its own while it still counted on the leader.
+    if (own.votes.get(rival) !== true) state.out.send(rival, preVoteRequest(state));
+    return;
+  }
+  const isTie = rivalLast.term === last.term && rivalLast.index === last.index;
+  if (own.rivalry === 'open' && (!isTie || rival < state.id)) own.rivalry = 'yielded';
 }
 
 export function handlePreVoteResponse(state: RaftState, from: NodeId, response: PreVoteResponse): void {
-  if (state.current.role !== 'pre-candidate') return;
+  if (state.current.role !== 'pre-candidate' || state.current.rivalry === 'yielded') return;
   if (response.granted && response.term !== state.term + 1) return;
   state.current.votes.set(from, response.granted);
   tallyPreVotes(state, state.current.votes);

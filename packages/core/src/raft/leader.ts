@@ -32,6 +32,11 @@ export function becomeLeader(state: RaftState): void {
   const { leaseMs } = state.config;
   const leadership = new Leadership(leaseMs === null ? null : new Lease(leaseMs));
   for (const peer of state.peers) leadership.progress.set(peer, new Progress(state.log.last.index + 1));
+  // A first answer can take as long as the votes did. If that time counted as silence, a leader whose round trips are longer
+  // than the election timeout would step down before it heard from anyone.
+  const voteTicks = state.timer.elapsed;
+  for (const progress of leadership.progress.values()) progress.silentTicks -= voteTicks;
+  state.patience.won(voteTicks);
   leadership.uncommittedBytes = commandBytes(state.uncommitted);
   state.setRole(leadership, state.id);
   append(state, leadership, 'noop', [NOTHING]);
@@ -92,7 +97,7 @@ export function handleAppendAccepted(
   replicate(state, leadership, peer, progress);
   const catchUp = leadership.catchUps.get(peer);
   if (catchUp !== undefined) {
-    catchUp.reached(match, state.log.last.index);
+    catchUp.reached(match, state.log.last.index, state.commit);
     continueChange(state, leadership);
   }
   continueTransfer(state, leadership, peer, progress);

@@ -70,6 +70,11 @@ export class Raft {
     return idleTicks(this.#state);
   }
 
+  /** @internal Grows whenever the election timeout has proved too short to replace a leader. */
+  get slowElections(): number {
+    return this.#state.patience.slowElections;
+  }
+
   /** The configuration that was in effect at `index`, for a snapshot there. */
   configurationAt(index: LogIndex): Configuration {
     return this.#state.configurationAt(index);
@@ -201,6 +206,7 @@ export class Raft {
     state.tickSilence();
     if (!state.requests.isEmpty) tickRequests(state);
     if (!state.isTimeToCampaign) return;
+    state.patience.timedOut();
     // Who is no voter cannot be elected, and must not disturb those who are (thesis §4.2.3).
     if (state.mayCampaign) preCampaign(state);
     else {

@@ -1,4 +1,5 @@
 import type { RequestName } from './message.ts';
+import { MAX_BACKOFF } from './patience.ts';
 
 interface PendingRead {
   readonly id: number;
@@ -17,6 +18,10 @@ export class Requests {
   #requests = 0;
   #reads: PendingRead[] = [];
   readonly #proposals = new Map<number, { ticks: number }>();
+  /** The number of the newest request that was given up since `#backoff` last changed. */
+  #givenUp = 0;
+  /** The multiple of the time limit that requests to this leader get. */
+  #backoff = 1;
 
   constructor(incarnation: number) {
     this.#incarnation = incarnation;
@@ -35,6 +40,7 @@ export class Requests {
   /** The read that `name` was a request for, which no longer waits then. */
   takeRead({ incarnation, id }: RequestName): number | undefined {
     if (incarnation !== this.#incarnation) return undefined;
+    this.#noteAnswer(id);
     const position = this.#reads.findIndex(({ requests }) => requests.includes(id));
     return position === -1 ? undefined : this.#reads.splice(position, 1)[0]?.id;
   }
@@ -47,7 +53,16 @@ export class Requests {
 
   /** Whether `name` is of a proposal that waits for its answer, which it no longer does then. */
   takeProposal({ incarnation, id }: RequestName): boolean {
-    return incarnation === this.#incarnation && this.#proposals.delete(id);
+    if (incarnation !== this.#incarnation) return false;
+    this.#noteAnswer(id);
+    return this.#proposals.delete(id);
+  }
+
+  /** A late answer shows that the request was not lost, but that the time limit is too short for the way to the leader. */
+  #noteAnswer(id: number): void {
+    if (id > this.#givenUp) return;
+    this.#givenUp = 0;
+    this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
   }
 
   /** Lets a tick pass. Says which reads to ask for again, and which reads and proposals have waited for too long. */
@@ -55,7 +70,8 @@ export class Requests {
     repeatTicks: number,
     limitTicks: number,
   ): { readonly repeat: RequestName[]; readonly lostRead: number | null; readonly lostProposals: number[] } {
-    const lost = this.#reads.filter((read) => ++read.ticks >= limitTicks);
+    const limit = this.#backoff * limitTicks;
+    const lost = this.#reads.filter((read) => ++read.ticks >= limit);
     this.#reads = this.#reads.slice(lost.length);
     const due = this.#reads.filter((read) => ++read.ticksSinceRequest >= repeatTicks);
     const repeat: RequestName[] = [];
@@ -64,10 +80,9 @@ export class Requests {
       repeat.push(this.#name(this.#requests));
       read.ticksSinceRequest = 0;
     }
-    const lostProposals = [...this.#proposals]
-      .filter(([, wait]) => ++wait.ticks >= limitTicks)
-      .map(([id]) => id);
+    const lostProposals = [...this.#proposals].filter(([, wait]) => ++wait.ticks >= limit).map(([id]) => id);
     for (const id of lostProposals) this.#proposals.delete(id);
+    this.#givenUp = Math.max(this.#givenUp, lost.at(-1)?.requests[0] ?? 0, lostProposals.at(-1) ?? 0);
     return {
       repeat,
       lostRead: lost.at(-1)?.id ?? null,
@@ -81,6 +96,8 @@ export class Requests {
     const proposals = [...this.#proposals.keys()];
     this.#reads = [];
     this.#proposals.clear();
+    this.#givenUp = 0;
+    this.#backoff = 1;
     return { hadReads, proposals };
   }
 

@@ -9,6 +9,7 @@ import { RaftLog } from './log.ts';
 import { stillLost } from './lost-entries.ts';
 import type { IgnoredReason } from './effect.ts';
 import { Outbox } from './outbox.ts';
+import { Patience } from './patience.ts';
 import { Requests } from './requests.ts';
 import {
   logIndex,
@@ -59,10 +60,17 @@ export const BLANK: Restored = {
 /** Votes gathered so far, one's own among them. */
 export type Votes = Map<NodeId, boolean>;
 
+export interface PreCandidacy {
+  readonly role: 'pre-candidate';
+  readonly votes: Votes;
+  /** Whether this attempt would give way to a rival, has done so, or goes on regardless. See `meetRival`. */
+  rivalry: 'open' | 'yielded' | 'insists';
+}
+
 /** What a node is, with what it knows only as such. */
 export type RoleState =
   | { readonly role: 'follower' }
-  | { readonly role: 'pre-candidate'; readonly votes: Votes }
+  | PreCandidacy
   /** `ownVote` is the write that makes the vote for itself durable; it counts from then on. */
   | { readonly role: 'candidate'; readonly votes: Votes; readonly ownVote: number }
   | Leadership;
@@ -73,6 +81,7 @@ export class RaftState {
   readonly log: RaftLog;
   readonly durability: Durability;
   readonly timer: ElectionTimer;
+  readonly patience: Patience;
   readonly out: Outbox;
   readonly requests: Requests;
   hardState: HardState;
@@ -87,8 +96,6 @@ export class RaftState {
   overloaded = false;
   /** Ticks since a leader was last heard from; infinite for one that is known to be gone. */
   #ticksSinceLeader: number;
-  /** Whether the way to the leader broke after it was last heard. */
-  #lostLeader = false;
   readonly #configurations: ConfigurationHistory;
   #peers: readonly NodeId[] = [];
   #announcedTerm: Term;
@@ -133,6 +140,7 @@ export class RaftState {
     this.#ticksSinceLeader = config.leaseMs === null ? Number.POSITIVE_INFINITY : 0;
     this.durability = new Durability(this.log.last.index);
     this.timer = new ElectionTimer(config.seed);
+    this.patience = new Patience(config);
     this.out = new Outbox(this.durability, this.log);
     this.requests = new Requests(config.seed);
   }
@@ -283,6 +291,7 @@ export class RaftState {
 
   setHardState(hardState: HardState): void {
     invariant(hardState.term >= this.term, `the term cannot fall from ${this.term} to ${hardState.term}`);
+    if (hardState.term > this.term) this.patience.enteredTerm();
     this.hardState = hardState;
     this.out.persistHardState(hardState);
   }
@@ -306,36 +315,27 @@ export class RaftState {
 
   /** Whether a leader was heard from so recently that no other node should be elected now (thesis §4.2.3 and §9.6). */
   get hasLiveLeader(): boolean {
-    return this.current.role === 'leader' || this.#ticksSinceLeader < this.#patience;
+    return this.current.role === 'leader' || this.#ticksSinceLeader < this.patience.silenceTicks;
   }
 
   /** Whether a leader was waited for long enough, by this node's draw. */
   get isTimeToCampaign(): boolean {
-    return this.timer.isOver(this.#patience);
+    return this.timer.isOver(this.patience.campaignTicks);
   }
 
   /** How much of its wait for a leader is over: 0 after a sign of life, 1 when it stands for election. A leader does not wait. */
   get impatience(): number {
-    return this.current.role === 'leader' ? 0 : this.timer.passed(this.#patience);
-  }
-
-  /**
-   * Ticks of silence after which a leader may be gone: an election timeout, or two heartbeats where the way to it broke as
-   * well, as it does at once when a process dies. Leases rest on the whole timeout (thesis §6.4.1).
-   */
-  get #patience(): number {
-    const { electionTicks, heartbeatTicks, leaseMs } = this.config;
-    return this.#lostLeader && leaseMs === null ? Math.min(2 * heartbeatTicks, electionTicks) : electionTicks;
+    return this.current.role === 'leader' ? 0 : this.timer.passed(this.patience.campaignTicks);
   }
 
   heardLeader(): void {
     this.#ticksSinceLeader = 0;
-    this.#lostLeader = false;
+    this.patience.foundLeader();
   }
 
   /** Messages to `peer` are lost. */
   lostPeer(peer: NodeId): void {
-    if (peer === this.leader) this.#lostLeader = true;
+    if (peer === this.leader) this.patience.lostLeader();
   }
 
   forgetLeader(): void {

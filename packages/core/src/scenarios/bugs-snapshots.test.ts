@@ -322,7 +322,8 @@ describe('Jepsen: Redis-Raft 1b3fbf6', () => {
     }
     expect(acknowledged.length).toBeGreaterThan(4);
     for (const { id, alive } of cluster.nodes) if (!alive) cluster.restart(id);
-    for (let round = 0; round < 4; round++) {
+    // After the elections that failed above, the nodes wait for up to 16 election timeouts.
+    for (let round = 0; round < 10; round++) {
       for (const { id } of cluster.nodes) cluster.tick(id, 25);
       cluster.stabilize();
     }

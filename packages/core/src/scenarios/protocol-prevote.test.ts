@@ -85,6 +85,8 @@ describe('a pre-vote', () => {
     cluster.crash('n1');
     preCampaign(cluster, 'n2');
     preCampaign(cluster, 'n3');
+    // In its second attempt, n3 no longer gives way to the lower id.
+    preCampaign(cluster, 'n3');
     deliver(cluster, { type: 'pre-vote-request', to: 'n3' });
     deliver(cluster, { type: 'pre-vote-request', to: 'n2' });
     cluster.stabilize();
@@ -96,6 +98,55 @@ describe('a pre-vote', () => {
     cluster.stabilize();
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', term: 3 });
     expect(cluster.node('n3').view).toMatchObject({ role: 'follower', term: 3 });
+  });
+});
+
+describe('of two pre-candidates whose requests cross', () => {
+  function viewsOf(cluster: ScriptedCluster): unknown[] {
+    return ['n2', 'n3'].map((name) => [cluster.node(name).view.role, cluster.node(name).view.term]);
+  }
+
+  it('the one with the lower id wins the next term, if their logs are equal', () => {
+    const cluster = ledByN1();
+    cluster.crash('n1');
+    preCampaign(cluster, 'n3');
+    preCampaign(cluster, 'n2');
+    cluster.stabilize();
+    expect(viewsOf(cluster)).toEqual([
+      ['leader', 2],
+      ['follower', 2],
+    ]);
+  });
+
+  it('the one with the newer log asks again, because its rival may have refused while it counted on the leader', () => {
+    const cluster = ledByN1();
+    cluster.propose('n1', 'x');
+    stabilizeAmong(cluster, 'n1', 'n3');
+    cluster.crash('n1');
+    cluster.drop();
+    preCampaign(cluster, 'n3');
+    cluster.stabilize();
+    expect(cluster.node('n3').view).toMatchObject({ role: 'pre-candidate', term: 1 });
+    preCampaign(cluster, 'n2');
+    cluster.stabilize();
+    expect(viewsOf(cluster)).toEqual([
+      ['follower', 2],
+      ['leader', 2],
+    ]);
+  });
+
+  it('one that can send but not receive holds the other back for one attempt only', () => {
+    const cluster = ledByN1({ size: 5 });
+    cluster.crash('n1');
+    forgetLeader(cluster, 'n4', 'n5');
+    cluster.drop();
+    const roles = [1, 2].map(() => {
+      preCampaign(cluster, 'n3');
+      hearRaw(cluster, 'n3', 'n2', { type: 'pre-vote-request', term: 2, last: at(1, 1) });
+      stabilizeAmong(cluster, 'n3', 'n4', 'n5');
+      return cluster.node('n3').view.role;
+    });
+    expect(roles).toEqual(['pre-candidate', 'leader']);
   });
 });
 
@@ -125,6 +176,8 @@ describe('who cannot win', () => {
     cluster.crash('n1');
     forgetLeader(cluster, 'n2', 'n3');
     preCampaign(cluster, 'n3');
+    deliver(cluster, { type: 'pre-vote-request', to: 'n2' });
+    cluster.drop(fits({ from: 'n2', type: 'pre-vote-request' }));
     cluster.stabilize();
     expect(cluster.node('n3').view).toMatchObject({ term: 1 });
     preCampaign(cluster, 'n2');

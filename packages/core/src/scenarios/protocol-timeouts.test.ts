@@ -5,9 +5,17 @@ import { configuration } from '../raft/configuration.ts';
 import { Raft } from '../raft/raft.ts';
 import { BLANK } from '../raft/state.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
-import { names } from '../testing/internal/scripting.ts';
+import { at, forgetLeader, names } from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 import { hearRaw, ledByN1, tickUntil } from '../testing/internal/stage.ts';
+
+/** Counts the ticks until `name` next asks for pre-votes. Nothing that it sends arrives. */
+function ticksUntilNextAttempt(cluster: ScriptedCluster, name: string): number {
+  cluster.drop();
+  return tickUntil(cluster, name, () =>
+    cluster.network.some(({ message }) => message.type === 'pre-vote-request'),
+  );
+}
 
 describe('election timeouts', () => {
   const CLUSTERS = 200;
@@ -61,6 +69,40 @@ describe('election timeouts', () => {
   });
 });
 
+describe('the wait between elections', () => {
+  /** The least wait, in election timeouts, that the timer's draw of `ticks` can come from. */
+  function backoffOf(ticks: number): number {
+    return 2 ** Math.floor(Math.log2(ticks / 10));
+  }
+
+  it('doubles with each term that ends without a leader, up to eight election timeouts', () => {
+    const cluster = ledByN1();
+    const waits = Array.from({ length: 6 }, () => {
+      cluster.step('n2', { type: 'campaign' });
+      return backoffOf(ticksUntilNextAttempt(cluster, 'n2'));
+    });
+    expect(waits).toEqual([1, 2, 4, 8, 8, 8]);
+  });
+
+  it('grows on a voter too, and is the election timeout again once a leader is heard', () => {
+    const cluster = ledByN1();
+    forgetLeader(cluster, 'n2', 'n3');
+    for (const term of [2, 3, 4])
+      hearRaw(cluster, 'n2', 'n3', { type: 'vote-request', term, last: at(1, 1), transfer: false });
+    expect(backoffOf(ticksUntilNextAttempt(cluster, 'n2'))).toBe(4);
+    for (let times = 0; times < 4; times++) cluster.step('n3', { type: 'campaign' });
+    cluster.stabilize();
+    expect(cluster.node('n2').view.leader).toBe('n3');
+    expect(backoffOf(ticksUntilNextAttempt(cluster, 'n2'))).toBe(1);
+  });
+
+  it('does not grow on a node that is cut off, so the node is quick once the partition heals', () => {
+    const cluster = ledByN1();
+    const waits = Array.from({ length: 6 }, () => backoffOf(ticksUntilNextAttempt(cluster, 'n2')));
+    expect(waits).toEqual([1, 1, 1, 1, 1, 1]);
+  });
+});
+
 describe('a follower whose way to the leader broke', () => {
   const limits = { heartbeatTicks: 3, electionTicks: 40 };
 
@@ -80,6 +122,12 @@ describe('a follower whose way to the leader broke', () => {
     const seen = new Set<number>();
     for (let seed = 1; seed <= 100; seed++) seen.add(patience(ledByN1({ limits, seed }), 'n1'));
     expect([...seen].sort((a, b) => a - b)).toEqual([6, 7, 8, 9, 10, 11]);
+  });
+
+  it('waits for a whole election timeout once its first attempt has failed', () => {
+    const cluster = ledByN1({ limits });
+    patience(cluster, 'n1');
+    expect(ticksUntilNextAttempt(cluster, 'n2')).toBeGreaterThanOrEqual(40);
   });
 
   it('is supported by one that lost it as well, and by no other', () => {

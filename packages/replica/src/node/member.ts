@@ -6,6 +6,7 @@ import {
   type NodeEvent,
   type NodeId,
   type NodeOptions,
+  type NodeWarning,
   type RaftNode,
   type SnapshotStore,
   type StateMachine,
@@ -363,12 +364,7 @@ export class Member<Result> {
       applyGate: (entries) => this.#gate(entries),
       wrapSnapshot: this.#program.wrapSnapshot,
       onEvent: (event) => {
-        if (event.type === 'warning' && event.code === 'unreadable_snapshot')
-          this.#options.onWarning({ component: 'storage', code: event.code, message: event.message });
-        if (event.type === 'warning' && event.code === 'history_conflict')
-          this.#giveUp(historyConflict(event.node ?? 'the leader', this.#program.traits.remedies));
-        // The other warnings advise callers of `startNode`; a member has its own checks of lost and stale data.
-        if (event.type === 'warning') return;
+        if (event.type === 'warning') return this.#onNodeWarning(event);
         this.#program.onEvent(event);
         if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
       },
@@ -388,6 +384,20 @@ export class Member<Result> {
         readDisk: () => diskOf(storage),
         onWarning,
       });
+  }
+
+  /** The warnings that are left out advise callers of `startNode`; a member has its own checks of lost and stale data. */
+  #onNodeWarning({ code, message, node }: NodeWarning): void {
+    const { onWarning } = this.#options;
+    const { remedies } = this.#program.traits;
+    if (code === 'unreadable_snapshot') onWarning({ component: 'storage', code, message });
+    if (code === 'slow_election')
+      onWarning({
+        component: 'peers',
+        code,
+        message: message.replace('electionTimeoutMs', remedies.electionTimeout),
+      });
+    if (code === 'history_conflict') this.#giveUp(historyConflict(node ?? 'the leader', remedies));
   }
 
   #gate(entries: readonly Entry[]): ReturnType<NonNullable<NodeOptions<Result>['applyGate']>> {
@@ -423,9 +433,10 @@ export class Member<Result> {
     const { createTransport } = this.#options;
     const hooks = membership && this.#program.extendHooks(withDiskReport(membership, () => diskOf(storage)));
     if (createTransport !== undefined) return createTransport(hooks);
-    this.#certificates = await openPeerCertificates(this.#options, this.#program.traits.remedies);
+    const { remedies } = this.#program.traits;
+    this.#certificates = await openPeerCertificates(this.#options, remedies);
     if (this.#certificates !== null) this.#program.onCertificates?.(this.#certificates);
-    const transport = createPeerTransport(this.#options, hooks, membership, this.#certificates);
+    const transport = createPeerTransport(this.#options, hooks, membership, this.#certificates, remedies);
     this.#peerAddress = () => transport.address();
     return transport;
   }

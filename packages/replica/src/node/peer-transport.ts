@@ -10,6 +10,7 @@ import { peerTimeoutsFor, type PeerTimeouts } from '../membership/peer-timeouts.
 import type { PeerHooks } from '../membership/peers.ts';
 import type { Certificates } from '../tls/certificates.ts';
 import { transportTls } from '../tls/credentials.ts';
+import type { Remedies } from '../util/remedies.ts';
 import type { MemberOptions } from './member-options.ts';
 
 /** WebSockets to the other nodes. `certificates`: null where they are not encrypted. */
@@ -18,6 +19,7 @@ export function createPeerTransport(
   hooks: PeerHooks | null,
   membership: Membership | null,
   certificates: Certificates | null,
+  remedies: Remedies,
 ): WebSocketTransport {
   const tls = peerTls && certificates && transportTls(certificates.current, peerTls);
   const transport = createWebSocketTransport({
@@ -34,7 +36,13 @@ export function createPeerTransport(
     onWarning: ({ code, message, peer }) => {
       // Not worth a warning: members dial a missing peer before it has started, and this node does the same.
       if (code === 'busy' && peer !== null) return membership?.onUnknownPeer(peer);
-      onWarning({ component: 'peers', code, message: peer === null ? message : `${peer}: ${message}` });
+      const advice =
+        code === 'timeout' ? `; if round trips to it are that slow, raise ${remedies.electionTimeout}` : '';
+      onWarning({
+        component: 'peers',
+        code,
+        message: peer === null ? message : `${peer}: ${message}${advice}`,
+      });
     },
   });
   if (peerTls) certificates?.onRenewal((next) => transport.renewTls(transportTls(next, peerTls)));

@@ -12,6 +12,8 @@ export interface Remedies {
   readonly join: string;
   /** The setting for a name that the certificates of all nodes include. */
   readonly certificateName: string;
+  /** The setting for the election timeout. */
+  readonly electionTimeout: string;
   readonly otherCertificates: string;
   readonly checkCiphers: string;
   readonly joinInstead: string;
@@ -32,6 +34,7 @@ export const SERVER_REMEDIES: Remedies = {
   cluster: '--cluster',
   join: '--join',
   certificateName: '--peer-tls-name',
+  electionTimeout: '--election-timeout-ms',
   otherCertificates: ', or name other certificates for nodes with --peer-tls-dir',
   checkCiphers: ', and --tls-ciphers',
   joinInstead: 'Start this node with --join and a member of that cluster',
@@ -52,6 +55,7 @@ export const REPLICA_REMEDIES: Remedies = {
   cluster: '`cluster`',
   join: '`cluster`',
   certificateName: '`tls.name`',
+  electionTimeout: '`electionTimeoutMs`',
   otherCertificates: '',
   checkCiphers: '',
   joinInstead: 'List a running member of that cluster in `cluster`',

@@ -114,8 +114,12 @@ function votes(step: Step, log: LogModel, isFree: boolean): void {
   );
 }
 
-function asksForPreVotes({ effects }: Step): boolean {
-  return effects.some((effect) => effect.type === 'send' && effect.message.type === 'pre-vote-request');
+/** Whether a new round of pre-votes begins. A request that is repeated for one rival belongs to the round under way. */
+function asksForPreVotes({ input, effects }: Step): boolean {
+  return (
+    input.type === 'tick' &&
+    effects.some((effect) => effect.type === 'send' && effect.message.type === 'pre-vote-request')
+  );
 }
 
 /** The term that the receiver must know from then on; null where it does not bind the receiver. */
