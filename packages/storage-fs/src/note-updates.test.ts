@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 
+import { replaceFile } from './file-system/whole-files.ts';
 import { NoteFile, readNote } from './note.ts';
 import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
@@ -77,6 +78,16 @@ it('reports two damaged slots, which a write after the scrub mends', async () =>
   expect((await note.scrub().next()).value).toMatchObject({ code: 'corrupt_note', path: UPDATES });
   await note.write(Buffer.from('c'));
   expect(await textOn(disk)).toBe('c');
+});
+
+it('treats an empty file of updates like a missing one', async () => {
+  const { disk } = await setUp('a', 'b');
+  await replaceFile(disk, UPDATES, Buffer.alloc(0));
+  const note = new NoteFile(disk, NOTE);
+  expect(await textOn(disk)).toBe('a');
+  for (const text of ['c', 'd']) await note.update(Buffer.from(text));
+  disk.crash();
+  expect(await textOn(disk)).toBe('d');
 });
 
 it('leaves only the note, with the last update, when it is closed', async () => {

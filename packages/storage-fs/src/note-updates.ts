@@ -88,7 +88,8 @@ export class NoteUpdates {
 /** The updates that can be read, the newest first. One slot may have been torn, or damaged; not both. */
 export async function readUpdates(fileSystem: FileSystem, path: string): Promise<readonly Update[]> {
   const bytes = await readWhole(fileSystem, path);
-  if (bytes === null) return [];
+  // A copy or a restore may leave an empty file. The note holds without updates, so that is no worse than a missing one.
+  if (bytes === null || bytes.byteLength === 0) return [];
   const updates = [0, SLOT_BYTES].flatMap((at) => decodeSlot(bytes.subarray(at, at + SLOT_BYTES)) ?? []);
   if (updates.length === 0)
     throw new StorageError('corrupt_note', `${path} is corrupt: both slots are damaged`, { path });
