@@ -1,7 +1,9 @@
+import type { Context } from 'hono';
 import { describe, expect, it } from 'vitest';
 
 import { notLeader } from '../../testing/fake-node.ts';
 import { setUp } from '../../testing/http-api.ts';
+import { requireUnchangedPath } from './key-path.ts';
 
 describe('a key with slashes in a path', () => {
   it.each(['users/ann', '/a//b/', 'cas/append/x', 'a%2Fb/%FF%0A', 'a/b%2Fcas'])('may be %s', async (key) => {
@@ -26,12 +28,20 @@ describe('a key with slashes in a path', () => {
     expect(body['error']).toMatch(/allows POST, not PUT.*%2F/);
   });
 
-  it.each(['a\\b', 'a/b/../c', 'a/%2e/b', 'a/.?x'])(
+  it.each(['a\\b', 'a/b/../c', 'a/%2e/b', 'a/.?x', 'm/../x', './x', 'm/%2E%2e/x', '../leases/1', 'm/..'])(
     'is not %s, which would name another key',
     async (key) => {
       const url = `/v1/kv/${key}`;
       const response = await setUp().app.request(url, { method: 'DELETE' }, { incoming: { url } });
       expect(response.status).toBe(400);
+    },
+  );
+
+  it.each(['/v1/kv/a..b', '/v1/kv/...', '/v1/kv/m%2F..%2Fx', '/./v1/kv/x', '/v1/./kv/x', '/v1/kv/x?y=/../'])(
+    'is not changed in %s, so the request is not refused',
+    (url) => {
+      const context = { env: { incoming: { url } } } as Context;
+      expect(() => requireUnchangedPath(context)).not.toThrow();
     },
   );
 

@@ -7,17 +7,23 @@ export const KEY_ROUTE = '/v1/kv/{key}';
 
 /** A last segment that names an operation is never part of the key, or a wrong method would write another key. */
 const KEY_PATH = /^\/v1\/kv\/.+?(\/(?:append|cas|increment))?$/s;
-/** URL parsers turn a backslash into a slash, and remove the segments `.` and `..`. */
-const NORMALIZED = /^[^?]*(?:\\|\/(?:\.|%2e){1,2}(?:[/?]|$))/i;
+/**
+ * URL parsers turn a backslash into a slash, and remove the segments `.` and `..`. The first two segments, such as `/v1/kv`,
+ * hold no text of a user.
+ */
+const NORMALIZED = /^(?:https?:\/\/[^/]*)?\/[^/?]*\/[^?]*(?:\\|\/(?:\.|%2e){1,2}(?:[/?]|$))/i;
 
 /** The route of a request whose key spans several segments; undefined if its path names no key. */
-export function keyRouteOf({ env, req }: Context): string | undefined {
+export function keyRouteOf({ req }: Context): string | undefined {
   const match = KEY_PATH.exec(req.path);
-  if (match === null) return undefined;
+  return match === null ? undefined : KEY_ROUTE + (match[1] ?? '');
+}
+
+/** Refuses a request whose key or name was changed by the parsing of its URL, because it would act on another one. */
+export function requireUnchangedPath({ env }: Context): void {
   if (NORMALIZED.test((env as Partial<HttpBindings> | undefined)?.incoming?.url ?? ''))
     throw new HttpError(
       'invalid_request',
-      'the key has a backslash or a segment . or ..; write its slashes as %2F and its backslashes as %5C',
+      'the key or name in the path has a backslash or a segment . or ..; write its slashes as %2F and its backslashes as %5C',
     );
-  return KEY_ROUTE + (match[1] ?? '');
 }

@@ -4,7 +4,7 @@ import type { Context } from 'hono';
 import { ApiError } from '../shared/api-error.ts';
 import { asHttpError, HttpError, statusOf, type HttpErrorCode } from './http-error.ts';
 import { warnOfIgnoredQuery } from './ignored-query.ts';
-import { KEY_ROUTE, keyRouteOf } from './key-path.ts';
+import { KEY_ROUTE, keyRouteOf, requireUnchangedPath } from './key-path.ts';
 import { errorBody } from './schemas.ts';
 
 export type Handler = (context: Context) => Response | Promise<Response>;
@@ -41,10 +41,12 @@ export class Router {
       ...config,
       responses: { ...errorAnswers(errors), ...config.responses },
     });
-    const handle: Handler = (context) =>
-      context.req.url.includes('?')
+    const handle: Handler = (context) => {
+      requireUnchangedPath(context);
+      return context.req.url.includes('?')
         ? warnOfIgnoredQuery(config, context, handler(context))
         : handler(context);
+    };
     this.app.on(config.method.toUpperCase(), honoPath(config.path), handle);
     const handlers = this.#handlers.get(config.path) ?? new Map<string, Handler>();
     handlers.set(config.method.toUpperCase(), handle);
@@ -57,6 +59,7 @@ export class Router {
     for (const path of this.#handlers.keys())
       this.app.all(honoPath(path), (context) => this.#notAllowed(path, context));
     this.app.notFound((context) => {
+      requireUnchangedPath(context);
       const { path, method } = context.req;
       // Keys with slashes are matched last, so that they cost other requests nothing.
       const route = keyRouteOf(context);
