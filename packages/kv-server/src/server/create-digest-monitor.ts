@@ -1,6 +1,7 @@
 import { DigestMonitor } from '@seaworthy/replica/internal';
 
 import type { Scheduler } from '../admission/bulk-throttle.ts';
+import { yieldToWrites } from '../admission/yield-to-writes.ts';
 import type { NodeMonitor } from '../health/node-monitor.ts';
 import { encodeCheckpoint } from '../machine/entries/checkpoint.ts';
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
@@ -18,7 +19,7 @@ export function createDigestMonitor(
   const digests = new DigestMonitor({
     clock,
     intervalMs: compareEveryMs,
-    scheduler,
+    scheduler: yieldToWrites(scheduler, clock, () => stateMachine.lastIndex),
     checkpoint: () => encodeCheckpoint(stateMachine.level),
     // Another release may hash the same state in another way.
     capture: () => ({ version: `${VERSION} ${NEWEST_LEVEL}`, value: stateMachine.hashing() }),
