@@ -14,6 +14,21 @@ function plantedBug(id: string): Bug {
 /** Bugs that the simulator found in the server and its libraries. */
 export const PRODUCT_REGRESSIONS: readonly Regression[] = [
   {
+    id: 'every-candidacy-is-short',
+    what: 'after a crash of the leader, distant members interrupt each other’s elections for ever',
+    edits: [
+      {
+        file: 'core/src/raft/patience.ts',
+        find: 'const { electionTicks } = this.#config;\n    if (',
+        replace:
+          'const { electionTicks } = this.#config;\n    if (this.#hasLostLeader) return this.silenceTicks;\n    if (',
+      },
+    ],
+    testFile: 'chaos/src/seaworthy/simulation/site/site-trial.heavy.test.ts',
+    test: 'passes within the bounds of the manual',
+    failure: 'a failover after the leader crashed took more than',
+  },
+  {
     id: 'waiting-node-knows-no-peer',
     what: 'a node that waits for a program to add it accepts no message',
     edits: [

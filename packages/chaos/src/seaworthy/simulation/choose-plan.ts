@@ -5,26 +5,31 @@ import { chooseTransactionLoad } from './choose-transactions.ts';
 import { chooseEpisodePlan, hasEpisodes } from './episodes/choose-episode-plan.ts';
 import { chooseFeaturePlan } from './features/choose-features.ts';
 import type { Plan } from './plan.ts';
+import { withAnySite, withNearSite } from './site/choose-site.ts';
 import { chooseSlowClientsPlan, hasSlowClients } from './slow-clients/choose-slow-clients.ts';
 
-/** Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`, `slowClients`, episodes or an `accessLoad`. */
+/**
+ * Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`, `slowClients`,
+ * episodes or an `accessLoad`. A plan whose `faults` are given gets no `site` and no `transactionLoad`.
+ */
 export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
-  if (Object.keys(overrides).length === 0) {
-    const featurePlan = chooseFeaturePlan(seed);
-    if (featurePlan !== null) return featurePlan;
-    if (hasSlowClients(seed)) return chooseSlowClientsPlan(seed);
-    if (hasEpisodes(seed)) return chooseEpisodePlan(seed);
-    if (hasAccessLoad(seed)) return chooseAccessPlan(seed);
-  }
-  const transactionLoad = overrides.faults === undefined ? chooseTransactionLoad(seed) : undefined;
-  return {
-    ...chooseOrdinaryPlan(seed, overrides),
-    ...(transactionLoad && { transactionLoad }),
-    ...overrides,
-  };
+  const special = Object.keys(overrides).length === 0 ? chooseSpecialPlan(seed) : null;
+  if (special !== null) return withNearSite(special);
+  const plan = chooseOrdinaryPlan(seed, overrides);
+  if (overrides.faults !== undefined) return plan;
+  const transactionLoad = chooseTransactionLoad(seed);
+  return { ...withAnySite(plan, overrides), ...(transactionLoad && { transactionLoad }), ...overrides };
 }
 
-/** Draws a plan without `features`, `slowClients`, episodes, `accessLoad` and `transactionLoad`. */
+function chooseSpecialPlan(seed: number): Plan | null {
+  const featurePlan = chooseFeaturePlan(seed);
+  if (featurePlan !== null) return featurePlan;
+  if (hasSlowClients(seed)) return chooseSlowClientsPlan(seed);
+  if (hasEpisodes(seed)) return chooseEpisodePlan(seed);
+  return hasAccessLoad(seed) ? chooseAccessPlan(seed) : null;
+}
+
+/** Draws a plan without `features`, `slowClients`, episodes, `accessLoad`, `transactionLoad` and `site`. */
 export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
   // The general plan has no `limits` of its own: they are drawn by `chooseLoads` or given, and so are the store's.
   return chooseClusterPlan(seed, overrides, chooseLoads) as Plan;

@@ -24,6 +24,7 @@ export function shrink(failure: RunResult, run: TryPlan, options: ShrinkOptions 
       await simplifySlowClients(search);
       await simplifyAccessLoad(search);
       await simplifyLoads(search);
+      await simplifySite(search);
     },
   });
 }
@@ -82,4 +83,13 @@ async function simplifyLoads(search: ShrinkSearch<Plan>): Promise<void> {
   for (const clients of [0, 1, 2, 3])
     if (transactionLoad !== undefined && clients < transactionLoad.clients)
       if (await search.stillFails({ transactionLoad: { ...transactionLoad, clients } })) break;
+}
+
+/** Shows whether the failure needs the distance, the slow disks, or neither. */
+async function simplifySite(search: ShrinkSearch<Plan>): Promise<void> {
+  for (const quick of [{ regions: 1, roundTripMs: 0 }, { syncMs: 1 }]) {
+    const { site } = search.plan;
+    if (site === undefined || site.syncMs < (quick.syncMs ?? 0)) continue;
+    await search.stillFails({ site: { ...site, ...quick } });
+  }
 }

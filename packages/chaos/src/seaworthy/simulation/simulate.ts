@@ -9,6 +9,7 @@ import type { ClusterRunResult } from '../../simulator/engine/plan.ts';
 import { SafetyChecker } from '../../simulator/engine/safety/safety-checker.ts';
 import { finish, type FinalStep } from '../../simulator/engine/world/finish.ts';
 import { play, type SimulatedLoad } from '../../simulator/engine/world/play.ts';
+import { TraceHash } from '../../simulator/engine/world/trace-hash.ts';
 import type { GivenChecker } from '../../simulator/engine/world/world.ts';
 import { simulate as simulateMachine } from '../../simulator/machine/simulate.ts';
 import type { SimulationOptions, SimulationSummary } from '../../simulator/machine/types.ts';
@@ -19,6 +20,7 @@ import { FeatureRun } from './features/feature-run.ts';
 import { installInstantScrypt } from './instant-scrypt.ts';
 import type { Plan, RunResult } from './plan.ts';
 import { playQuietPhase } from './quiet/quiet-phase.ts';
+import { playSiteTrial } from './site/site-trial.ts';
 import { SlowClientsRun } from './slow-clients/slow-clients-run.ts';
 import { StoreWorld } from './store-world.ts';
 
@@ -53,8 +55,27 @@ export function simulate(
 async function simulatePlan(plan: Plan, options: SimulateOptions): Promise<RunResult> {
   const { watch = new SafetyChecker(), trace, onProgress } = options;
   const world = new StoreWorld({ plan, checker: watch, trace, onProgress });
-  const result = await playLoad(world);
-  return { ...result, exercised: { ...world.exercised } };
+  const result = { ...(await playLoad(world)), exercised: { ...world.exercised } };
+  if (plan.site === undefined || result.violation !== null) return result;
+  return withTrial(result, await playSiteTrial(plan, plan.site, { trace, onProgress }));
+}
+
+/** The trial's elections and snapshots are not counted, or no run could ever be found to have exercised nothing. */
+function withTrial(run: RunResult, trial: ClusterRunResult): RunResult {
+  const { violation } = trial;
+  const traces = new TraceHash();
+  for (const { traceHash } of [run, trial]) traces.add(traceHash);
+  return {
+    ...run,
+    ...(violation !== null && {
+      verdict: 'invalid',
+      reason: null,
+      violation: { ...violation, atMs: run.virtualMs + violation.atMs },
+    }),
+    traceHash: traces.digest(),
+    steps: run.steps + trial.steps,
+    virtualMs: run.virtualMs + trial.virtualMs,
+  };
 }
 
 function playLoad(world: StoreWorld): Promise<ClusterRunResult<Plan>> {

@@ -60,6 +60,7 @@ export class StoreProgram implements Program<KvServer> {
       onWarning: ({ component, code, message }) => {
         if (code === 'diverged' || code === 'digest_failed') this.onDiverged(`${host} says that ${message}`);
         if (code === 'damage_found') this.onDamageFound(host, message);
+        if (code === 'slow_election') onWarning(`finds that ${message}`);
         if (component === 'server') onWarning(message);
       },
     });

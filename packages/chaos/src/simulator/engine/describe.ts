@@ -3,12 +3,14 @@ import type { ClusterPlan } from './plan.ts';
 
 /** Summarizes a plan in one line. `load` describes its clients. */
 export function describeCluster(
-  { size, spares, clients, durationMs, faults }: ClusterPlan,
+  { size, spares, clients, durationMs, faults, site }: ClusterPlan,
   load = count(clients, 'client'),
 ): string {
   const spare = spares === 0 ? '' : ` and ${spares} to be added`;
   const hurt = faults.length === 0 ? 'no faults' : count(faults.length, 'fault');
-  return `${count(size, 'node')}${spare}, ${load}, ${formatDuration(durationMs)}, ${hurt}`;
+  const place =
+    site === undefined ? '' : `, round trips of ${site.roundTripMs} ms, syncs of ${site.syncMs} ms`;
+  return `${count(size, 'node')}${spare}, ${load}, ${formatDuration(durationMs)}, ${hurt}${place}`;
 }
 
 /** One fault or event, in one line. */

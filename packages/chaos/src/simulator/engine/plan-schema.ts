@@ -105,6 +105,7 @@ export const clusterPlan = z.strictObject({
     duplication: chance,
     reordering: chance,
   }),
+  site: z.strictObject({ regions: node, roundTripMs: ms, syncMs: ms }).exactOptional(),
   electionTimeoutMs: z.number().min(10).max(60_000),
   heartbeatMs: z.number().min(1).max(60_000),
   snapshotEveryEntries: z.number().int().min(1),

@@ -13,6 +13,16 @@ export interface LinkQuality {
   readonly reordering: number;
 }
 
+/** Where a cluster runs. Unlike a fault, a site is never healed. Times are virtual milliseconds. */
+export interface Site {
+  /** The nodes are dealt to this many regions in turn. Only messages between two regions are delayed. */
+  readonly regions: number;
+  /** The longest round trip between two regions. */
+  readonly roundTripMs: number;
+  /** The longest time that a sync takes on a disk without a fault. */
+  readonly syncMs: number;
+}
+
 /**
  * The node that a fault hits: its number from 1, or the role that it has when the fault begins. `here`: the
  * node on which the fault's {@link Moment} occurred. `newcomers`: in a partition, the nodes that a pending
@@ -153,6 +163,8 @@ export interface ClusterPlan {
   readonly size: number;
   readonly spares: number;
   readonly link: LinkQuality;
+  /** Its delays come on top of those of `link`. Default: one region, and syncs of 0.2 to 1.2 ms. */
+  readonly site?: Site;
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
   readonly snapshotEveryEntries: number;

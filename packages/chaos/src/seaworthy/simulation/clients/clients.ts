@@ -11,6 +11,7 @@ import { EventLoop } from '../../../simulator/engine/world/event-loop.ts';
 import { ComputerClock, ProcessClock } from '../../../simulator/engine/world/node-clock.ts';
 import type { Load } from '../plan.ts';
 import { CLIENT_PORT } from '../store-program.ts';
+import { allowanceMs } from '../site/choose-site.ts';
 import type { StoreWorld } from '../store-world.ts';
 import { DirectClient, type Schedule } from './direct-client.ts';
 import { randomFor, KeysClients, type MakeProcess } from './keys-clients.ts';
@@ -57,6 +58,7 @@ export class Clients {
   readonly #keys: KeysClients | null;
   readonly #transactions: TransactionClients | null;
   readonly #retries: RetryCheck | null;
+  readonly #timeoutMs: number;
   #stopped = false;
   #open = 0;
 
@@ -65,7 +67,8 @@ export class Clients {
     this.#world = world;
     this.#recorder = recorder;
     this.#load = plan.load ?? USUAL_LOAD;
-    this.#retries = this.#load.checksRetries === true ? new RetryCheck(world, TIMEOUT_MS) : null;
+    this.#timeoutMs = TIMEOUT_MS + allowanceMs(plan.site);
+    this.#retries = this.#load.checksRetries === true ? new RetryCheck(world, this.#timeoutMs) : null;
     this.#cancelRandom = new SeededRandom(plan.seed ^ 0x1ea);
     const { operationsPerKey, pipeline } = this.#load;
     this.#workload = new KvWorkload({ seed: plan.seed, keys: plan.keys, operationsPerKey });
@@ -106,10 +109,10 @@ export class Clients {
         process: number,
         nodes: this.#addresses(),
         routing: 'follow',
-        timeoutMs: TIMEOUT_MS,
+        timeoutMs: this.#timeoutMs,
       });
     for (const process of this.#processes) this.#next(process);
-    const context = { nodes: this.#addresses(), routing: 'follow', timeoutMs: TIMEOUT_MS } as const;
+    const context = { nodes: this.#addresses(), routing: 'follow', timeoutMs: this.#timeoutMs } as const;
     this.#keys?.start(context);
     this.#transactions?.start(context);
   }
@@ -193,7 +196,7 @@ export class Clients {
     const node = nodes[number % world.plan.size];
     if (node === undefined) throw new RangeError(`there is no node for process ${number}`);
     const later: Schedule = (delayMs, run) => scheduler.schedule(delayMs, run);
-    return [new DirectClient(world.senderTo(node), later, TIMEOUT_MS), loop];
+    return [new DirectClient(world.senderTo(node), later, this.#timeoutMs), loop];
   }
 
   #makeLibraryClient(number: number, random?: SeededRandom): readonly [LibraryClient, EventLoop] {

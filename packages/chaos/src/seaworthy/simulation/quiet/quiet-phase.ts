@@ -18,7 +18,7 @@ import { changesOf } from '../../system/wire-calls.ts';
 import type { QuietWork } from '../plan.ts';
 import type { StoreNode } from '../store-program.ts';
 import type { StoreWorld } from '../store-world.ts';
-import { ANSWER_MS, answerDuringPauseMs, eventMs, leaseMs, sessionMs } from './time-limits.ts';
+import { answerDuringPauseMs, answerMs, eventMs, leaseMs, sessionMs } from './time-limits.ts';
 
 const PREFIX = 'quiet/';
 /** Long, so that no progress notification wakes a node. */
@@ -91,7 +91,8 @@ class QuietPhase {
         await this.#call(node, { op: 'put', key: Buffer.from(key), value: Buffer.from(key) });
         return;
       case 'lease':
-        return this.#expireLease(node, key, work.ttlMs);
+        // The lease must outlive the answer to its grant and the put that uses it.
+        return this.#expireLease(node, key, Math.max(work.ttlMs, Math.ceil(2 * answerMs(plan))));
       case 'session':
         return this.#expireSession(node, leader);
     }
@@ -127,11 +128,19 @@ class QuietPhase {
     const { sessionTtlMs } = this.#world.plan.limits ?? INITIAL_SETTINGS;
     await this.#call(node, { op: 'open-session' });
     const hasExpired = (): boolean => leader.process?.status(false)?.sessions === 0;
-    this.#demand(`the expiry of a session on ${leader.id}`, sessionMs(sessionTtlMs) + ANSWER_MS, hasExpired);
+    this.#demand(
+      `the expiry of a session on ${leader.id}`,
+      sessionMs(sessionTtlMs) + answerMs(this.#world.plan),
+      hasExpired,
+    );
     await this.#passDeadlines();
   }
 
-  async #call(node: StoreNode, request: Request, withinMs: number = ANSWER_MS): Promise<Answer | null> {
+  async #call(
+    node: StoreNode,
+    request: Request,
+    withinMs: number = answerMs(this.#world.plan),
+  ): Promise<Answer | null> {
     const world = this.#world;
     const replies: (Reply | null)[] = [];
     world.senderTo(node)(encodeCommand(request), (reply) => replies.push(reply));

@@ -11,6 +11,8 @@ const RETRY_MS = 50;
 export interface ConnectionsOptions {
   readonly scheduler: Scheduler;
   readonly delayMs: () => number;
+  /** What the distance between two processes adds to every delay. */
+  readonly distanceMs: (from: EventLoop, to: EventLoop) => number;
   /** Whether the link from one process to the other is cut. */
   readonly isCut: (from: EventLoop, to: EventLoop) => boolean;
 }
@@ -249,8 +251,10 @@ export class Connections {
   /** One direction of a connection: delivers in order, and holds data back while the link is cut. */
   #lane(from: EventLoop, to: EventLoop): (arrive: () => void) => void {
     const { scheduler, delayMs, isCut } = this.#options;
+    const distanceMs = this.#options.distanceMs(from, to);
     const queue: (() => void)[] = [];
-    let lastMs = 0;
+    // The first byte leaves after the round trip of TCP's handshake.
+    let lastMs = scheduler.nowMs + 3 * distanceMs;
     let stuck = 0;
     const again = (): void => {
       if (isCut(from, to)) scheduler.schedule(RETRY_MS, again);
@@ -262,7 +266,7 @@ export class Connections {
     };
     return (arrive) => {
       queue.push(arrive);
-      lastMs = Math.max(lastMs, scheduler.nowMs + delayMs());
+      lastMs = Math.max(lastMs, scheduler.nowMs + distanceMs + delayMs());
       scheduler.schedule(lastMs - scheduler.nowMs, next);
     };
   }

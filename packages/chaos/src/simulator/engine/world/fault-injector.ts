@@ -83,7 +83,7 @@ export class FaultInjector {
     this.#world.cuts.clear();
     this.#world.clientLoss = 0;
     network.heal();
-    network.setConditions({ minDelayMs: 0.5, maxDelayMs: 1, lossRate: 0, duplicateRate: 0, reorder: false });
+    this.#world.setLinks({ minDelayMs: 0.5, maxDelayMs: 1, lossRate: 0, duplicateRate: 0, reorder: false });
     for (const node of nodes) {
       node.computer.rate = 1;
       node.diskFactor = 1;

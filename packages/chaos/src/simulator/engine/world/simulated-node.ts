@@ -14,6 +14,7 @@ import { ComputerClock, ProcessClock } from './node-clock.ts';
 import { PausableTransport } from './pausable-transport.ts';
 import type { ProcessContext, Program, SimulatedProcess } from './program.ts';
 import type { Scheduler } from './scheduler.ts';
+import { syncDelayMs } from './site.ts';
 
 /** Small, so that a run of a minute goes through many of them. */
 const SEGMENT_BYTES = 32 * 1024;
@@ -478,7 +479,9 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     }
     const slow = operation === 'datasync' || operation === 'syncDirectory';
     if (!slow && this.diskFactor === 1) return Promise.resolve();
-    const usual = slow ? 0.2 + random.fraction() : OPERATION_MS;
-    return new Promise((resolve) => loop.schedule('disk', usual * this.diskFactor, resolve));
+    const delayMs = slow
+      ? syncDelayMs(plan.site, random.fraction(), this.diskFactor)
+      : OPERATION_MS * this.diskFactor;
+    return new Promise((resolve) => loop.schedule('disk', delayMs, resolve));
   }
 }

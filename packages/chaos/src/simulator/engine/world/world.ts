@@ -4,7 +4,7 @@
 import { nodeId, type NodeEvent, type NodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { MembershipError } from '@seaworthy/replica/internal';
-import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
+import { MemoryNetwork, type LinkConditions } from '@seaworthy/transport-ws/testing';
 
 import { CLUSTER_EXERCISED, zeroCounts, type Counts } from '../exercised.ts';
 import type { ClusterExercised, ClusterPlan, Observation, Target, Violation } from '../plan.ts';
@@ -18,6 +18,7 @@ import { describe, observe } from './observe.ts';
 import type { Program, SimulatedProcess } from './program.ts';
 import { yieldToNode, Scheduler, settlePromises } from './scheduler.ts';
 import { SimulatedNode, type SimulatedNodeOptions } from './simulated-node.ts';
+import { oneWayDelayMs } from './site.ts';
 import { findNode } from './targets.ts';
 import { TraceHash } from './trace-hash.ts';
 
@@ -159,34 +160,46 @@ export class World<
       schedule: (delayMs: number, run: () => void) => scheduler.schedule(delayMs, run),
       defer: (run: () => void) => scheduler.defer(run),
     };
-    const { link } = plan;
-    this.network = new MemoryNetwork({
-      clock,
-      random: new SeededRandom(this.random.uint32()),
-      conditions: {
-        minDelayMs: link.minDelayMs,
-        maxDelayMs: link.maxDelayMs,
-        lossRate: link.loss,
-        duplicateRate: link.duplication,
-        reorder: link.reordering > 0,
-      },
-    });
+    this.network = new MemoryNetwork({ clock, random: new SeededRandom(this.random.uint32()) });
     this.founders = hostsTo(plan.size);
     this.nodes = hostsTo(plan.size + plan.spares).map((host, position) =>
       this.#makeNode({ number: position + 1, host, launch: this.#launchOf(host) }),
     );
     // Spare nodes that join by the current release's commands run the current release.
     for (const node of this.nodes) node.isOldRelease = plan.isOld === true && node.launch !== null;
+    const { minDelayMs, maxDelayMs, loss, duplication, reordering } = plan.link;
+    this.setLinks({
+      minDelayMs,
+      maxDelayMs,
+      lossRate: loss,
+      duplicateRate: duplication,
+      reorder: reordering > 0,
+    });
   }
 
-  /** Partitions cut only links between nodes; clients reach every node. */
+  /** Gives all in-memory links these conditions, and adds the site's delay to those between two regions. */
+  setLinks(conditions: LinkConditions): void {
+    this.network.setConditions(conditions);
+    for (const from of this.nodes)
+      for (const to of this.nodes) {
+        const addedMs = oneWayDelayMs(this.plan.site, from, to);
+        if (addedMs === 0) continue;
+        this.network.setLink(from.host, to.host, {
+          minDelayMs: conditions.minDelayMs + addedMs,
+          maxDelayMs: conditions.maxDelayMs + addedMs,
+        });
+      }
+  }
+
+  /** Partitions and the site's delays affect only links between nodes; clients are near every node. */
   #connect(): Connections {
-    const hostOf = (loop: EventLoop): string | undefined =>
-      this.nodes.find((node) => node.loop === loop)?.host;
+    const nodeOf = (loop: EventLoop): SimulatedNode<Process> | undefined =>
+      this.nodes.find((node) => node.loop === loop);
     return new Connections({
       scheduler: this.scheduler,
       delayMs: () => this.clientDelayMs(),
-      isCut: (from, to) => this.cuts.size > 0 && this.cuts.has(`${hostOf(from)} ${hostOf(to)}`),
+      distanceMs: (from, to) => oneWayDelayMs(this.plan.site, nodeOf(from), nodeOf(to)),
+      isCut: (from, to) => this.cuts.size > 0 && this.cuts.has(`${nodeOf(from)?.host} ${nodeOf(to)?.host}`),
     });
   }
 

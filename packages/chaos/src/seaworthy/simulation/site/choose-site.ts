@@ -1,0 +1,55 @@
+import { SeededRandom } from '@seaworthy/core/testing';
+
+import type { Site } from '../../../simulator/engine/plan.ts';
+import type { Plan } from '../plan.ts';
+
+type Limits = Pick<Site, 'roundTripMs' | 'syncMs'>;
+
+/** The manual asks for an election timeout of at least this many round trips. */
+const ROUND_TRIPS_PER_TIMEOUT = 4;
+const QUICKEST: Limits = { roundTripMs: 0.2, syncMs: 0.1 };
+/** The limits of docs/operating/sizing.md. */
+const SLOWEST: Limits = { roundTripMs: 1_000, syncMs: 200 };
+/** The zones of one region, with cloud disks. */
+const NEAR: Limits = { roundTripMs: 10, syncMs: 5 };
+/** A run on a slow site has few operations and elections, so it seldom meets the bugs that need a rare order of events. */
+const SHARE_OF_SLOW_SITES = 1 / 3;
+
+/**
+ * Puts a plan on any site that the manual allows. Like an operator who follows the manual, it raises the election timeout
+ * to suit the site, and leaves the heartbeat alone. If the election timeout is given, it limits the distance instead.
+ */
+export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'electionTimeoutMs'>): Plan {
+  const allowedMs = (given.electionTimeoutMs ?? Infinity) / ROUND_TRIPS_PER_TIMEOUT;
+  const widest = new SeededRandom(plan.seed ^ 0xfa4).chance(SHARE_OF_SLOW_SITES) ? SLOWEST : NEAR;
+  const limits = { ...widest, roundTripMs: Math.min(widest.roundTripMs, allowedMs) };
+  const site = given.site ?? chooseSite(plan.seed, limits);
+  const neededMs = Math.ceil(ROUND_TRIPS_PER_TIMEOUT * site.roundTripMs);
+  const electionTimeoutMs = Math.max(plan.electionTimeoutMs, neededMs);
+  if (plan.limits === undefined) return { ...plan, site, electionTimeoutMs };
+  // No client could write if its session expired between being opened and being used.
+  const sessionTtlMs = Math.max(plan.limits.sessionTtlMs, allowanceMs(site));
+  return { ...plan, site, electionTimeoutMs, limits: { ...plan.limits, sessionTtlMs } };
+}
+
+/** What a call may take longer because of the site, if it needs a session and waits behind another write. */
+export function allowanceMs(site: Site | undefined): number {
+  return site === undefined ? 0 : Math.ceil(4 * (site.roundTripMs + site.syncMs));
+}
+
+/** For plans whose faults and events follow each other closely, and would miss each other on a slow site. */
+export function withNearSite(plan: Plan): Plan {
+  return { ...plan, site: chooseSite(plan.seed, NEAR) };
+}
+
+/** Uses its own random source, so that the rest of the plan is unaffected. */
+function chooseSite(seed: number, limits: Limits): Site {
+  const random = new SeededRandom(seed ^ 0x517e);
+  const draw = (name: keyof Limits): number => {
+    const most = limits[name];
+    // A logarithmic scale alone would seldom come near the limit, where the bugs are.
+    const least = random.pick([QUICKEST[name], QUICKEST[name], QUICKEST[name], most / 10, most / 10, most]);
+    return Math.min(most, Number((least * (most / least) ** random.fraction()).toPrecision(2)));
+  };
+  return { regions: random.pick([2, 3, 3, 20]), roundTripMs: draw('roundTripMs'), syncMs: draw('syncMs') };
+}
