@@ -5,7 +5,7 @@ import { median, round } from './numbers.mjs';
 import { Loader, loadMicros, serverMicros } from './load/loader.mjs';
 
 /** What makes the servers' code hot before anything is measured. */
-const WARM_UP = { mix: { put: 1 }, inFlight: 256, rounds: 1, warmupSeconds: 0 };
+const WARM_UP = { mix: { put: 1 }, inFlight: 256 };
 
 /**
  * Measures the shapes of a group on fresh clusters. The rounds of the systems alternate, so that whatever else the
@@ -13,10 +13,11 @@ const WARM_UP = { mix: { put: 1 }, inFlight: 256, rounds: 1, warmupSeconds: 0 };
  *
  * @param starters what starts each cluster in a directory.
  * @param options.basicStores more systems for the shapes of the set `basic`. One that fails is left out from then on.
+ * @param options.heats the loads that heat each cluster, each for `heatSeconds`. Then its `afterHeat` is called, if it has one.
  * @returns for every shape its name and, by system, the figures of {@link summarize}.
  */
 export async function measureGroup(starters, shapes, options) {
-  const { directory, heatSeconds, basicStores = [], onRow, onFailure } = options;
+  const { directory, heatSeconds, heats = [WARM_UP], basicStores = [], onRow, onFailure } = options;
   const folder = await mkdtemp(join(directory, 'group-'));
   const systems = [
     ...starters.map((start) => ({ start })),
@@ -37,9 +38,11 @@ export async function measureGroup(starters, shapes, options) {
       system.cluster = await system.start(folder);
       system.loader = await Loader.start(system.cluster);
     });
-    await inTurn(systems, ({ loader, heatFactor = 1 }) =>
-      loader.run({ ...WARM_UP, seconds: heatFactor * heatSeconds }),
-    );
+    await inTurn(systems, async ({ cluster, loader, heatFactor = 1 }) => {
+      for (const plan of heats)
+        await loader.run({ ...plan, rounds: 1, warmupSeconds: 0, seconds: heatFactor * heatSeconds });
+      cluster.afterHeat?.();
+    });
     for (const shape of shapes) {
       const basic = shape.sets?.includes('basic') ?? false;
       const chosen = systems.filter((each) =>

@@ -1,7 +1,7 @@
 // @ts-check
 // Seaworthy beside etcd where people run them: on a cloud disk, and across three regions. Measures puts and linearizable
 // gets with 1 and 64 in flight, the disk's writes for each put, and the time of a failover. The disk needs root on Linux.
-// npx nx run tools:bench sites [--only disk,regions] [--rounds 5] [--seconds 2] [--heat 5] [--kills 5]
+// npx nx run tools:bench sites [--only disk,regions] [--rounds 5] [--seconds 2] [--heat 3: for each load] [--kills 5]
 //   [--etcd PROGRAM] [--against DIRECTORY: another built checkout, as a third column] [--dir DIRECTORY]
 //   [--short: too briefly to measure, and without the disk where it cannot be limited]
 import { mkdtemp } from 'node:fs/promises';
@@ -24,7 +24,7 @@ import { withWorkplace } from '../workplace.mjs';
  * @typedef {ReturnType<typeof import('../measure-group.mjs').summarize>} Figures
  */
 
-const FULL = { rounds: 5, seconds: 2, heatSeconds: 5, warmupSeconds: 0.5, kills: 5 };
+const FULL = { rounds: 5, seconds: 2, heatSeconds: 3, warmupSeconds: 0.5, kills: 5 };
 /** Seaworthy's default. That of etcd is twice as long, which would decide the failover. */
 const ELECTION_TIMEOUT_MS = 500;
 const SHAPES = ['put', 'get'].flatMap((kind) =>
@@ -86,7 +86,11 @@ async function measureSites({ directory, etcd }) {
  * @param {string} directory
  */
 async function measureLoads(starters, directory) {
-  const rows = await measureGroup(starters, SHAPES, { ...lengths, directory });
+  const rows = await measureGroup(starters, SHAPES, {
+    ...lengths,
+    directory,
+    heats: SHAPES.map(({ plan }) => plan),
+  });
   const lines = rows.flatMap((row) =>
     Object.entries(/** @type {Record<string, Figures>} */ (row.systems)).map(([store, figures]) => ({
       load: row.shape,
@@ -112,6 +116,7 @@ async function measureFailovers(starters, directory) {
   const runs = [];
   for (const start of starters)
     runs.push({ cluster: await start(directory), times: /** @type {number[]} */ ([]) });
+  for (const { cluster } of runs) cluster.afterHeat?.();
   for (let kill = 0; kill < kills; kill++)
     for (const { cluster, times } of runs) times.push(await timeFailover(cluster));
   for (const { cluster } of runs) await cluster.stop();

@@ -9,15 +9,15 @@ import { connect, createServer } from 'node:net';
  * Listens on the loopback, and passes each connection on to `port`, half a round trip late in each direction.
  *
  * @param {number} port
- * @param {number} roundTripMs
+ * @param {() => number} roundTripMs
  * @returns {Promise<{ port: number, close: () => void }>}
  */
 export async function distantLink(port, roundTripMs) {
   const server = createServer({ noDelay: true }, (near) => {
     const far = connect({ host: '127.0.0.1', port, noDelay: true });
     // The kernel has accepted the connection at once, so the first bytes wait for the handshake's round trip.
-    passLate(near, far, roundTripMs / 2, performance.now() + roundTripMs);
-    passLate(far, near, roundTripMs / 2, 0);
+    passLate(near, far, roundTripMs, performance.now() + roundTripMs());
+    passLate(far, near, roundTripMs, 0);
   });
   await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   const address = /** @type {import('node:net').AddressInfo} */ (server.address());
@@ -27,10 +27,10 @@ export async function distantLink(port, roundTripMs) {
 /**
  * @param {Socket} from
  * @param {Socket} to
- * @param {number} delayMs
+ * @param {() => number} roundTripMs
  * @param {number} notBefore the time at which the first bytes may leave.
  */
-function passLate(from, to, delayMs, notBefore) {
+function passLate(from, to, roundTripMs, notBefore) {
   /** @type {{ dueAt: number, chunk: Buffer | null }[]} */
   const queue = [];
   const drain = () => {
@@ -44,7 +44,8 @@ function passLate(from, to, delayMs, notBefore) {
   };
   /** @param {Buffer | null} chunk null for the end. */
   const pass = (chunk) => {
-    if (queue.push({ dueAt: Math.max(performance.now(), notBefore) + delayMs, chunk }) === 1) drain();
+    const dueAt = Math.max(performance.now(), notBefore) + roundTripMs() / 2;
+    if (queue.push({ dueAt, chunk }) === 1) drain();
   };
   // An error is followed by 'close'.
   from.on('error', () => undefined);

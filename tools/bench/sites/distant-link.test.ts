@@ -10,7 +10,7 @@ const ROUND_TRIP_MS = 30;
 it('takes a round trip to connect and one for each answer, and passes the end on', async () => {
   const echo = createServer((socket) => socket.pipe(socket));
   await once(echo.listen(0, '127.0.0.1'), 'listening');
-  const link = await distantLink((echo.address() as AddressInfo).port, ROUND_TRIP_MS);
+  const link = await distantLink((echo.address() as AddressInfo).port, () => ROUND_TRIP_MS);
   onTestFinished(link.close);
   const socket = connect(link.port, '127.0.0.1');
 

@@ -1,5 +1,6 @@
 // @ts-check
-// A site is a place where people run a cluster. It wraps the function that starts a cluster, of either store.
+// A site is a place where people run a cluster. It wraps the function that starts a cluster, of either store. Its limits
+// begin with `afterHeat`: under them, a server would need minutes of requests until V8 has optimized its code.
 import { readFileSync } from 'node:fs';
 
 import { sum } from '../numbers.mjs';
@@ -20,6 +21,7 @@ const ROUND_TRIP_MS = 30;
  * @property {(position: number) => ChildProcess} restart
  * @property {() => Promise<void>} stop
  * @property {() => number} [diskWrites] the write requests so far, as the mean of the nodes.
+ * @property {() => void} [afterHeat]
  *
  * @typedef {(directory: string, options?: { advertise?: (port: number) => Promise<number> }) => Promise<Cluster>} Start
  * @typedef {{ title: string, place: (start: Start) => Start }} Site
@@ -37,13 +39,10 @@ function onCloudDisks(start) {
     const hierarchy = findHierarchy(readFileSync('/proc/mounts', 'utf8'));
     const device = diskOf(directory);
     const cluster = await start(directory);
-    const disks = cluster.processes.map(({ pid }) => {
-      const disk = new CloudDisk(hierarchy, device, WRITES_PER_SECOND);
-      disk.attach(pid);
-      return disk;
-    });
+    const disks = cluster.processes.map(() => new CloudDisk(hierarchy, device, WRITES_PER_SECOND));
     return {
       ...cluster,
+      afterHeat: () => disks.forEach((disk, position) => disk.attach(cluster.processes[position]?.pid)),
       diskWrites: () => sum(disks.map(({ writes }) => writes)) / disks.length,
       restart(position) {
         const child = cluster.restart(position);
@@ -63,15 +62,17 @@ function inRegions(start) {
   return async (directory) => {
     /** @type {{ close: () => void }[]} */
     const links = [];
+    let roundTripMs = 0;
     const cluster = await start(directory, {
       async advertise(port) {
-        const link = await distantLink(port, ROUND_TRIP_MS);
+        const link = await distantLink(port, () => roundTripMs);
         links.push(link);
         return link.port;
       },
     });
     return {
       ...cluster,
+      afterHeat: () => void (roundTripMs = ROUND_TRIP_MS),
       async stop() {
         await cluster.stop();
         for (const link of links) link.close();
