@@ -1,7 +1,7 @@
 // @ts-check
 // Seaworthy beside etcd where people run them: on a cloud disk, and across three regions. Measures puts and linearizable
 // gets with 1 and 64 in flight, the disk's writes for each put, and the time of a failover. The disk needs root on Linux.
-// npx nx run tools:bench sites [--only disk,regions] [--rounds 5] [--seconds 2] [--heat 3: for each load] [--kills 5]
+// npx nx run tools:bench sites [--only disk,regions] [--rounds 5] [--seconds 2] [--heat 2: for each load] [--kills 5]
 //   [--etcd PROGRAM] [--against DIRECTORY: another built checkout, as a third column] [--dir DIRECTORY]
 //   [--short: too briefly to measure, and without the disk where it cannot be limited]
 import { mkdtemp } from 'node:fs/promises';
@@ -24,16 +24,17 @@ import { withWorkplace } from '../workplace.mjs';
  * @typedef {ReturnType<typeof import('../measure-group.mjs').summarize>} Figures
  */
 
-const FULL = { rounds: 5, seconds: 2, heatSeconds: 3, warmupSeconds: 0.5, kills: 5 };
+const FULL = { rounds: 5, seconds: 2, heatSeconds: 2, warmupSeconds: 0.5, kills: 5 };
 /** Seaworthy's default. That of etcd is twice as long, which would decide the failover. */
 const ELECTION_TIMEOUT_MS = 500;
-const SHAPES = ['put', 'get'].flatMap((kind) =>
-  [1, 64].map((inFlight) => ({
-    name: `${kind}, ${inFlight} in flight`,
-    without: [],
-    plan: { mix: { [kind]: 1 }, inFlight, keys: 1000, connections: 1 },
-  })),
-);
+const SHAPES = [
+  shape('put', 1),
+  shape('put', 64),
+  // One client sends its calls together. Separate clients leave it to the servers to gather them.
+  shape('put', 64, 64),
+  shape('get', 1),
+  shape('get', 64),
+];
 
 const { values: flags } = parseArgs({
   options: {
@@ -126,4 +127,16 @@ async function measureFailovers(starters, directory) {
       return { 'leader killed': cluster.name, 'first put after ms': median, least: min, most: max };
     }),
   );
+}
+
+/**
+ * @param {'put' | 'get'} kind
+ * @param {number} inFlight
+ */
+function shape(kind, inFlight, connections = 1) {
+  return {
+    name: `${kind}, ${inFlight} in flight${connections > 1 ? ` on ${connections} connections` : ''}`,
+    without: [],
+    plan: { mix: { [kind]: 1 }, inFlight, connections, keys: 1000 },
+  };
 }
