@@ -53,6 +53,11 @@ export interface StorageOptions {
   readonly preallocateBytes?: number;
   /** Default: the clock of this machine. Tells when to ask a full disk for space again. */
   readonly clock?: Clock;
+  /**
+   * @internal Whether a sync on a slow disk may wait a moment for more entries. Default false, because a write then
+   * needs a timer, and a program's tests may await one without advancing their clock.
+   */
+  readonly delaysCommits?: boolean;
   /** Default `group`. With `none`, a power cut may lose and damage anything. */
   readonly sync?: SyncMode;
   /**
@@ -159,6 +164,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       segmentsAhead: Math.ceil((options.preallocateBytes ?? segmentBytes) / segmentBytes),
       clock,
       syncEach: sync === 'each',
+      delaysCommits: sync === 'group' && options.delaysCommits === true,
       onSync: (ms) => options.onSync?.('log', ms),
       onWarning,
       repair: repair ? { newestSnapshot: () => snapshotStore.newestIndex() } : null,

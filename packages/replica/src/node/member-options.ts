@@ -81,6 +81,8 @@ export interface MemberOptions extends EngineOptions {
   readonly random: Random;
   readonly fileSystem?: FileSystem;
   readonly onSync?: NonNullable<StorageOptions['onSync']>;
+  /** @internal See `StorageOptions`. */
+  readonly delaysCommits?: boolean;
   readonly openStorage?: () => Promise<OpenStorage>;
   readonly createTransport?: (hooks: PeerHooks | null) => Transport;
   readonly onWarning: (warning: Warning) => void;

@@ -28,7 +28,7 @@ export async function openDirectory(options: MemberOptions, hasOthers: boolean):
 export async function openFiles(options: MemberOptions, repair: boolean): Promise<Storage> {
   const { dataDirectory, clusterId, id, random, clock } = options;
   return await openStorage({
-    ...given(options, [...LOG_OPTIONS, 'fileSystem', 'onSync']),
+    ...given(options, [...LOG_OPTIONS, 'fileSystem', 'onSync', 'delaysCommits']),
     directory: dataDirectory,
     clusterId,
     nodeId: id,

@@ -9,6 +9,7 @@ import {
 } from '@seaworthy/core';
 
 import { ioError, StorageError } from '../errors.ts';
+import { CommitDelay } from './commit-delay.ts';
 import { LogOutline } from './outline.ts';
 import { recoverLog } from './recover.ts';
 import type { Wal, WalContext } from './wal.ts';
@@ -34,6 +35,7 @@ interface OpenLog {
  */
 export class FileLogStore implements LogStore {
   readonly #context: WalContext;
+  readonly #delay: CommitDelay | null;
   /** Resolves when the load is over, without its entries: they would stay in memory as long as the store. */
   #loading: Promise<void> | null = null;
   #open: OpenLog | null = null;
@@ -47,6 +49,7 @@ export class FileLogStore implements LogStore {
 
   constructor(context: WalContext) {
     this.#context = context;
+    this.#delay = context.delaysCommits ? new CommitDelay(context.clock) : null;
   }
 
   /** Reads and verifies everything that is stored; of entries up to `omitThrough`, none is put into memory. */
@@ -90,6 +93,7 @@ export class FileLogStore implements LogStore {
     return this.#enqueue(
       (outline) => outline.append(write.hardState, write.entries),
       (wal) => wal.addWrite(write),
+      write,
     );
   }
 
@@ -159,7 +163,11 @@ export class FileLogStore implements LogStore {
     return this.#open ?? this.#invalid('load() comes before anything else');
   }
 
-  #enqueue(check: (outline: LogOutline) => string | null, add: (wal: Wal) => Promise<void>): Promise<void> {
+  #enqueue(
+    check: (outline: LogOutline) => string | null,
+    add: (wal: Wal) => Promise<void>,
+    write: LogWrite | null = null,
+  ): Promise<void> {
     const open = this.#atWork();
     if (open instanceof StorageError) return Promise.reject(open);
     const { wal, outline } = open;
@@ -167,6 +175,7 @@ export class FileLogStore implements LogStore {
     if (wrong !== null) return this.#refuse(`expected ${wrong}`);
     return new Promise<void>((resolve, reject) => {
       this.#waiting.push({ add, resolve, reject });
+      this.#delay?.add(write);
       this.#committing ??= this.#commitAll(wal);
     });
   }
@@ -183,6 +192,9 @@ export class FileLogStore implements LogStore {
     // Lets the caller finish its turn, so that all it has to say goes into the first write.
     await Promise.resolve();
     while (this.#waiting.length > 0) {
+      const others = this.#delay?.wait(wal.syncMs);
+      if (others) await others;
+      this.#delay?.syncBegins();
       const batch = this.#waiting.splice(0, this.#context.syncEach ? 1 : this.#waiting.length);
       await this.#commit(wal, batch);
     }
@@ -204,6 +216,7 @@ export class FileLogStore implements LogStore {
       for (const call of [...batch, ...rest]) call.reject(error);
       return;
     }
+    this.#delay?.syncEnded();
     for (const call of batch) call.resolve();
     this.#removeDead(wal);
   }

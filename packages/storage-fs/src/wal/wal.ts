@@ -39,6 +39,8 @@ export interface WalContext {
   readonly segmentsAhead: number;
   /** Whether every call has a sync of its own. */
   readonly syncEach: boolean;
+  /** Whether a sync on a slow disk may wait for more entries; see `commit-delay.ts`. */
+  readonly delaysCommits: boolean;
   readonly onWarning: WarningListener;
   /** How a damaged log is gone on with; null where it is not. */
   readonly repair: LogRepair | null;
