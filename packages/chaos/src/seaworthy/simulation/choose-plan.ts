@@ -10,7 +10,7 @@ import { chooseSlowClientsPlan, hasSlowClients } from './slow-clients/choose-slo
 
 /**
  * Draws everything about a run from its seed. Without overrides, some seeds get plans with `features`, `slowClients`,
- * episodes or an `accessLoad`. A plan whose `faults` are given gets no `site` and no `transactionLoad`.
+ * episodes or an `accessLoad`. A plan whose `faults` are given gets no sites and no `transactionLoad`.
  */
 export function choosePlan(seed: number, overrides: Partial<Plan> = {}): Plan {
   const special = Object.keys(overrides).length === 0 ? chooseSpecialPlan(seed) : null;
@@ -29,7 +29,7 @@ function chooseSpecialPlan(seed: number): Plan | null {
   return hasAccessLoad(seed) ? chooseAccessPlan(seed) : null;
 }
 
-/** Draws a plan without `features`, `slowClients`, episodes, `accessLoad`, `transactionLoad` and `site`. */
+/** Draws a plan without `features`, `slowClients`, episodes, `accessLoad`, `transactionLoad` and sites. */
 export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
   // The general plan has no `limits` of its own: they are drawn by `chooseLoads` or given, and so are the store's.
   return chooseClusterPlan(seed, overrides, chooseLoads) as Plan;

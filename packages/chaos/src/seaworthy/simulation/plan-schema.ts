@@ -133,6 +133,7 @@ const plan = clusterPlan
     lostAnswers: periods.exactOptional(),
     hasAudits: z.boolean().exactOptional(),
     quietWork: z.array(quietWork).max(100_000).exactOptional(),
+    trialSite: clusterPlan.shape.site,
     keysLoad: keysLoad.exactOptional(),
     transactionLoad: transactionLoad.exactOptional(),
     features: features.exactOptional(),

@@ -1,7 +1,7 @@
 import type { Settings } from '@seaworthy/kv-server';
 import type { TransactionModel } from '@seaworthy/porcupine';
 
-import type { ClusterExercised, ClusterPlan, ClusterRunResult } from '../../simulator/engine/plan.ts';
+import type { ClusterExercised, ClusterPlan, ClusterRunResult, Site } from '../../simulator/engine/plan.ts';
 
 /** Server limits, small enough to be reached within a run. */
 export interface Limits {
@@ -168,6 +168,8 @@ export interface Plan extends ClusterPlan {
    * `slowClients` or `accessLoad`. Default: none.
    */
   readonly quietWork?: readonly QuietWork[];
+  /** After the run, a new cluster on this site must keep the manual's bounds for it. Default: there is no such trial. */
+  readonly trialSite?: Site;
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
   /** Default: no such transactions. */

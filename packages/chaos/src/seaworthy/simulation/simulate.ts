@@ -20,6 +20,7 @@ import { FeatureRun } from './features/feature-run.ts';
 import { installInstantScrypt } from './instant-scrypt.ts';
 import type { Plan, RunResult } from './plan.ts';
 import { playQuietPhase } from './quiet/quiet-phase.ts';
+import { tunedTo } from './site/choose-site.ts';
 import { playSiteTrial } from './site/site-trial.ts';
 import { SlowClientsRun } from './slow-clients/slow-clients-run.ts';
 import { StoreWorld } from './store-world.ts';
@@ -56,8 +57,9 @@ async function simulatePlan(plan: Plan, options: SimulateOptions): Promise<RunRe
   const { watch = new SafetyChecker(), trace, onProgress } = options;
   const world = new StoreWorld({ plan, checker: watch, trace, onProgress });
   const result = { ...(await playLoad(world)), exercised: { ...world.exercised } };
-  if (plan.site === undefined || result.violation !== null) return result;
-  return withTrial(result, await playSiteTrial(plan, plan.site, { trace, onProgress }));
+  const { trialSite } = plan;
+  if (trialSite === undefined || result.violation !== null) return result;
+  return withTrial(result, await playSiteTrial(tunedTo(trialSite, plan), trialSite, { trace, onProgress }));
 }
 
 /** The trial's elections and snapshots are not counted, or no run could ever be found to have exercised nothing. */

@@ -16,20 +16,26 @@ const NEAR: Limits = { roundTripMs: 10, syncMs: 5 };
 const SHARE_OF_SLOW_SITES = 1 / 3;
 
 /**
- * Puts a plan on any site that the manual allows. Like an operator who follows the manual, it raises the election timeout
- * to suit the site, and leaves the heartbeat alone. If the election timeout is given, it limits the distance instead.
+ * Draws a site for the trial from the manual's whole range, and lets some plans run there too. If the election timeout is
+ * given, it limits the distance of the run.
  */
 export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'electionTimeoutMs'>): Plan {
   const allowedMs = (given.electionTimeoutMs ?? Infinity) / ROUND_TRIPS_PER_TIMEOUT;
   const widest = new SeededRandom(plan.seed ^ 0xfa4).chance(SHARE_OF_SLOW_SITES) ? SLOWEST : NEAR;
   const limits = { ...widest, roundTripMs: Math.min(widest.roundTripMs, allowedMs) };
   const site = given.site ?? chooseSite(plan.seed, limits);
-  const neededMs = Math.ceil(ROUND_TRIPS_PER_TIMEOUT * site.roundTripMs);
-  const electionTimeoutMs = Math.max(plan.electionTimeoutMs, neededMs);
-  if (plan.limits === undefined) return { ...plan, site, electionTimeoutMs };
+  const trialSite = given.site ?? chooseSite(plan.seed, SLOWEST);
+  const placed = { ...tunedTo(site, plan), site, trialSite };
+  if (plan.limits === undefined) return placed;
   // No client could write if its session expired between being opened and being used.
   const sessionTtlMs = Math.max(plan.limits.sessionTtlMs, allowanceMs(site));
-  return { ...plan, site, electionTimeoutMs, limits: { ...plan.limits, sessionTtlMs } };
+  return { ...placed, limits: { ...plan.limits, sessionTtlMs } };
+}
+
+/** Like an operator who follows the manual, raises the election timeout to suit the site and leaves the heartbeat alone. */
+export function tunedTo(site: Site, plan: Plan): Plan {
+  const neededMs = Math.ceil(ROUND_TRIPS_PER_TIMEOUT * site.roundTripMs);
+  return { ...plan, electionTimeoutMs: Math.max(plan.electionTimeoutMs, neededMs) };
 }
 
 /** What a call may take longer because of the site, if it needs a session and waits behind another write. */
@@ -39,7 +45,7 @@ export function allowanceMs(site: Site | undefined): number {
 
 /** For plans whose faults and events follow each other closely, and would miss each other on a slow site. */
 export function withNearSite(plan: Plan): Plan {
-  return { ...plan, site: chooseSite(plan.seed, NEAR) };
+  return { ...plan, site: chooseSite(plan.seed, NEAR), trialSite: chooseSite(plan.seed, SLOWEST) };
 }
 
 /** Uses its own random source, so that the rest of the plan is unaffected. */

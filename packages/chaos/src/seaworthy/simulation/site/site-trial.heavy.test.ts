@@ -11,11 +11,10 @@ const SLOW_DISKS: Site = { regions: 1, roundTripMs: 0, syncMs: 200 };
 async function trialOn(
   site: Site,
   electionTimeoutMs: number,
-  seed: number,
 ): Promise<Pick<ClusterRunResult, 'violation'> & { readonly trace: string }> {
   const timing = { size: 3, electionTimeoutMs, heartbeatMs: 100, leaseDrift: null };
   const lines: string[] = [];
-  const { violation } = await playSiteTrial({ ...choosePlan(seed), ...timing }, site, {
+  const { violation } = await playSiteTrial({ ...choosePlan(1), ...timing }, site, {
     trace: (line) => void lines.push(line),
   });
   return { violation, trace: lines.join('\n') };
@@ -26,13 +25,9 @@ describe('the trial of a site', () => {
     ['distant members', DISTANT],
     ['slow disks', SLOW_DISKS],
   ])('passes within the bounds of the manual with %s', async (_, site) => {
-    // A trial draws whether the leader crashes or is cut off.
-    for (let seed = 1, hasCrashed = false; !hasCrashed; seed++) {
-      const { violation, trace } = await trialOn(site, 2_000, seed);
-      if (violation !== null) expect.fail(violation.message);
-      expect(trace).toMatch(/a join took[^]*a catch-up by snapshot took[^]*a failover .* took/);
-      hasCrashed = trace.includes('after the leader crashed');
-    }
+    const { violation, trace } = await trialOn(site, 2_000);
+    if (violation !== null) expect.fail(violation.message);
+    expect(trace.match(/a (join|catch-up by snapshot|failover .*) took/g)).toHaveLength(4);
   });
 });
 
@@ -49,13 +44,13 @@ describe('a site', () => {
   });
 
   it('whose round trips exceed the election timeout still replaces its leader, and the log names the flag', async () => {
-    const { trace } = await trialOn({ ...DISTANT, roundTripMs: 300 }, 250, 1);
+    const { trace } = await trialOn({ ...DISTANT, roundTripMs: 300 }, 250);
     expect(trace).toContain('Raise --election-timeout-ms');
     expect(trace).toMatch(/a failover .* took/);
   });
 
-  it('is drawn for every seed, over the whole range of the manual', () => {
-    const sites = Array.from({ length: 300 }, (_, seed) => choosePlan(seed).site as Site);
+  it('is drawn for the trial of every seed, over the whole range of the manual', () => {
+    const sites = Array.from({ length: 300 }, (_, seed) => choosePlan(seed).trialSite as Site);
     const rangeOf = (values: number[]): number[] => [Math.min(...values), Math.max(...values)];
     expect(rangeOf(sites.map(({ roundTripMs }) => roundTripMs))).toEqual([expect.closeTo(0.2, 1), 1_000]);
     expect(rangeOf(sites.map(({ syncMs }) => syncMs))).toEqual([expect.closeTo(0.1, 1), 200]);

@@ -1,4 +1,4 @@
-// The trial of a site checks the property `site-bounds`: that a cluster on the plan's site takes in a new node, brings a
+// The trial of a site checks the property `site-bounds`: that a cluster on the plan's `trialSite` takes in a new node, brings a
 // follower up to date by a snapshot and replaces its leader, each within the time that the manual states.
 //
 // The trial has a new cluster of its own, because the faults of a plan may leave one that cannot spare its leader. It always
@@ -52,7 +52,7 @@ export function playSiteTrial(plan: Plan, site: Site, observers: Observers = {})
     faults: [],
   };
   const world = new StoreWorld({ plan: trial, checker: new SafetyChecker(), ...observers });
-  world.note('the trial of the site begins, with a new cluster');
+  world.note(`a new cluster begins the trial of the site ${JSON.stringify(site)}`);
   return play(world, new SiteTrial(world, { ...site, electionTimeoutMs }));
 }
 
@@ -76,12 +76,18 @@ class SiteTrial implements SimulatedLoad {
       this.#world.senderTo(leader)(encodeCommand({ op: 'put', key: KEY, value: KEY }), (reply) => {
         if (reply?.ok === true) this.#writtenMs = Math.max(this.#writtenMs, sentMs);
       });
-    scheduler.schedule(WRITE_EVERY_MS, () => this.start());
+    // Four writes in each round trip keep the log growing, and more would only cost time.
+    scheduler.schedule(Math.max(WRITE_EVERY_MS, this.#timing.roundTripMs / 4), () => this.start());
   }
 
   async finish(faults: FaultInjector): Promise<void> {
     const world = this.#world;
-    const steps = [() => this.#join(faults), () => this.#catchUp(), () => this.#failOver(faults)];
+    const steps = [
+      () => this.#join(faults),
+      () => this.#catchUp(),
+      () => this.#failOver(faults, 'crashed'),
+      () => this.#failOver(faults, 'was cut off'),
+    ];
     for (const step of steps) {
       await this.#settle();
       if (world.violation !== null) return;
@@ -89,7 +95,6 @@ class SiteTrial implements SimulatedLoad {
     }
     if (world.violation !== null) return;
     this.close();
-    faults.healAll();
     await converge(world, () => faults.whyUnsettled());
   }
 
@@ -135,18 +140,18 @@ class SiteTrial implements SimulatedLoad {
   }
 
   /** Followers notice a dead process by its broken connections, and a leader that is cut off only by its silence. */
-  async #failOver(faults: FaultInjector): Promise<void> {
+  async #failOver(faults: FaultInjector, how: 'crashed' | 'was cut off'): Promise<void> {
     const world = this.#world;
-    const isCrash = world.random.chance(0.7);
     const lasting = { atMs: 0, forMs: 10 * PREPARATION_MS };
     faults.schedule([
-      isCrash
+      how === 'crashed'
         ? { type: 'crash', ...lasting, nodes: ['leader'], survival: 1 }
         : { type: 'partition', ...lasting, isolate: ['leader'], direction: 'both' },
     ]);
     const lostMs = world.scheduler.nowMs;
-    const what = `a failover after the leader ${isCrash ? 'crashed' : 'was cut off'}`;
+    const what = `a failover after the leader ${how}`;
     await this.#demand(what, failoverMs(this.#timing), () => this.#writtenMs > lostMs);
+    faults.healAll();
   }
 
   /** Waits until a new write is acknowledged and every node that runs has applied it. */
