@@ -11,13 +11,14 @@ import { PROCESS_GAUGES, type MemoryGauges } from '../util/memory-gauges.ts';
  * - `activeShare`: up to this use, clients that read may exceed that limit a little.
  * - `answersShare`: long answers are refused while more than this is in use beside the store. A store that fills the
  *   memory by itself can thus still be read.
+ * - `watchShare`: for compacted changes that watches have yet to read.
  * - `isCritical`: writes enter the log one batch at a time, and answers and backups that keep old values end.
  */
 // prettier-ignore
 export const LEVELS = {
-  normal:    { from: 0,    unsentShare: 1 / 8,  ampleShare: 2 / 5, activeShare: 3 / 5, answersShare: Infinity, isCritical: false },
-  short:     { from: 0.75, unsentShare: 1 / 32, ampleShare: 1 / 4, activeShare: 2 / 5, answersShare: 1 / 2,    isCritical: false },
-  exhausted: { from: 0.9,  unsentShare: 1 / 32, ampleShare: 0,     activeShare: 1 / 4, answersShare: 1 / 4,    isCritical: true },
+  normal:    { from: 0,    unsentShare: 1 / 8,  ampleShare: 2 / 5, activeShare: 3 / 5, answersShare: Infinity, watchShare: 1 / 4,  isCritical: false },
+  short:     { from: 0.75, unsentShare: 1 / 32, ampleShare: 1 / 4, activeShare: 2 / 5, answersShare: 1 / 2,    watchShare: 1 / 16, isCritical: false },
+  exhausted: { from: 0.9,  unsentShare: 1 / 32, ampleShare: 0,     activeShare: 1 / 4, answersShare: 1 / 4,    watchShare: 0,      isCritical: true },
 } as const;
 
 interface MemorySample {

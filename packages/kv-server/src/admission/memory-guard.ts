@@ -18,6 +18,7 @@ const LONG_ANSWER_BYTES = 65_536;
 const OVERDRAFT_BYTES = 16 * 1_048_576;
 /** Reservations leave the rest of the usable memory for other work. */
 const RESERVABLE_SHARE = 3 / 4;
+export const MAX_WATCH_HISTORY_BYTES: number = 512 * 1_048_576;
 const FEW_WAITING = 16;
 /**
  * The free memory that each object of a kind needs, for what it may take at once, such as the buffers of TLS or the
@@ -68,6 +69,12 @@ export class MemoryGuard {
   /** The usable memory that is not in use. */
   get spareBytes(): number {
     return this.#headroom.usableBytes - this.#headroom.usedBytes;
+  }
+
+  /** The memory for compacted changes that watches have yet to read. */
+  get watchHistoryBytes(): number {
+    const { sample, usableBytes } = this.#headroom;
+    return Math.min(MAX_WATCH_HISTORY_BYTES, usableBytes * sample.level.watchShare);
   }
 
   /** Whether memory is exhausted, and not by the store alone. */

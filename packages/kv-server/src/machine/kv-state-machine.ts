@@ -246,7 +246,7 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return readSnapshot(chunks, this.#secret, this.#layout.spareBytes).then((restored) => {
-      restored.store.onForget = this.#store.onForget;
+      restored.store.watchHold = this.#store.watchHold;
       this.#store = restored.store;
       this.#leases = restored.leases;
       this.#transactions = new Transactions(restored.store, restored.leases);

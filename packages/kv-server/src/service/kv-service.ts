@@ -69,7 +69,8 @@ export class KvService extends DeprecatedMethods {
   readonly startup = { recoveredAt: null as number | null, hasHadLeader: false };
   readonly #options: KvServiceOptions;
   readonly #leaderTasks: LeaderTasks;
-  readonly #watchService: WatchService;
+  /** @internal */
+  readonly watchService: WatchService;
   /** @internal */
   readonly scans: ScanScheduler;
   /** @internal */
@@ -117,7 +118,7 @@ export class KvService extends DeprecatedMethods {
     });
     [this.privileges, this.#guard, this.#audit] = [privileges, privileges.guard, audit];
     // A leader applies what it commits, and steps down where it cannot reach a majority.
-    this.#watchService = new WatchService(options, this.#guard, this.#counters, (done) =>
+    this.watchService = new WatchService(options, this.#guard, this.#counters, this.memoryGuard, (done) =>
       this.#leads ? done(true) : this.#node?.read(({ ok }) => done(ok)),
     );
     this.#reads = new Reads(options, this.#guard, this.memoryGuard, this.#counters);
@@ -157,7 +158,7 @@ export class KvService extends DeprecatedMethods {
 
   /** Watches that are open. */
   get watching(): number {
-    return this.#watchService.watches.waiting;
+    return this.watchService.watches.waiting;
   }
 
   /** @internal The factor by which `--max-transaction-keys` raises the limits of etcd's requests. */
@@ -280,7 +281,7 @@ export class KvService extends DeprecatedMethods {
       const request = this.#readBody('watch', this.#request.body);
       if (request.op === 'watch') {
         const audited = isAudited ? this.#audit.followWatch(caller, encoded, onChanges) : onChanges;
-        return this.#watchService.open(request.watch, encoded, audited, context);
+        return this.watchService.open(request.watch, encoded, audited, context);
       }
       if (request.op === 'refused') this.#refuse(refuse, request.refusal);
     }
@@ -298,7 +299,7 @@ export class KvService extends DeprecatedMethods {
     const { body: key, isSerializable } = this.#request;
     const request = this.#readBody(op, key, context.isWide);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
-    if (request.op === 'watch') return this.#watchService.poll(request.watch, encoded, respond, context);
+    if (request.op === 'watch') return this.watchService.poll(request.watch, encoded, respond, context);
     const { transaction, usesOrder } = request;
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
     if (op === 'txn') {
@@ -417,12 +418,12 @@ export class KvService extends DeprecatedMethods {
     this.#stopping = true;
     this.handoverGate.open();
     this.#stopTimers();
-    this.#watchService.watches.close();
+    this.watchService.watches.close();
   }
 
   #stopTimers(): void {
     this.#leaderTasks.stop();
-    this.#watchService.stopTimers();
+    this.watchService.stopTimers();
   }
 
   /** Resolves when no request is in flight. */
@@ -478,7 +479,7 @@ export class KvService extends DeprecatedMethods {
     this.#leads = role === 'leader';
     this.#leader = leader;
     this.startup.hasHadLeader ||= leader !== null;
-    this.#watchService.watches.follow(leader !== null);
+    this.watchService.watches.follow(leader !== null);
     this.#leaderTasks.stop();
     if (this.#leads) this.#leaderTasks.start(node);
     // Last, because the writes that were held back need the new leader's log time.

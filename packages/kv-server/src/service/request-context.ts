@@ -1,6 +1,7 @@
 import type { OutputGate } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/semaphore.ts';
 import type { Caller } from './auth/caller.ts';
+import type { WatchCursor } from './watch/history-holds.ts';
 
 /**
  * Who sends a request, and how its connection wants it handled. The service keeps the object while the request is open, so it must
@@ -25,6 +26,8 @@ export interface RequestContext {
   readonly isWide?: boolean;
   /** @internal The bytes that one revision may have in a watch now, if that is more than native clients take. */
   readonly maxRevisionBytes?: () => number;
+  /** @internal The place of a watch that the service may have accepted before this request. */
+  readonly cursor?: WatchCursor | undefined;
   /** Backpressure: delays a query or a watch until the client can take its answer. Default: never delays. */
   readonly whenWritable?: WhenWritable | undefined;
   /** @internal Admits the answer. Default: the account of the caller's connection. */
@@ -33,8 +36,6 @@ export interface RequestContext {
   readonly delaysGets?: boolean;
   /** @internal Whether the client no longer waits for the answer. A query that is still queued is then not run. */
   readonly isCancelled?: (() => boolean) | undefined;
-  /** @internal Receives the function that ends the wait of a long poll for changes. */
-  readonly onPoll?: ((end: () => void) => void) | undefined;
 }
 
 /** The context of the server's own requests. */

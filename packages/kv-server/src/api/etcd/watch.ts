@@ -2,6 +2,7 @@ import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworth
 import { owned } from '@seaworthy/core';
 
 import type { LimitRefusal } from '../../machine/refused.ts';
+import { WatchCursor } from '../../service/watch/history-holds.ts';
 import type { OpenWatch } from '../../service/watch/watches.ts';
 import { SharedFields } from '../grpc/message-type.ts';
 import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
@@ -142,15 +143,20 @@ export class WatchStream implements Incoming<WatchRequest> {
       retries: 0,
     };
     this.#watchers.set(id, watcher);
+    // A compaction may come while the watch waits for its turn to begin.
+    const cursor = new WatchCursor();
+    const start = startOf(watcher.request);
+    this.#store.service.watchService.watches.accept(cursor, start ?? this.#store.machine.revision + 1);
     this.#answers.add(
       this.#admit(watcher).then(
-        ({ revision }) => this.#begin.bind(this, watcher, revision),
-        (error: unknown) => this.#deny.bind(this, watcher, error),
+        ({ revision }) => this.#begin.bind(this, watcher, cursor, revision),
+        (error: unknown) => this.#deny.bind(this, watcher, cursor, error),
       ),
     );
   }
 
-  #deny(watcher: Watcher, error: unknown): void {
+  #deny(watcher: Watcher, cursor: WatchCursor, error: unknown): void {
+    cursor.close();
     if (this.#isOver) return;
     if (!(error instanceof GrpcError) || error.code === 'unavailable') return this.#outgoing.fail(error);
     if (this.#watchers.get(watcher.id) === watcher) this.#watchers.delete(watcher.id);
@@ -201,17 +207,18 @@ export class WatchStream implements Incoming<WatchRequest> {
     }
   }
 
-  #begin(watcher: Watcher, revision: number): void {
+  #begin(watcher: Watcher, cursor: WatchCursor, revision: number): void {
     const { request, id } = watcher;
+    // The watch takes over its hold within this call.
+    cursor.close();
     if (this.#isOver) return;
-    const start = Math.min(Number(request.start_revision), Number.MAX_SAFE_INTEGER);
-    watcher.since = start === 0 ? revision + 1 : Math.max(1, start - 1);
+    watcher.since = startOf(request) ?? revision + 1;
     const deliveredUpTo = Math.min(revision, watcher.since - 1);
     this.#outgoing.send({ header: this.#store.header(deliveredUpTo), watch_id: id, created: true });
-    if (this.#watchers.get(id) === watcher) this.#open(watcher);
+    if (this.#watchers.get(id) === watcher) this.#open(watcher, cursor);
   }
 
-  #open(watcher: Watcher): void {
+  #open(watcher: Watcher, cursor?: WatchCursor): void {
     const { request, range, since } = watcher;
     const only = request.skipsPuts ? 'deletes' : request.skipsDeletes ? 'puts' : 'all';
     const wanted = {
@@ -233,7 +240,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     };
     const { whenWritable, caller } = this.#admitted;
     const { retries } = watcher;
-    const context = { caller, whenWritable, maxRevisionBytes: revisionLimitOf(this.#store) };
+    const context = { caller, whenWritable, cursor, maxRevisionBytes: revisionLimitOf(this.#store) };
     watcher.open = this.#store.service.openWatch(encoded, onChanges, context);
     // The stream may have failed at the first answer, before there was a watch to end.
     if (this.#isOver) watcher.open?.end();
@@ -332,6 +339,12 @@ export class WatchStream implements Incoming<WatchRequest> {
     // As in etcd, the request is dropped while a watcher waits for a future revision.
     if (furthest <= newest) this.#outgoing.send({ header: this.#store.header(revision), watch_id: NO_ID });
   }
+}
+
+/** The first revision of a watch in this store's numbering; null for a watch from now on. */
+function startOf({ start_revision }: WatchOptions): number | null {
+  const start = Math.min(Number(start_revision), Number.MAX_SAFE_INTEGER);
+  return start === 0 ? null : Math.max(1, start - 1);
 }
 
 function revisionLimitOf({ service }: EtcdStore): () => number {

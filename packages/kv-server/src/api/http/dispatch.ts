@@ -15,8 +15,8 @@ import type { z } from 'zod';
 import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { storedBytesIn } from '../../service/read.ts';
-import type { RequestContext } from '../../service/request-context.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
+import type { WatchCursor } from '../../service/watch/history-holds.ts';
 import { apiErrorOf, type ApiError } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
 import { checked } from '../shared/input.ts';
@@ -62,13 +62,13 @@ export async function execute(
   context: Context,
   operation: Operation,
   idempotencyKey: IdempotencyKey,
-  onPoll?: RequestContext['onPoll'],
+  cursor?: WatchCursor,
 ): Promise<Answer> {
   const isLarge = commandBytes(operation) > LARGE_VALUE_BYTES;
   const encoded = isLarge
     ? await encodeCommandInSteps(operation, idempotencyKey, throttleOf(service))
     : encodeCommand(operation, idempotencyKey);
-  return await send(service, context, encoded, onPoll);
+  return await send(service, context, encoded, cursor);
 }
 
 /** Binds {@link execute} to a service and a request, for the store calls shared with other APIs. */
@@ -77,14 +77,14 @@ export function executorOf(
   context: Context,
   idempotencyKey: IdempotencyKey = NO_SESSION,
 ): Execute {
-  return (operation, onPoll) => execute(service, context, operation, idempotencyKey, onPoll);
+  return (operation, cursor) => execute(service, context, operation, idempotencyKey, cursor);
 }
 
 export async function send(
   service: KvService,
   context: Context,
   encoded: Uint8Array,
-  onPoll?: RequestContext['onPoll'],
+  cursor?: WatchCursor,
 ): Promise<Answer> {
   // A redirect during a handover would lead to the node that is stopping.
   if (service.handoverGate.isClosed) await service.handoverGate.opened();
@@ -97,7 +97,7 @@ export async function send(
       holdForResponse(context, storedBytesIn(reply.answer));
       resolve(reply.answer);
     };
-    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites, isCancelled, onPoll });
+    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites, isCancelled, cursor });
   });
 }
 

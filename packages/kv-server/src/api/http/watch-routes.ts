@@ -47,7 +47,7 @@ function watchHandler(service: KvService, watchers: Semaphore): Handler {
     const feed = new WatchFeed(executorOf(service, context), request, last === null ? since : last + 1);
     const headers = streamHeaders(context, EVENTS);
     if (context.req.method === 'HEAD') return new Response(null, { headers });
-    const leave = admitWatch(watchers, service);
+    const leave = admitWatch(watchers, service, feed);
     try {
       const first = await feed.begin().catch((error: unknown) => {
         // If a reconnect gets a status other than 200, EventSource stops for good and hides the reason. Send
@@ -61,7 +61,6 @@ function watchHandler(service: KvService, watchers: Semaphore): Handler {
       const texts = eventsOf(feed, first, (page) => chunksOf(pageText(page, form, previous), throttle));
       const onEnd = (): void => {
         ended.abort();
-        feed.close();
         leave();
       };
       return new Response(streamOf(context, texts, onEnd), { headers });

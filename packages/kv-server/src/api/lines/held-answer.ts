@@ -12,9 +12,9 @@ export class HeldAnswer {
 
   constructor(execute: Execute, output: OutputAccount | undefined) {
     this.#output = output;
-    this.execute = async (operation, onPoll) => {
+    this.execute = async (operation, cursor) => {
       this.release();
-      const answer = await execute(operation, onPoll);
+      const answer = await execute(operation, cursor);
       const bytes = storedBytesIn(answer);
       if (bytes >= SHORT_ANSWER_BYTES) this.#hold(bytes);
       return answer;

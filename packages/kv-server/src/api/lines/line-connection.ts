@@ -10,6 +10,7 @@ import { callerAt, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { tooFast } from '../../service/refusals.ts';
 import type { RequestContext } from '../../service/request-context.ts';
+import type { WatchCursor } from '../../service/watch/history-holds.ts';
 import { ApiError, apiErrorOf } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
 import { readDocument } from '../shared/json-document.ts';
@@ -63,10 +64,12 @@ interface Watch {
 
 /** One connection of the line protocol. Each line is a request; responses are sent in request order. */
 export class LineConnection {
-  readonly #execute: Execute = (operation, onPoll) => {
+  readonly #execute: Execute = (operation, cursor) => {
     // Small commands are submitted synchronously, which preserves their order.
-    if (commandBytes(operation) <= LARGE_VALUE_BYTES) return this.#send(encodeCommand(operation), onPoll);
-    return encodeCommandInSteps(operation, NO_SESSION, this.#throttle).then((encoded) => this.#send(encoded));
+    if (commandBytes(operation) <= LARGE_VALUE_BYTES) return this.#send(encodeCommand(operation), cursor);
+    return encodeCommandInSteps(operation, NO_SESSION, this.#throttle).then((encoded) =>
+      this.#send(encoded, cursor),
+    );
   };
   readonly #throttle = (bytes: number): Promise<void> => this.#options.service.memory.throttle(bytes);
   readonly #options: LineConnectionOptions;
@@ -178,7 +181,7 @@ export class LineConnection {
     withPrevious: boolean,
     held: HeldAnswer,
   ): Promise<{ readonly watch: number; readonly since: number }> {
-    const leave = admitWatch(this.#options.watchers, this.#options.service);
+    const leave = admitWatch(this.#options.watchers, this.#options.service, feed);
     const first = await feed.begin().catch((error: unknown) => {
       leave();
       throw error;
@@ -196,7 +199,6 @@ export class LineConnection {
   #unwatch(watch: number): boolean {
     const known = this.#watches.get(watch);
     known?.leave();
-    known?.feed.close();
     return this.#watches.delete(watch);
   }
 
@@ -299,14 +301,14 @@ export class LineConnection {
     this.#endIfDone();
   }
 
-  #send(encoded: Uint8Array, onPoll?: RequestContext['onPoll']): Promise<Answer> {
+  #send(encoded: Uint8Array, cursor?: WatchCursor): Promise<Answer> {
     const isLightClient = this.#waiting <= LIGHT_CLIENT_REQUESTS;
     if (isLightClient !== this.#context.isLightClient) this.#context = { ...this.#context, isLightClient };
     return new Promise((resolve, reject) => {
       this.#options.service.execute(
         encoded,
         (reply) => (reply.ok ? resolve(reply.answer) : reject(apiErrorOf(reply.refusal))),
-        onPoll === undefined ? this.#context : { ...this.#context, onPoll },
+        cursor === undefined ? this.#context : { ...this.#context, cursor },
       );
     });
   }

@@ -11,15 +11,15 @@ import {
   type Transaction,
 } from '@seaworthy/client/wire';
 
-import type { RequestContext } from '../../service/request-context.ts';
+import type { WatchCursor } from '../../service/watch/history-holds.ts';
 import { ApiError } from './api-error.ts';
 import { bytesOf, encodeTransactionInSteps } from './encode-in-steps.ts';
 import type { Members } from './outcome-text.ts';
 import { fromBytes } from './values.ts';
 import type { Throttle } from './work.ts';
 
-/** Executes one operation. Rejects with an `ApiError` if the service refuses it. */
-export type Execute = (operation: Request, onPoll?: RequestContext['onPoll']) => Promise<Answer>;
+/** Executes one operation. Rejects with an `ApiError` if the service refuses it. A poll of a watch passes its `cursor`. */
+export type Execute = (operation: Request, cursor?: WatchCursor) => Promise<Answer>;
 
 /** The result of a transaction. */
 export interface Done {

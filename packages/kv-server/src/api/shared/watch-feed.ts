@@ -9,6 +9,7 @@ import { owned } from '@seaworthy/core';
 
 import { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { WatchCursor } from '../../service/watch/history-holds.ts';
 import { ApiError } from './api-error.ts';
 import { only, query, type Execute } from './store-calls.ts';
 
@@ -23,13 +24,16 @@ export function watchSlots(count: number = MAX_WATCHERS): Semaphore {
 }
 
 /**
- * Takes a slot for a watch and returns the function that releases it. Throws {@link ApiError} at the limit.
+ * Takes a slot for `feed`, and returns the function that releases it and closes the feed. Throws {@link ApiError} at the limit.
  */
-export function admitWatch(limiter: Semaphore, { memoryGuard }: KvService): () => void {
+export function admitWatch(limiter: Semaphore, { memoryGuard }: KvService, feed: WatchFeed): () => void {
   const leave = memoryGuard.admitsAnother('feed', limiter.taken) ? limiter.enter() : null;
   if (leave === null)
     throw new ApiError('busy', `too many watches are open on this server: ${limiter.taken}`);
-  return leave;
+  return () => {
+    feed.close();
+    leave();
+  };
 }
 
 /** All changes from revision `since` through `through`. They are valid until the feed is read again. */
@@ -49,8 +53,7 @@ export class WatchFeed {
   /** The next revision to deliver. If undefined, {@link begin} starts after the current revision. */
   #since: number | undefined;
   #changes: KeyChange[] = [];
-  #endPoll: (() => void) | null = null;
-  #isClosed = false;
+  readonly #cursor = new WatchCursor();
 
   constructor(execute: Execute, request: Pick<WatchRequest, 'range' | 'previous' | 'only'>, since?: number) {
     this.#execute = execute;
@@ -82,19 +85,17 @@ export class WatchFeed {
     this.#changes.length = 0;
     const since = this.#since ?? 0;
     const body = owned(encodeWatch({ ...this.#request, since, waitMs }));
-    const answer = await this.#execute({ op: 'watch', body }, (end) => {
-      if (this.#isClosed) end();
-      else this.#endPoll = end;
+    const answer = await this.#execute({ op: 'watch', body }, this.#cursor).catch((error: unknown) => {
+      this.close();
+      throw error;
     });
-    this.#endPoll = null;
     this.#since = answer.revision + 1;
     this.#changes = [...decodeChanges(answer.result ?? new Uint8Array(0))];
     return { since, through: answer.revision, changes: this.#changes };
   }
 
-  /** Makes reads return at once. A poll would otherwise keep the connection of a client that has left until its time is up. */
+  /** Makes reads return at once, and lets the store free the compacted changes that the feed has not read. */
   close(): void {
-    this.#isClosed = true;
-    this.#endPoll?.();
+    this.#cursor.close();
   }
 }

@@ -2,6 +2,7 @@ import { DEFAULT_LIMITS, MAX_ACTIONS, MAX_DEPTH, WIDE_SHAPE } from '@seaworthy/c
 import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
+import { MAX_WATCH_HISTORY_BYTES } from '../../admission/memory-guard.ts';
 import { SLOW_READER_MS, UNREAD_MS } from '../../admission/output-account.ts';
 import { MAX_WATCHERS } from '../../api/shared/watch-feed.ts';
 import { MAX_ANSWER_BYTES } from '../../api/etcd/range.ts';
@@ -23,6 +24,7 @@ import { MAX_REVISION_BYTES } from '../../machine/transactions/changes.ts';
 import { MAX_COPIED_BYTES, MAX_LEASES, MAX_VERSIONS } from '../../machine/transactions/limits.ts';
 import { ANSWER_BYTES, MAX_EXCESS_BYTES } from '../../machine/transactions/transactions.ts';
 import { DEFAULT_MAX_IN_FLIGHT } from '../../service/kv-service.ts';
+import { MAX_HOLD_MS } from '../../service/watch/history-holds.ts';
 
 const UNITS: Readonly<Record<string, number>> = { KiB: 1024, MiB: 1_048_576, s: 1000 };
 
@@ -55,6 +57,8 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'existing values that a transaction rewrites, as by appending': [MAX_COPIED_BYTES],
   'newer versions of keys that a transaction skips to read the past': [MAX_VERSIONS],
   'one revision in a native watch, with previous values': [MAX_REVISION_BYTES],
+  'compacted changes that a node keeps for its open watches': [MAX_WATCH_HISTORY_BYTES],
+  'time for which it keeps them for a watch that takes none': [MAX_HOLD_MS],
   'HTTP and line watches of a node': [MAX_WATCHERS],
   'HTTP body, WebSocket frame, line': [flag('max-frame-bytes')],
   'request headers': [listener.MAX_HEADER_BYTES, listener.HEADERS_TIMEOUT_MS],

@@ -33,10 +33,16 @@ export class Journal {
   #horizon = 0;
   #end = 0;
   #cost = 0;
+  #passedCost = 0;
 
   /** The total cost of the entries from {@link horizon} on, in bytes. */
   get cost(): number {
     return this.#cost;
+  }
+
+  /** The total cost of the entries that are compacted and still kept. */
+  get passedCost(): number {
+    return this.#passedCost;
   }
 
   /** The position of the oldest entry that is still kept. */
@@ -127,13 +133,16 @@ export class Journal {
     while (this.#isUpTo(this.#horizon, revision)) {
       const at = this.#horizon;
       const isWhole = this.#slotOf(at) === 0 && this.#isUpTo(at + PIECE - 1, revision);
-      this.#cost -= isWhole ? this.#pieceAt(at).cost : ENTRY_COST + this.bytesAt(at);
+      const cost = isWhole ? this.#pieceAt(at).cost : ENTRY_COST + this.bytesAt(at);
+      this.#cost -= cost;
+      this.#passedCost += cost;
       this.#horizon += isWhole ? PIECE : 1;
     }
   }
 
   /** Forgets the oldest entry, which is behind the horizon. */
   shift(): void {
+    this.#passedCost -= ENTRY_COST + this.bytesAt(this.#start);
     this.#start++;
     if (this.#start - this.#base < PIECE) return;
     this.#pieces.shift();

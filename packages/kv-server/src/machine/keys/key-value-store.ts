@@ -15,6 +15,7 @@ import type { RecordList } from './record-list.ts';
 import { bornAt, deletedAt, MAX_VERSION, type KeyHistory, type KeyRecord } from './record-page.ts';
 import { offsetOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 import type { RevisionGap } from './revision-gap.ts';
+import { isHeld, NO_WATCH_HOLD, type WatchHold } from './watch-hold.ts';
 
 /**
  * A multi-version (MVCC) store with etcd's data model. Every change, or transaction of many, raises the
@@ -30,6 +31,8 @@ export class KeyValueStore {
   #compacted = 0;
   /** The records that only older revisions need are given back up to this one, which may be under way. */
   #forgotten: number;
+  /** No watch may go on across this revision: see {@link skipTo}. */
+  #skippedTo = 0;
   #keepsHistory = false;
   #size = 0;
   #liveBytes = 0;
@@ -52,9 +55,8 @@ export class KeyValueStore {
    * Keeps history from this revision on in memory for a reader on this replica, even after it is compacted.
    */
   heldFrom = Infinity;
+  watchHold: WatchHold = NO_WATCH_HOLD;
   gap: RevisionGap | undefined;
-  /** Called, between transactions, while the changes up to a revision can be read for the last time. */
-  onForget: (revision: number) => void = () => undefined;
   /**
    * The bytes that the last growing change needed, if the quota refused it; else 0. For status only, not
    * replicated state.
@@ -95,6 +97,11 @@ export class KeyValueStore {
   /** Whether keys are still in memory as they were at a revision. Replicas differ in this. */
   holds(revision: number): boolean {
     return revision >= this.#forgotten;
+  }
+
+  /** Whether all changes from a revision on are still in memory, even if they are compacted. Replicas differ in this. */
+  keepsChangesFrom(revision: number): boolean {
+    return revision > (this.#keepsHistory ? Math.max(this.#forgotten, this.#skippedTo) : this.#revision);
   }
 
   /** The number of keys. */
@@ -285,7 +292,7 @@ export class KeyValueStore {
 
   /** Makes the revisions before `revision` unreadable. */
   forgetBefore(revision: number): void {
-    this.onForget(revision);
+    this.watchHold.onForget(revision);
     this.#journal.pass(revision);
     this.#since = Math.max(this.#since, revision);
   }
@@ -302,6 +309,7 @@ export class KeyValueStore {
   /** Goes on at a later revision, before which nothing is remembered. */
   skipTo(revision: number): void {
     if (revision < this.#revision) throw new RangeError(`revision ${revision} is over`);
+    this.#skippedTo = revision;
     this.forgetBefore(revision);
     this.#revision = revision;
   }
@@ -527,7 +535,7 @@ export class KeyValueStore {
     const atMost = changesToForget(changes, Math.max(this.#writtenBytes, journal.bytesAt(journal.end - 1)));
     // Keys keep their numbers as long as they are put in order.
     for (let left = atMost; left > 0 && journal.start < journal.horizon && !this.keys.isOrdering; left--) {
-      if (journal.revisionAt(journal.start) > this.heldFrom) return;
+      if (journal.revisionAt(journal.start) > this.heldFrom || isHeld(journal, this.watchHold)) return;
       this.#forgotten = journal.revisionAt(journal.start);
       releaseOldest(this.#records, this.keys, journal);
     }

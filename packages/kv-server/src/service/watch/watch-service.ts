@@ -1,6 +1,7 @@
 import type { WatchRequest } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core';
 
+import type { MemoryGuard } from '../../admission/memory-guard.ts';
 import type { AccessGuard } from '../auth/access-guard.ts';
 import type { RequestContext } from '../request-context.ts';
 import type { RequestCounters } from '../request-counters.ts';
@@ -20,11 +21,12 @@ export class WatchService {
     { clock, stateMachine, onInternal }: KvServiceOptions,
     guard: AccessGuard,
     counters: RequestCounters,
+    memory: MemoryGuard,
     catchUp: StallDetectorOptions['catchUp'],
   ) {
     this.#guard = guard;
     this.#counters = counters;
-    this.watches = new Watches(clock, stateMachine, onInternal);
+    this.watches = new Watches(clock, stateMachine, onInternal, () => memory.watchHistoryBytes);
     this.#stalls = new StallDetector({
       clock,
       applied: () => stateMachine.lastIndex,
@@ -35,12 +37,12 @@ export class WatchService {
   }
 
   open(watch: WatchRequest, encoded: Uint8Array, onChanges: OnChanges, context: RequestContext): OpenWatch {
-    const { caller, whenWritable, maxRevisionBytes } = context;
+    const { caller, whenWritable, maxRevisionBytes, cursor } = context;
     const output = caller === 'trusted' ? undefined : caller.output;
     this.#stalls.start();
     return guardWatch(
       (done) => this.#guard.judge(caller, encoded, done),
-      (guarded) => this.watches.watch({ ...watch, maxRevisionBytes }, guarded, whenWritable, output),
+      (guarded) => this.watches.watch({ ...watch, maxRevisionBytes, cursor }, guarded, whenWritable, output),
       (reply, hasMore) => onChanges(this.#counters.replied(reply), hasMore),
     );
   }
@@ -50,10 +52,10 @@ export class WatchService {
     watch: WatchRequest,
     encoded: Uint8Array,
     respond: OnChanges,
-    { caller, onPoll }: RequestContext,
+    { caller, cursor }: RequestContext,
   ): void {
-    const { end } = this.open({ ...watch, stays: false }, owned(encoded), respond, { caller });
-    onPoll?.(end);
+    const { end } = this.open({ ...watch, stays: false }, owned(encoded), respond, { caller, cursor });
+    cursor?.follow(end);
   }
 
   stopTimers(): void {

@@ -12,6 +12,7 @@ import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { MAX_REVISION_BYTES, measureChanges, readChanges } from '../../machine/transactions/changes.ts';
 import { compacted } from '../../machine/transactions/transactions.ts';
 import { INTERNAL, refusal } from '../refusals.ts';
+import { HistoryHolds, type WatchCursor } from './history-holds.ts';
 import { RangeIndex } from './range-index.ts';
 import { WatchPageCache, type WatchPage } from './watch-page-cache.ts';
 
@@ -29,6 +30,7 @@ export interface OpenWatch {
 interface WantedWatch extends WatchRequest {
   /** Asked when a revision has more than `MAX_REVISION_BYTES`: how many it may have. */
   readonly maxRevisionBytes?: (() => number) | undefined;
+  readonly cursor?: WatchCursor | undefined;
 }
 
 /** One open watch. */
@@ -37,6 +39,9 @@ interface Waiter {
   since: number;
   /** The revision of the store when it was opened. */
   readonly openedAt: number;
+  /** False if its first revision was compacted before the server learnt of the watch. */
+  readonly isAccepted: boolean;
+  readonly cursor: WatchCursor | undefined;
   readonly stays: boolean;
   readonly waitMs: number;
   readonly onChanges: OnChanges;
@@ -76,7 +81,7 @@ const NOTHING = new Uint8Array(0);
 /**
  * Serves watches on every member, from the locally applied state. It buffers no events and keeps only a
  * cursor per watch, so slow clients cannot fill the memory: they read on from the store's history, and get
- * `compacted` with the oldest revision left if they fall behind it.
+ * `compacted` with the oldest revision left if they fall behind it by more than {@link HistoryHolds} allows.
  */
 export class Watches {
   readonly #clock: Clock;
@@ -90,6 +95,9 @@ export class Watches {
   readonly #pageCache = new WatchPageCache<Group>();
   /** Changes up to this revision have been matched against the watches. */
   #seen = 0;
+  readonly #holds: HistoryHolds;
+  /** Holds the changes that are not matched yet, since any watch may need them. */
+  readonly #unseen = { since: 0 };
   #isScheduled = false;
   #waiting = 0;
   /** Cancels the leaderless timer; null while a leader is known. */
@@ -98,8 +106,16 @@ export class Watches {
   #isClosed = false;
   #isStalled = false;
 
-  /** `onInternal` receives errors from encoding changes. Such an error ends only the affected watches. */
-  constructor(clock: Clock, machine: KvStateMachine, onInternal: (error: unknown) => void = () => undefined) {
+  /**
+   * `onInternal` receives errors from encoding changes. Such an error ends only the affected watches. `heldBytes` returns
+   * how much compacted history may be kept for watches.
+   */
+  constructor(
+    clock: Clock,
+    machine: KvStateMachine,
+    onInternal: (error: unknown) => void = () => undefined,
+    heldBytes: () => number = () => 0,
+  ) {
     this.#onInternal = onInternal;
     this.#clock = clock;
     this.#machine = machine;
@@ -108,14 +124,19 @@ export class Watches {
     machine.onChange = () => this.#dispatchSoon();
     // A change and its compaction may be applied in one tick. A watch that has kept up must still get the
     // change.
-    machine.store.onForget = (revision) => {
+    this.#holds = new HistoryHolds(clock, machine, heldBytes, (revision) => {
       if (this.#waiting > 0 && revision > this.#seen) this.#dispatch();
-    };
+    });
   }
 
   /** The number of open watches. */
   get waiting(): number {
     return this.#waiting;
+  }
+
+  /** Accepts a watch from revision `since` that will be opened later with `cursor`, unless that revision is compacted. */
+  accept(cursor: WatchCursor, since: number): void {
+    if (since > this.#machine.store.changesAfter) cursor.park(this.#holds, since);
   }
 
   watch(
@@ -124,8 +145,9 @@ export class Watches {
     whenWritable: WhenWritable = alwaysWritable,
     output?: OutputAccount,
   ): OpenWatch {
-    const { since, waitMs, stays = false } = request;
-    const { revision } = this.#machine;
+    const { since, waitMs, stays = false, cursor } = request;
+    const { revision, store } = this.#machine;
+    if (cursor !== undefined) this.#holds.delete(cursor);
     const why = this.#isCutOff ? CUT_OFF : this.#isStalled ? STALLED : null;
     if (why !== null) {
       onChanges(redirect(why), false);
@@ -136,6 +158,8 @@ export class Watches {
     const waiter: Waiter = {
       since: since === 0 ? revision + 1 : since,
       openedAt: revision,
+      isAccepted: since === 0 || since > store.changesAfter || since >= (cursor?.since ?? Infinity),
+      cursor,
       stays,
       waitMs: Math.min(waitMs, MAX_WAIT_MS),
       onChanges,
@@ -189,6 +213,7 @@ export class Watches {
     this.#isClosed = true;
     this.#cancelCutOff?.();
     this.#endAll({ ok: false, refusal: refusal('shutting_down', 'this server is stopping') });
+    this.#holds.close();
   }
 
   #endAll(reply: Reply): void {
@@ -215,7 +240,10 @@ export class Watches {
     waiter.isOver = true;
     waiter.cancel();
     group.waiters.delete(waiter);
-    this.#waiting--;
+    this.#holds.delete(waiter);
+    if (--this.#waiting === 0) this.#holds.delete(this.#unseen);
+    if (reply.ok && waiter.isAccepted && !waiter.stays)
+      waiter.cursor?.park(this.#holds, reply.answer.revision + 1);
     if (group.waiters.size === 0) this.#drop(group);
     waiter.onChanges(reply, false);
   }
@@ -266,9 +294,10 @@ export class Watches {
     const touched = new Set<Group>();
     let [left, through] = [COMPARED_AT_ONCE, revision];
     // Up to this revision, a watch without a queued delivery has missed nothing, however long it has waited.
-    const known = this.#seen < store.changesAfter ? 0 : this.#seen;
+    const isComplete = store.keepsChangesFrom(this.#seen + 1);
+    const known = isComplete ? this.#seen : 0;
     // After a snapshot the history may not reach back far enough, so any watch may be affected.
-    if (this.#seen < store.changesAfter) for (const group of this.#groups.values()) touched.add(group);
+    if (!isComplete) for (const group of this.#groups.values()) touched.add(group);
     else
       for (
         let at = journal.find(this.#seen + 1);
@@ -288,7 +317,10 @@ export class Watches {
         if (!waiter.isQueued) waiter.since = Math.max(waiter.since, known + 1);
         if (waiter.since <= revision) this.#notify(waiter);
       }
-    if (through < revision) this.#dispatchSoon();
+    if (through >= revision || this.#waiting === 0) return this.#holds.delete(this.#unseen);
+    this.#unseen.since = through + 1;
+    this.#holds.add(this.#unseen);
+    this.#dispatchSoon();
   }
 
   /** Returns the number of look-ups and comparisons. */
@@ -310,6 +342,12 @@ export class Watches {
     waiter.isQueued = true;
     if (this.#isCatchingUp(waiter)) this.#scans.take(waiter.whenWritable, waiter.run);
     else waiter.whenWritable(waiter.run);
+    this.#holdIfQueued(waiter);
+  }
+
+  /** Most deliveries run at once, and need no hold. */
+  #holdIfQueued(waiter: Waiter): void {
+    if (waiter.isQueued && waiter.isAccepted && !waiter.isOver) this.#holds.add(waiter);
   }
 
   /** A large revision does not delay a watch that has kept up, as it may be compacted in the same tick. */
@@ -326,15 +364,18 @@ export class Watches {
     if (output === undefined || output.admits(bytes)) return false;
     waiter.isQueued = true;
     output.wait(bytes, (isWanted) => (isWanted ? waiter.whenWritable(waiter.run) : waiter.run(false)));
+    this.#holdIfQueued(waiter);
     return true;
   }
 
   #notifyNow(group: Group, waiter: Waiter, isWanted: boolean): void {
     waiter.isQueued = false;
+    this.#holds.delete(waiter);
     if (!isWanted || waiter.isOver) return;
     const { store, revision } = this.#machine;
     const { since } = waiter;
-    if (since <= store.changesAfter) return this.#end(group, waiter, historyLost(since, store.changesAfter));
+    if (!waiter.isAccepted || !store.keepsChangesFrom(since))
+      return this.#end(group, waiter, historyLost(since, store.changesAfter));
     if (followsGap(store.gap, since))
       return this.#end(group, waiter, historyLost(since, store.gap.before - 1));
     let page: WatchPage | null | undefined = this.#pageCache.find(group, since, revision);

@@ -1,0 +1,20 @@
+import type { Journal } from './journal.ts';
+import { CHANGE_OVERHEAD_BYTES } from './overhead.ts';
+
+/** What the watches of this replica need of the history. It is not replicated state. */
+export interface WatchHold {
+  /** The compacted changes after this revision stay in memory. */
+  readonly after: number;
+  /** Beyond this many bytes of them, the oldest are freed all the same. */
+  readonly maxBytes: number;
+  /** Called between transactions, before the changes up to a revision are compacted. */
+  onForget(revision: number): void;
+}
+
+export const NO_WATCH_HOLD: WatchHold = { after: Infinity, maxBytes: 0, onForget: () => undefined };
+
+/** Whether the oldest change of the journal, which is compacted, must stay. */
+export function isHeld(journal: Journal, { after, maxBytes }: WatchHold): boolean {
+  if (journal.revisionAt(journal.start) <= after) return false;
+  return journal.passedCost + (journal.horizon - journal.start) * CHANGE_OVERHEAD_BYTES <= maxBytes;
+}
