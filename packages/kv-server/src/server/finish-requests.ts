@@ -6,8 +6,11 @@ import type { KvService } from '../service/kv-service.ts';
 import { pauseMembers } from './prepare-stop.ts';
 import type { CompleteOptions } from './server-options.ts';
 
-/** The limit for all of {@link finishRequests}, of which the handover takes 2.75 s at most, or 4.25 s between distant members. */
-const TOTAL_MS = 4500;
+/**
+ * When each phase of a stop ends at the latest, counted from its start. A stop has 8 s, of which the handover takes 2.75 s at
+ * most, or 4.25 s between distant members. A phase may use the time that the earlier ones have left.
+ */
+export const STOP_ENDS_MS = { work: 6000, requests: 6400, connections: 6700, storage: 7700 } as const;
 /** How long clients are served after they were told to go elsewhere. */
 const LEAVE_MS = 1500;
 /** A connection that was used this recently may carry a request that would cross its close. */
@@ -24,13 +27,14 @@ export interface ServerParts {
 /**
  * The part of a stop that clients must not notice. etcd's clients do not retry a write that a server has refused, so
  * this server refuses nothing until it has handed over, and those clients have moved to other servers.
+ * A request that takes several steps, such as a large deletion or a long list, would be left half done by a refusal too.
  */
 export async function finishRequests(
   { member, service, native, apis }: ServerParts,
   { clock, electionTimeoutMs }: Pick<CompleteOptions, 'clock' | 'electionTimeoutMs'>,
 ): Promise<void> {
   const beganAt = clock.monotonicNow();
-  const endsAt = beganAt + TOTAL_MS;
+  const endsAt = beganAt + STOP_ENDS_MS.requests;
   // The election timeout tells how slow the network may be.
   const quietMs =
     electionTimeoutMs === undefined ? QUIET_MS.usually : Math.min(electionTimeoutMs / 2, QUIET_MS.atMost);
@@ -45,6 +49,10 @@ export async function finishRequests(
   apis?.drain?.();
   const isHolding = (): boolean => service.handoverGate.isClosed && service.inFlight > 0;
   await waitWhile(() => apis?.isDrained?.(quietMs) === false || isHolding(), LEAVE_MS);
+  const leftAt = clock.monotonicNow();
+  // A node that has not recovered has begun no work, and needs the time to end its bootstrap.
+  if (service.hasRecovered)
+    await waitWhile(() => apis?.isWorkingSince?.(leftAt) === true, beganAt + STOP_ENDS_MS.work - leftAt);
   service.refuseNew();
   await within(clock, Math.max(0, endsAt - clock.monotonicNow()), service.drained());
   // The client library leaves at its first refusal, which tells it more than a close: that the write had no effect.

@@ -42,7 +42,7 @@ import { VERSION } from '../version.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
 import { assertServerDirectory } from './directory-kind.ts';
 import { DiskTrimmer } from './disk-trimmer.ts';
-import { finishRequests } from './finish-requests.ts';
+import { finishRequests, STOP_ENDS_MS } from './finish-requests.ts';
 import { handshakeOf } from './handshake.ts';
 import { MemberMemory } from './member-memory.ts';
 import { MemoryReports } from './memory-reports.ts';
@@ -51,7 +51,7 @@ import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
 import { prepareStop, withHandover } from './prepare-stop.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 
-/** Time limits for the last phases of a graceful stop, in milliseconds: less than 8 s in total, with `finishRequests`. */
+/** Time limits for the last phases of a stop, in milliseconds. They get less if requests have taken long. */
 const LINGER_MS = 1000;
 const CLOSE_MS = 2000;
 /** The interval at which `ready` checks, once a leader is known. */
@@ -431,12 +431,15 @@ export class KvServer {
       native: this.#native,
       apis: this.#listener,
     };
+    const beganAt = this.#options.clock.monotonicNow();
     await finishRequests(parts, this.#options);
-    await this.#close();
+    await this.#close(beganAt);
   }
 
-  async #close(): Promise<void> {
+  async #close(beganAt = Infinity): Promise<void> {
     const { clock } = this.#options;
+    const limit = (ms: number, endsMs: number): number =>
+      Math.max(0, Math.min(ms, beganAt + endsMs - clock.monotonicNow()));
     await this.#member.stopTasks();
     this.#digests.stop();
     this.#rootCreator?.stop();
@@ -446,8 +449,9 @@ export class KvServer {
     for (const certificates of this.#certificates) certificates.stop();
     const listener = this.#listener;
     const apis = Promise.all([this.#native.close(), listener?.close()]);
-    if (!(await within(clock, LINGER_MS, apis))) listener?.closeNow();
-    await within(clock, CLOSE_MS, Promise.allSettled([this.#member.close(), this.#tracer?.close()]));
+    if (!(await within(clock, limit(LINGER_MS, STOP_ENDS_MS.connections), apis))) listener?.closeNow();
+    const closed = Promise.allSettled([this.#member.close(), this.#tracer?.close()]);
+    await within(clock, limit(CLOSE_MS, STOP_ENDS_MS.storage), closed);
   }
 }
 

@@ -56,7 +56,11 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   const message =
     'a backup was ended, because the old values that it keeps fill the memory. Take the backup again';
   backups.onEnded = () => onWarning({ component: 'server', code: 'backups_ended', message });
-  const { methods: etcd, health: etcdHealth } = createEtcdApi({
+  const {
+    methods: etcd,
+    health: etcdHealth,
+    hasUnfinishedWork,
+  } = createEtcdApi({
     service,
     machine,
     clock,
@@ -74,7 +78,15 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   service.memoryGuard.output.onDrop = (message) =>
     onWarning({ component: 'clients', code: 'slow_reader', message });
   const meter = monitor.meters.grpc;
-  const grpc = new GrpcApi({ service, clock, methods: etcd, meter, onViolation, onInternal });
+  const grpc = new GrpcApi({
+    service,
+    clock,
+    methods: etcd,
+    meter,
+    hasUnfinishedWork,
+    onViolation,
+    onInternal,
+  });
   const seen = { monitor, service, machine };
   const live = {
     feed: new LiveFeed({ clock, probes: () => probesFrom(seen), isOver: () => service.stopping }),
@@ -182,6 +194,10 @@ class ListenerWithLines implements ClientApis {
 
   isDrained(quietMs: number): boolean {
     return this.#first.isDrained(quietMs);
+  }
+
+  isWorkingSince(time: number): boolean {
+    return this.#first.isWorkingSince(time) || this.#lines.isWorkingSince(time);
   }
 
   async close(): Promise<void> {

@@ -5,7 +5,7 @@ import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { stream, unary, type Method } from '../grpc/method.ts';
+import { finite, stream, unary, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import type { ChangeMembers } from '../http/member-routes.ts';
 import { EtcdAlarms } from './alarms.ts';
@@ -44,6 +44,8 @@ export interface EtcdApi {
   /** All methods of etcd's v3 API, by the paths that gRPC gives them. */
   readonly methods: ReadonlyMap<string, Method>;
   readonly health: EtcdHealth;
+  /** Whether work goes on that outlasts its call. */
+  readonly hasUnfinishedWork: () => boolean;
 }
 
 export function createEtcdApi(options: EtcdOptions): EtcdApi {
@@ -60,7 +62,7 @@ export function createEtcdApi(options: EtcdOptions): EtcdApi {
   const add = (service: string, all: Readonly<Record<string, Method>>): void => {
     for (const [name, method] of Object.entries(all)) methods.set(`/${service}/${name}`, method);
   };
-  add('etcdserverpb.KV', { ...kvMethods(store), RangeStream: rangeStream(store) });
+  add('etcdserverpb.KV', { ...kvMethods(store), RangeStream: finite(rangeStream(store)) });
   add('etcdserverpb.Watch', {
     Watch: stream(
       messages.watchRequest,
@@ -84,5 +86,5 @@ export function createEtcdApi(options: EtcdOptions): EtcdApi {
       return Promise.resolve({ status: isReady ? SERVING : NOT_SERVING });
     }),
   });
-  return { methods, health };
+  return { methods, health, hasUnfinishedWork: () => store.splitDeletions > 0 };
 }

@@ -7,9 +7,17 @@ import type { KvService } from '../../service/kv-service.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
-import type { CallContext, Incoming, Method, Outgoing, StreamMethod } from '../grpc/method.ts';
+import {
+  endsByItself,
+  type CallContext,
+  type Incoming,
+  type Method,
+  type Outgoing,
+  type StreamMethod,
+} from '../grpc/method.ts';
 import { asGrpcError, GRPC, GrpcError, noMemoryForStream, type GrpcCode } from '../grpc/status.ts';
 import { callerIn, isClosed, throttleOf } from '../http/dispatch.ts';
+import { markEndless } from '../http/endless-responses.ts';
 import { holdForResponse } from '../http/hold-for-response.ts';
 import { HttpError } from '../http/http-error.ts';
 import { readBody, type Body } from '../http/read-body.ts';
@@ -139,6 +147,7 @@ async function answer(
       if (!memoryGuard.admitsAnother('feed', streams.taken)) throw noMemoryForStream();
       onClose(context, streams.enter());
     }
+    if (!endsByItself(method)) markEndless(context);
     const values = await jsonIn(body, method, options.service);
     const requests = values.map((value) => fromJson(method.request, value));
     const { signal } = context.req.raw;

@@ -198,7 +198,8 @@ export async function deleteRange(
     }
     const isTooLarge = error instanceof GrpcError && error.reason === 'transaction_too_large';
     if (!isTooLarge || request.prev_kv) throw error;
-    return await deleteInPieces(store, action.range, call);
+    store.splitDeletions++;
+    return await deleteInPieces(store, action.range, call).finally(() => store.splitDeletions--);
   }
 }
 

@@ -5,7 +5,7 @@ import type { Outcome } from '@seaworthy/client/wire';
 import type { ServerStatus } from '../../health/status.ts';
 import type { Backups } from '../../service/backups.ts';
 import { etcdVersionsAt } from '../../version.ts';
-import { stream, unary, type CallContext, type Method } from '../grpc/method.ts';
+import { finite, stream, unary, type CallContext, type Method } from '../grpc/method.ts';
 import { only } from '../shared/store-calls.ts';
 import type { EtcdAlarms } from './alarms.ts';
 import { admitInspection, type EtcdMembers } from './cluster.ts';
@@ -108,26 +108,28 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
       const compact_revision = since === 0 ? NEVER_COMPACTED : since + 1;
       return { header: store.header(), hash, compact_revision, hash_revision: wanted + 1 };
     }),
-    Snapshot: stream(messages.nothing, messages.snapshotResponse, (outgoing, call) => {
-      let isWanted = true;
-      const send = async (): Promise<void> => {
-        const { cluster } = options.status() ?? { cluster: '' };
-        for await (const blob of snapshotOf(
-          beginSnapshot(store, backups, call),
-          backups,
-          cluster,
-          store.clock,
-        )) {
-          if (!isWanted) return;
-          outgoing.send({ header: store.header(), blob, version: etcdVersionsAt(machine.level).cluster });
-          // Backpressure: wait for the client to read before sending the next chunk.
-          await new Promise<void>((resolve) => call.whenWritable(() => resolve()));
-        }
-        outgoing.end();
-      };
-      send().catch((error: unknown) => outgoing.fail(error));
-      return { onMessage: () => undefined, onEnd: () => undefined, onGone: () => (isWanted = false) };
-    }),
+    Snapshot: finite(
+      stream(messages.nothing, messages.snapshotResponse, (outgoing, call) => {
+        let isWanted = true;
+        const send = async (): Promise<void> => {
+          const { cluster } = options.status() ?? { cluster: '' };
+          for await (const blob of snapshotOf(
+            beginSnapshot(store, backups, call),
+            backups,
+            cluster,
+            store.clock,
+          )) {
+            if (!isWanted) return;
+            outgoing.send({ header: store.header(), blob, version: etcdVersionsAt(machine.level).cluster });
+            // Backpressure: wait for the client to read before sending the next chunk.
+            await new Promise<void>((resolve) => call.whenWritable(() => resolve()));
+          }
+          outgoing.end();
+        };
+        send().catch((error: unknown) => outgoing.fail(error));
+        return { onMessage: () => undefined, onEnd: () => undefined, onGone: () => (isWanted = false) };
+      }),
+    ),
     MoveLeader: unary(messages.moveLeaderRequest, messages.onlyHeader, async ({ targetID }, call) => {
       await members.requireRoot(call, 'member-lead');
       if (!service.leads) throw etcdError('failedPrecondition', 'not leader');

@@ -1,6 +1,6 @@
 import type { Outcome } from '@seaworthy/client/wire';
 
-import { stream, type CallContext, type Method } from '../grpc/method.ts';
+import { stream, type CallContext, type StreamMethod } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { only } from '../shared/store-calls.ts';
 import { range } from './kv.ts';
@@ -18,7 +18,7 @@ import { pastLogin, type EtcdStore } from './store.ts';
  * `KV.RangeStream`: a range at one revision, a page in each message. A page is read only when the client has taken the
  * earlier ones. The history is not pinned for a client that may be slow, so a compaction can end the stream, as in etcd.
  */
-export function rangeStream(store: EtcdStore): Method {
+export function rangeStream(store: EtcdStore): StreamMethod {
   return stream(rangeRequest, rangeStreamResponse, (outgoing, call) => {
     let hasBegun = false;
     let isWanted = true;

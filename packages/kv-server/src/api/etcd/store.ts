@@ -47,6 +47,8 @@ export class EtcdStore {
   readonly clock: Clock;
   readonly history: HistoryPins;
   readonly resumedWatches: TickBudget;
+  /** The deletions that are running in batches. They go on without their clients, and a stopping server waits for them. */
+  splitDeletions = 0;
   readonly #location: () => NodeLocation;
   readonly #host: ExecutionHost;
   /** The ids in the header of every response, with the names that they were made from. */

@@ -20,6 +20,8 @@ export interface GrpcApiOptions {
   /** By their paths, such as `/etcdserverpb.KV/Put`. */
   readonly methods: ReadonlyMap<string, Method>;
   readonly meter: GrpcMeter;
+  /** Whether the methods do work that outlasts their calls. Default: never. */
+  readonly hasUnfinishedWork?: () => boolean;
   /** A client broke the protocol. */
   readonly onViolation: (remote: string, error: Http2Error) => void;
   /** Called with an error that no client caused. */
@@ -94,6 +96,14 @@ export class GrpcApi {
 
   get isDrained(): boolean {
     return [...this.#connections].every((connection) => connection.isDrained);
+  }
+
+  /** Whether a call is open that ends by itself, or its work goes on. */
+  get isWorking(): boolean {
+    return (
+      this.#options.hasUnfinishedWork?.() === true ||
+      [...this.#connections].some(({ isWorking }) => isWorking)
+    );
   }
 
   /**

@@ -8,7 +8,15 @@ import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { encodeLong, isLong, type Piece } from './long-message.ts';
 import { MessageReader, noMemory, UNCOUNTED_BYTES, wholeMessageIn } from './message-reader.ts';
 import { MAX_REQUEST_FIELDS, type SharedFields } from './message-type.ts';
-import type { CallContext, Incoming, Method, Outgoing, Responder, UnaryMethod } from './method.ts';
+import {
+  endsByItself,
+  type CallContext,
+  type Incoming,
+  type Method,
+  type Outgoing,
+  type Responder,
+  type UnaryMethod,
+} from './method.ts';
 import { asGrpcError, deadlineExceeded, encodeMessage, GRPC, GrpcError, type GrpcCode } from './status.ts';
 
 export interface GrpcCallOptions {
@@ -228,6 +236,10 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
   get isLongRunning(): boolean {
     const { method } = this.#options;
     return method.kind === 'stream' || method.isLongRunning;
+  }
+
+  get endsByItself(): boolean {
+    return endsByItself(this.#options.method);
   }
 
   /** On shutdown, fails a streaming or long-running call. Other calls run to completion. */

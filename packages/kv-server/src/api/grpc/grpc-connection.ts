@@ -193,6 +193,11 @@ export class GrpcConnection implements TrackedConnection {
     return this.#session?.takesRequests !== true && [...this.#calls].every((call) => call.isLongRunning);
   }
 
+  /** Whether a call is open that ends by itself. */
+  get isWorking(): boolean {
+    return [...this.#calls].some((call) => call.endsByItself);
+  }
+
   /** Graceful shutdown: fails streaming and long-running calls, and lets the other calls finish. */
   finish(): void {
     this.#session?.close();

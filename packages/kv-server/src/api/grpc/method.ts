@@ -82,10 +82,22 @@ export interface StreamMethod {
   readonly kind: 'stream';
   readonly request: MessageType;
   readonly response: MessageType;
+  /** Whether the stream is a single answer in parts, which a stopping server tries to finish. Default false. */
+  readonly isFinite?: boolean;
   readonly open: (outgoing: Outgoing, context: CallContext) => Incoming;
 }
 
 export type Method = UnaryMethod | StreamMethod;
+
+/** Whether a call ends by itself, unlike a watch or the wait for a lock. */
+export function endsByItself(method: Method): boolean {
+  return method.kind === 'stream' ? method.isFinite === true : !method.isLongRunning;
+}
+
+/** Marks a stream as a single answer in parts. */
+export function finite(method: StreamMethod): StreamMethod {
+  return { ...method, isFinite: true };
+}
 
 export function unary<RequestFields extends Fields, ResponseFields extends Fields>(
   request: MessageType<RequestFields>,
@@ -126,7 +138,7 @@ export function stream<RequestFields extends Fields, ResponseFields extends Fiel
   request: MessageType<RequestFields>,
   response: MessageType<ResponseFields>,
   open: (outgoing: Outgoing<Draft<ResponseFields>>, context: CallContext) => Incoming<Message<RequestFields>>,
-): Method {
+): StreamMethod {
   return {
     kind: 'stream',
     request: request,

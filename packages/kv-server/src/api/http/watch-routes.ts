@@ -13,6 +13,7 @@ import { AS_TEXT, byRevision, changesText, type Form } from '../shared/outcome-t
 import { admitWatch, WatchFeed, type FeedPage } from '../shared/watch-feed.ts';
 import { abortable } from '../shared/work.ts';
 import { callerIn, executorOf, throttleOf } from './dispatch.ts';
+import { markEndless } from './endless-responses.ts';
 import { bytesInQuery, rangeInQuery } from './range-query.ts';
 import type { Handler, Router } from './router.ts';
 import { streamHeaders } from './stream-headers.ts';
@@ -47,6 +48,7 @@ function watchHandler(service: KvService, watchers: Semaphore): Handler {
     const feed = new WatchFeed(executorOf(service, context), request, last === null ? since : last + 1);
     const headers = streamHeaders(context, EVENTS);
     if (context.req.method === 'HEAD') return new Response(null, { headers });
+    markEndless(context);
     const leave = admitWatch(watchers, service, feed);
     try {
       const first = await feed.begin().catch((error: unknown) => {

@@ -86,6 +86,11 @@ export class LineApi {
     this.#server.close();
   }
 
+  /** @internal */
+  isWorkingSince(time: number): boolean {
+    return [...this.#open.values()].some((connection) => connection.isWorkingSince(time));
+  }
+
   /** Stops accepting connections, and resolves when the open ones have drained. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));

@@ -119,6 +119,11 @@ export class LineConnection {
     return this.#waiting > 0 || this.#watches.size > 0;
   }
 
+  /** Whether a request from no later than `time` is still being answered. */
+  isWorkingSince(time: number): boolean {
+    return this.#waiting > 0 && (this.#lastRequestAt ?? Infinity) <= time;
+  }
+
   get isPaused(): boolean {
     return false;
   }

@@ -74,6 +74,10 @@ export class Acceptor {
     return [...this.#open].every((one) => one.isUpgraded || (!isRecent && one.isDrained(quietMs)));
   }
 
+  isWorkingSince(time: number): boolean {
+    return [...this.#open].some((one) => one.isWorkingSince(time));
+  }
+
   /**
    * Tracks a connection that has sent nothing, and so belongs to no API yet. Returns the function to call
    * once its protocol is known.

@@ -90,6 +90,8 @@ export interface ClientApis {
   drain?(): void;
   /** @internal After `drain`: whether those clients have their answers, except on streams, and have sent nothing for `quietMs`. */
   isDrained?(quietMs: number): boolean;
+  /** @internal After `drain`: whether a request from no later than `time` is unfinished. Watches and other endless ones do not count. */
+  isWorkingSince?(time: number): boolean;
   /** Stops accepting connections, and resolves when the open ones have drained. */
   close(): Promise<void>;
   /** Ends the connections that are still open. */
@@ -151,6 +153,12 @@ export class ClientListener implements ClientApis {
   /** @internal */
   isDrained(quietMs: number): boolean {
     return this.#acceptor?.isDrained(quietMs) !== false && this.#grpc?.isDrained !== false;
+  }
+
+  /** @internal */
+  isWorkingSince(time: number): boolean {
+    // A drained gRPC connection takes no new calls.
+    return this.#acceptor?.isWorkingSince(time) === true || this.#grpc?.isWorking === true;
   }
 
   /** Stops accepting connections, and resolves when the open ones have drained. */

@@ -5,6 +5,7 @@ import type { Clock } from '@seaworthy/core';
 
 import { creditOf } from '../../admission/client-credit.ts';
 import type { TrackedConnection } from '../../admission/connection-limiter.ts';
+import { isEndless } from '../http/endless-responses.ts';
 
 /**
  * Tracks an HTTP connection for the connection limiter. After an upgrade, it delegates to the WebSocket or
@@ -45,6 +46,11 @@ export class HttpConnection implements TrackedConnection {
   /** Whether no HTTP request waits for its response, and none has for `quietMs`. A stream that has begun does not count. */
   isDrained(quietMs: number): boolean {
     return this.#response?.headersSent ?? this.#clock.monotonicNow() - this.#idleSince >= quietMs;
+  }
+
+  /** Whether an HTTP request from no later than `time` is still being answered, and will end by itself. */
+  isWorkingSince(time: number): boolean {
+    return this.#response !== null && !isEndless(this.#response) && (this.#lastRequestAt ?? Infinity) <= time;
   }
 
   /** Counts a request as in flight until `response` closes. */

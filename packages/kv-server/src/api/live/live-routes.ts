@@ -2,6 +2,7 @@ import type { Context, Hono } from 'hono';
 
 import type { NodeReport } from '../../health/node-report.ts';
 import { callerIn } from '../http/dispatch.ts';
+import { markEndless } from '../http/endless-responses.ts';
 import { HttpError } from '../http/http-error.ts';
 import { streamHeaders } from '../http/stream-headers.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
@@ -32,6 +33,7 @@ function streamTo(context: Context, feed: LiveFeed): Response {
   if (context.req.method === 'HEAD') return new Response(null, { headers });
   if (feed.viewers >= MAX_VIEWERS)
     throw new HttpError('busy', `${MAX_VIEWERS} pages are open on this server`);
+  markEndless(context);
   const encoder = new TextEncoder();
   let leave = (): void => undefined;
   const body = new ReadableStream<Uint8Array>(
