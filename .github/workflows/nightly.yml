@@ -1,6 +1,6 @@
 # ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
 # finds Jepsen's results again, upgrades from the last release and compares speed with it, and runs the chart in a real Kubernetes.
-# It also runs the nightly stage of .ci/run, a thorough chaos run, the conformance test of the faults, and the installs with each supported Node.js and npm.
+# It also runs the nightly stage of .ci/run, a thorough chaos run, an hour of the leak test, the conformance test of the faults, and the installs with each supported Node.js and npm.
 # Each seed search prints the command that replays it.
 name: nightly
 on:
@@ -36,6 +36,23 @@ jobs:
         with:
           name: failures-thorough
           path: store/seaworthy-kv
+
+  leaks:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      - run: npx nx run tools:leaks --minutes 60 --snapshots store/leaks
+      - uses: actions/upload-artifact@v7
+        if: failure()
+        with:
+          name: failures-leaks
+          path: store/leaks
 
   conformance:
     runs-on: ubuntu-24.04

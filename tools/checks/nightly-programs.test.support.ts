@@ -14,6 +14,8 @@ interface ShortCase {
   readonly kind?: 'docker' | 'package';
   /** The programs without which the case is skipped. */
   readonly needs?: readonly string[];
+  /** Default: five minutes. */
+  readonly timeoutMs?: number;
   /** Default: only 0. */
   readonly exitCodes?: readonly number[];
 }
@@ -36,6 +38,8 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   },
   'chaos:mutants': { args: '--list --package core --each 1', prints: /^core\/\S+:condition:/m },
   'tools:bench': { args: 'check --short --against .. --only quiet', prints: /one put after another/ },
+  // It takes the image's Node.js from the registry. Its load has a fixed size, so a busy machine needs longer.
+  'tools:leaks': { args: '', prints: /^Memory stayed flat/m, kind: 'package', timeoutMs: 570_000 },
   'tools:memory': {
     args: '--only clients --node 24 --tls off --steps native.fan-out',
     prints: /clients got 1 MiB/,
@@ -54,7 +58,10 @@ export function testShortCases(wanted: ShortCase['kind']): void {
   const cases = Object.entries(SHORT_CASES).filter(([, { kind = 'docker' }]) => kind === wanted);
   it.for(cases)(
     'the nightly program %s runs its short case',
-    async ([target, { args, prints, needs = [], exitCodes = [0] }], { expect, skip }) => {
+    async (
+      [target, { args, prints, needs = [], exitCodes = [0], timeoutMs = 300_000 }],
+      { expect, skip },
+    ) => {
       skip(needs.some((name) => spawnSync(name, ['--version']).error !== undefined));
       const [project, script = ''] = target.split(':');
       // Without nx, which would restore the build while other tests read it.
@@ -67,7 +74,7 @@ export function testShortCases(wanted: ShortCase['kind']): void {
         ...(args.match(/\S+/g) ?? []),
       ];
       const program = new TestProcess('npm', command, { cwd: ROOT });
-      expect(await program.exited({ timeoutMs: 300_000 }), program.output).toBeOneOf([...exitCodes]);
+      expect(await program.exited({ timeoutMs }), program.output).toBeOneOf([...exitCodes]);
       expect(program.output).toMatch(prints);
     },
   );

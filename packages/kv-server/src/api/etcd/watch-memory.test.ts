@@ -3,7 +3,9 @@ import { expect, it } from 'vitest';
 
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import type { Outgoing } from '../grpc/method.ts';
+import { WatchFeed } from '../shared/watch-feed.ts';
 import { only } from '../shared/store-calls.ts';
+import { acquireLock } from './acquire-lock.ts';
 import { watchRequest, watchResponse, type WatchResponse } from './messages.ts';
 import { WatchStream } from './watch.ts';
 
@@ -94,4 +96,39 @@ it('frames shared fragments for watch ids of different lengths', async () => {
     [1_000_000, true, 2],
     [1_000_000, false, 1],
   ]);
+});
+
+/** The number of slabs of Node's buffer pool that stay alive, of which each call of `open` has used another. */
+async function slabsKeptBy(count: number, open: () => unknown): Promise<number> {
+  const slabs: WeakRef<object>[] = [];
+  for (let opened = 0; opened < count; opened++) {
+    useUpSlab();
+    slabs.push(new WeakRef(Buffer.allocUnsafe(8).buffer));
+    await open();
+  }
+  await liveBytes();
+  return slabs.filter((slab) => slab.deref() !== undefined).length;
+}
+
+it('keeps no slab for a client that waits for a lock', async () => {
+  const { store, respond } = virtualEtcd();
+  const leavers: (() => void)[] = [];
+  const request = { name: new Uint8Array([1]), lease: 0, value: new Uint8Array(0) };
+  const kept = await slabsKeptBy(40, () => {
+    void acquireLock(store, request, ANONYMOUS, (leave) => leavers.push(leave));
+    return respond().then(respond);
+  });
+  expect(kept).toBeLessThan(10);
+  expect(store.service.watching).toBe(39);
+});
+
+it('keeps no slab for the range of a feed', async () => {
+  const feeds: WatchFeed[] = [];
+  const execute = () => Promise.reject(new Error('the feed is not read'));
+  const kept = await slabsKeptBy(40, () => {
+    const range = { key: Buffer.from('a'), end: Buffer.from('b') };
+    feeds.push(new WatchFeed(execute, { range, previous: false, only: 'all' }));
+  });
+  expect(kept).toBeLessThan(10);
+  expect(feeds).toHaveLength(40);
 });

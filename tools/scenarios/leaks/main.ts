@@ -1,0 +1,119 @@
+// The leak test: a cluster and a client must keep no more after 10 N rounds of a mixed load than after N.
+// See docs/internals/memory.md.
+import { mkdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+
+import { positive } from '../../bench/flags.mjs';
+import { inDirectory } from '../../bench/workplace.mjs';
+import { APIS } from './clients/client.ts';
+import { Cluster } from './cluster.ts';
+import type { LoadOrder, LoadPlan, LoadResult } from './load.ts';
+import type { Usage } from './probe.ts';
+import { nodeOfImage, ProbedProcess } from './probed-process.ts';
+import { leaksOf, lineOf, type Measured } from './verdict.ts';
+
+const REPOSITORY = fileURLToPath(new URL('../../../', import.meta.url));
+const LOAD = fileURLToPath(new URL('load.ts', import.meta.url));
+/** A busy machine may fail some rounds, but a load that mostly fails shows nothing. */
+const MAX_FAILED_SHARE = 0.05;
+/** For how long a process that is above a limit is measured again. A leak stays, while a closing connection does not. */
+const SETTLE_MS = 20_000;
+
+const { values: flags } = parseArgs({
+  options: {
+    rounds: { type: 'string', default: '12' },
+    minutes: { type: 'string' },
+    api: { type: 'string', default: APIS.join(',') },
+    checkout: { type: 'string', default: REPOSITORY },
+    snapshots: { type: 'string' },
+  },
+});
+const apis = APIS.filter((api) => flags.api.split(',').includes(api));
+if (apis.length !== flags.api.split(',').length)
+  throw new Error(`--api: expected some of ${APIS.join(', ')}`);
+const firstPart: LoadOrder =
+  flags.minutes === undefined
+    ? { rounds: positive('--rounds', flags.rounds) }
+    : { ms: (positive('--minutes', flags.minutes) * 60_000) / 10 };
+
+await inDirectory(undefined, async (directory: string) => {
+  const node = nodeOfImage();
+  const cluster = await Cluster.start(node.program, resolve(REPOSITORY, flags.checkout), directory);
+  const plan: LoadPlan = { apis, targets: cluster.targets };
+  const client = new ProbedProcess('client', node.program, [LOAD, JSON.stringify(plan)]);
+  const processes = [...cluster.nodes, client];
+  console.log(`Node.js ${node.version}, through ${apis.join(', ')}`);
+  try {
+    const rounds = await runLoad(client, firstPart);
+    const first = await measure(cluster, processes);
+    await writeSnapshots(processes, 'before');
+    await runLoad(client, { rounds: 9 * rounds });
+    const second = await measure(cluster, processes);
+    const results = await Promise.all(
+      processes.map((each, at) =>
+        settle(each, {
+          name: each.name,
+          before: first[at]?.usage as Usage,
+          after: second[at]?.usage as Usage,
+          cachedBytes: second[at]?.cachedBytes as number,
+        }),
+      ),
+    );
+    await writeSnapshots(processes, 'after');
+    const leaks = results.flatMap(leaksOf);
+    console.log([...results.map(lineOf), ...leaks.map((leak) => `LEAK in ${leak}`)].join('\n'));
+    console.log(leaks.length === 0 ? 'Memory stayed flat.' : 'FAILED');
+    process.exitCode = leaks.length === 0 ? 0 : 1;
+  } finally {
+    for (const each of processes) each.kill();
+  }
+});
+
+/** Returns the number of rounds. */
+async function runLoad(client: ProbedProcess, order: LoadOrder): Promise<number> {
+  const begunAt = performance.now();
+  const { rounds, failures, firstFailure } = await client.ask<LoadResult>('load', order);
+  const seconds = Math.round((performance.now() - begunAt) / 1_000);
+  console.log(
+    `${rounds} rounds through each API in ${seconds} s${failures === 0 ? '' : `; ${failures} failed, the first with ${firstFailure}`}`,
+  );
+  if (failures > MAX_FAILED_SHARE * rounds * apis.length) throw new Error('too many rounds have failed');
+  return rounds;
+}
+
+/** What each process keeps without its history and its watch pages, and what those pages took. */
+async function measure(
+  cluster: Cluster,
+  processes: readonly ProbedProcess[],
+): Promise<{ usage: Usage; cachedBytes: number }[]> {
+  const usages = () => Promise.all(processes.map((each) => each.usage()));
+  await cluster.compact();
+  const withPages = await usages();
+  await cluster.evictWatchPages();
+  return (await usages()).map((usage, at) => ({
+    usage,
+    cachedBytes: bytesOf(withPages[at] as Usage) - bytesOf(usage),
+  }));
+}
+
+async function settle(probed: ProbedProcess, measured: Measured): Promise<Measured> {
+  const endsAt = performance.now() + SETTLE_MS;
+  let latest = measured;
+  while (leaksOf({ ...latest, cachedBytes: 0 }).length > 0 && performance.now() < endsAt)
+    latest = { ...latest, after: await probed.usage() };
+  return latest;
+}
+
+function bytesOf({ heap, buffers }: Usage): number {
+  return heap + buffers;
+}
+
+async function writeSnapshots(processes: readonly ProbedProcess[], when: string): Promise<void> {
+  if (flags.snapshots === undefined) return;
+  const directory = resolve(REPOSITORY, flags.snapshots);
+  mkdirSync(directory, { recursive: true });
+  for (const each of processes)
+    await each.usage({ snapshot: join(directory, `${each.name}-${when}.heapsnapshot`) });
+}

@@ -1,0 +1,103 @@
+import { EventEmitter, once } from 'node:events';
+
+import { withDeadline } from '@seaworthy/test-support';
+
+import type { Api, Client, Connect, Target } from './clients/client.ts';
+import { connectGateway } from './clients/gateway.ts';
+import { connectGrpc } from './clients/grpc.ts';
+import { connectHttp } from './clients/http.ts';
+import { connectLines } from './clients/lines.ts';
+import { connectNative } from './clients/native.ts';
+import { ROOT, VISITOR } from './users.ts';
+
+const CONNECT: Readonly<Record<Api, Connect>> = {
+  native: connectNative,
+  http: connectHttp,
+  grpc: connectGrpc,
+  gateway: connectGateway,
+  lines: connectLines,
+};
+/** Reading this key uses up Node's buffer pool, so that a view which is kept has a slab to itself. */
+export const LONG_KEY = 'long';
+/** Below and above the lengths at which V8, Node and the server allocate in other ways. */
+const VALUE_BYTES = [0, 10, 100, 1_000, 5_000];
+/** The puts, and the gets, that a round has in flight at once. Over HTTP/1.1, each of them needs a connection. */
+const BURST: Readonly<Record<Api, number>> = { native: 60, http: 2, grpc: 12, gateway: 2, lines: 24 };
+/** Longer than any pause of a busy machine. */
+const TTL_SECONDS = 30;
+
+/** A client that stays connected, with a watch that stays open, and runs rounds of the mixed load through one API. */
+export class Worker {
+  readonly #api: Api;
+  readonly #target: Target;
+  readonly #name: string;
+  readonly #changes = new EventEmitter();
+  #client: Client | null = null;
+  #rounds = 0;
+
+  constructor(api: Api, target: Target, number: number) {
+    this.#api = api;
+    this.#target = target;
+    this.#name = `${api}${number}`;
+  }
+
+  /** After a failure, the next round has a new client. */
+  async round(): Promise<void> {
+    try {
+      await withDeadline(`a round of ${this.#name}`, this.#round());
+    } catch (error) {
+      await this.#client?.close();
+      this.#client = null;
+      throw error;
+    }
+  }
+
+  async #round(): Promise<void> {
+    const [name, round] = [this.#name, this.#rounds++];
+    const client = this.#client ?? (await this.#connect());
+    await Promise.all([once(this.#changes, 'change'), client.put(`watched-${name}`, String(round))]);
+    await client.put(`data-${name}-${round % 2}`, 'x'.repeat(VALUE_BYTES[round % VALUE_BYTES.length] ?? 0));
+    const keys = Array.from({ length: BURST[this.#api] }, (_, number) => `burst-${number}`);
+    await Promise.all(keys.map((key) => client.put(key, name)));
+    await Promise.all(keys.map((key) => client.get(key)));
+    await client.get(LONG_KEY);
+    await client.list(`data-${name}-`);
+
+    const lease = await client.grant(TTL_SECONDS);
+    await lease.put(`leased-${name}`, name);
+    await lease.renew();
+    const unlock = await lease.lock(`lock${round % 2}`);
+    await unlock();
+    await lease.revoke();
+
+    const unwatch = await watchOneChange(client, `brief-${name}`);
+    await unwatch();
+    await this.#visit();
+  }
+
+  async #connect(): Promise<Client> {
+    const client = (this.#client = await CONNECT[this.#api](this.#target, ROOT));
+    await client.watch(`watched-${this.#name}`, () => this.#changes.emit('change'));
+    return client;
+  }
+
+  /** A client logs in, and leaves behind an open watch and a lease that expires. */
+  async #visit(): Promise<void> {
+    const visitor = await CONNECT[this.#api](this.#target, VISITOR);
+    try {
+      await watchOneChange(visitor, `visited-${this.#name}`);
+      await visitor.grant(1);
+    } finally {
+      await visitor.close();
+    }
+  }
+}
+
+async function watchOneChange(client: Client, key: string): Promise<() => unknown> {
+  let onChange = (): void => undefined;
+  const changed = new Promise<void>((resolve) => (onChange = resolve));
+  const unwatch = await client.watch(key, onChange);
+  await client.put(key, key);
+  await changed;
+  return unwatch;
+}
