@@ -55,18 +55,17 @@ export function simulate(
 
 async function simulatePlan(plan: Plan, options: SimulateOptions): Promise<RunResult> {
   const { watch = new SafetyChecker(), trace, onProgress } = options;
-  const world = new StoreWorld({ plan, checker: watch, trace, onProgress });
+  const observers = { trace, onProgress, hash: new TraceHash() };
+  const world = new StoreWorld({ plan, checker: watch, ...observers });
   const result = { ...(await playLoad(world)), exercised: { ...world.exercised } };
   const { trialSite } = plan;
   if (trialSite === undefined || result.violation !== null) return result;
-  return withTrial(result, await playSiteTrial(tunedTo(trialSite, plan), trialSite, { trace, onProgress }));
+  return withTrial(result, await playSiteTrial(tunedTo(trialSite, plan), trialSite, observers));
 }
 
 /** The trial's elections and snapshots are not counted, or no run could ever be found to have exercised nothing. */
 function withTrial(run: RunResult, trial: ClusterRunResult): RunResult {
-  const { violation } = trial;
-  const traces = new TraceHash();
-  for (const { traceHash } of [run, trial]) traces.add(traceHash);
+  const { violation, traceHash } = trial;
   return {
     ...run,
     ...(violation !== null && {
@@ -74,7 +73,7 @@ function withTrial(run: RunResult, trial: ClusterRunResult): RunResult {
       reason: null,
       violation: { ...violation, atMs: run.virtualMs + violation.atMs },
     }),
-    traceHash: traces.digest(),
+    traceHash,
     steps: run.steps + trial.steps,
     virtualMs: run.virtualMs + trial.virtualMs,
   };

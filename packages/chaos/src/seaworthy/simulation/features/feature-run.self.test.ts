@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { choosePlan, chooseOrdinaryPlan } from '../choose-plan.ts';
 import { readPlan } from '../plan-schema.ts';
 import type { Plan } from '../plan.ts';
+import { withAnySite, withNearSite } from '../site/choose-site.ts';
 import { simulate } from '../simulate.ts';
 import { chooseFeaturePlan } from './choose-features.ts';
 
@@ -28,7 +29,10 @@ describe('plans with features', () => {
     for (let seed = 0; seed < 50; seed++) {
       const { transactionLoad: _, ...plan } = choosePlan(seed);
       if ((plan.slowClients ?? plan.lostAnswers ?? plan.accessLoad) !== undefined) continue;
-      expect(plan).toEqual(chooseFeaturePlan(seed) ?? chooseOrdinaryPlan(seed, {}));
+      const featurePlan = chooseFeaturePlan(seed);
+      expect(plan).toEqual(
+        featurePlan ? withNearSite(featurePlan) : withAnySite(chooseOrdinaryPlan(seed, {}), {}),
+      );
     }
   });
 

@@ -23,7 +23,7 @@ const WRITE_EVERY_MS = 50;
 /** The manual states no time for the steps that only prepare a demand. */
 const PREPARATION_MS = 120_000;
 
-type Observers = Pick<WorldOptions<never, Plan>, 'trace' | 'onProgress'>;
+type Observers = Pick<WorldOptions<never, Plan>, 'trace' | 'onProgress' | 'hash'>;
 
 /** Runs the trial with the timing and the Raft settings of `plan`, and none of its faults, limits or clients. */
 export function playSiteTrial(plan: Plan, site: Site, observers: Observers = {}): Promise<ClusterRunResult> {

@@ -59,6 +59,8 @@ export interface WorldOptions<Process extends SimulatedProcess, Plan extends Clu
   readonly hasConnections?: boolean;
   readonly checker: GivenChecker;
   readonly trace?: ((line: string) => void) | undefined;
+  /** Continues the hash of an earlier part of the run. Default: a new one. */
+  readonly hash?: TraceHash;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: (() => void) | undefined;
   /** Gives Node's event loop a tick, in which code outside the simulation may run. Default: `yieldToNode`. */
@@ -122,7 +124,7 @@ export class World<
   #trace: ((line: string) => void) | undefined;
   readonly #onProgress: (() => void) | undefined;
   #yieldedAtMs = 0;
-  readonly #hash = new TraceHash();
+  #hash: TraceHash;
   /** The latest observation of each node. */
   readonly #seen = new Map<SimulatedNode<Process>, Observation>();
   /** The latest trace line of each node. */
@@ -148,6 +150,7 @@ export class World<
     this.clientLoss = plan.link.loss;
     this.#checker = watch;
     this.#trace = trace;
+    this.#hash = options.hash ?? new TraceHash();
     this.#onProgress = onProgress;
     this.random = new SeededRandom(plan.seed ^ 0x5ea);
     const { scheduler } = this;
@@ -289,6 +292,8 @@ export class World<
   /** Stops tracing, since cleanup is not part of the run. */
   endTrace(): void {
     this.#trace = undefined;
+    // The next part of the run may continue the hash.
+    this.#hash = new TraceHash();
   }
 
   violate(property: string, message: string): void {
