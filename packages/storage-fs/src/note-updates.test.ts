@@ -96,6 +96,21 @@ it('leaves only the note, with the last update, when it is closed', async () => 
   expect([disk.files(), await textOn(disk)]).toEqual([[NOTE], 'c']);
 });
 
+it('removes the temporary files of an earlier crash when it is closed, also if it wrote nothing', async () => {
+  const { disk } = await setUp('a');
+  for (const path of [NOTE, UPDATES]) await replaceFile(disk, `${path}.tmp`, Buffer.from('torn'));
+  await new NoteFile(disk, NOTE).close();
+  expect(disk.files()).toEqual([NOTE]);
+});
+
+it('keeps its updates, and no temporary file, if a sync fails while it is closed', async () => {
+  const { disk, note } = await setUp('a', 'b');
+  disk.fail({ operation: 'datasync', code: 'EIO' });
+  await note.close();
+  expect(disk.files()).toEqual([NOTE, UPDATES]);
+  expect(await textOn(disk)).toBe('b');
+});
+
 it('ignores the updates once an earlier release has replaced the note', async () => {
   const { disk } = await setUp('a', 'b');
   disk.put(NOTE, (await setUp('other')).disk.contents(NOTE));

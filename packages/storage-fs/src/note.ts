@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 
 import { retryableIfFull, StorageError, unknownFormat } from './errors.ts';
 import type { FileSystem } from './file-system/file-system.ts';
-import { readWhole, replaceFile } from './file-system/whole-files.ts';
+import { readWhole, removeTemporary, replaceFile } from './file-system/whole-files.ts';
 import { MAX_UPDATE_BYTES, NoteUpdates, readUpdates, UPDATES } from './note-updates.ts';
 
 /** A small record that a program keeps beside its log and snapshots: what belongs to this directory and to no other. */
@@ -103,6 +103,9 @@ export class NoteFile implements Note {
     this.#end ??= this.#error('closed', 'the storage was closed');
     await this.#last;
     await this.#updates.close().catch(() => undefined);
+    // A failed write, or a crash of an earlier process, may have left temporary files.
+    for (const ending of ['', UPDATES])
+      await removeTemporary(this.#fileSystem, `${this.#path}${ending}`).catch(() => undefined);
   }
 
   async #replace(content: Uint8Array): Promise<void> {

@@ -44,14 +44,20 @@ export async function readWhole(fileSystem: FileSystem, path: string): Promise<B
 /** Writes a small file so that after a crash either the old or the new one stands there, whole. */
 export async function replaceFile(fileSystem: FileSystem, path: string, bytes: Uint8Array): Promise<void> {
   const temporary = `${path}${TEMPORARY}`;
-  if ((await attempt('look for', temporary, () => fileSystem.kind(temporary))) !== null)
-    await attempt('remove', temporary, () => fileSystem.remove(temporary));
+  await removeTemporary(fileSystem, path);
   const file = await attempt('create', temporary, () => fileSystem.open(temporary, 'create'));
   await withFile(file, temporary, async () => {
     await attempt('write', temporary, () => file.write([bytes], 0));
     await attempt('sync', temporary, () => file.datasync());
   });
   await publish(fileSystem, temporary, path);
+}
+
+/** Removes what a crash during {@link replaceFile} has left beside `path`. */
+export async function removeTemporary(fileSystem: FileSystem, path: string): Promise<void> {
+  const temporary = `${path}${TEMPORARY}`;
+  if ((await attempt('look for', temporary, () => fileSystem.kind(temporary))) !== null)
+    await attempt('remove', temporary, () => fileSystem.remove(temporary));
 }
 
 /** Gives a file another name, for good; one that is to be kept must be synced. */
