@@ -1,24 +1,38 @@
 import type { Answer } from '../wire/index.ts';
 
-/** The queue is full at this many bytes. */
+/** The queue is full when the changes in it have this many bytes. */
 const MAX_BYTES = 4_194_304;
-/** The objects of a page and of its buffer, which take far more memory than a small change. */
-const PAGE_BYTES = 384;
+/** Small pages share chunks of this size, since an object and a buffer for each would take ten times their bytes. */
+const CHUNK_BYTES = 16_384;
+/** In a chunk, each page begins with its revision and the length of its changes. */
+const [LENGTH_AT, HEADER_BYTES] = [8, 12];
+
+export type Page = Pick<Answer, 'revision' | 'result'>;
+
+interface Chunk {
+  readonly bytes: Uint8Array;
+  readonly view: DataView;
+  read: number;
+  written: number;
+}
 
 /** A bounded queue of watch pages that the reader has not consumed yet. */
 export class PageQueue {
-  #pages: Answer[] = [];
+  readonly #chunks: Chunk[] = [];
   #bytes = 0;
   /** Set once no more pages will come. */
   #end: { readonly error: Error | undefined } | undefined;
   #wake: () => void = () => undefined;
 
   /** Adds a page; returns false if the queue is now full. */
-  add(page: Answer): boolean {
+  add({ revision, result = new Uint8Array(0) }: Page): boolean {
+    const chunk = this.#chunkWithRoom(HEADER_BYTES + result.length);
+    chunk.view.setFloat64(chunk.written, revision);
+    chunk.view.setUint32(chunk.written + LENGTH_AT, result.length);
     // Copied, because the bytes are a view of a frame that holds other replies too.
-    const result = page.result?.slice() ?? new Uint8Array(0);
-    this.#pages.push({ ...page, result });
-    this.#bytes += PAGE_BYTES + result.length;
+    chunk.bytes.set(result, chunk.written + HEADER_BYTES);
+    chunk.written += HEADER_BYTES + result.length;
+    this.#bytes += countedBytes(result);
     this.#wake();
     return this.#bytes < MAX_BYTES;
   }
@@ -30,13 +44,10 @@ export class PageQueue {
   }
 
   /** The next page; null at the end. Rejects if that is a failure. */
-  async next(): Promise<Answer | null> {
+  async next(): Promise<Page | null> {
     for (;;) {
-      const page = this.#pages.shift();
-      if (page !== undefined) {
-        this.#bytes -= PAGE_BYTES + (page.result?.length ?? 0);
-        return page;
-      }
+      const [chunk] = this.#chunks;
+      if (chunk !== undefined) return this.#take(chunk);
       if (this.#end !== undefined) {
         if (this.#end.error !== undefined) throw this.#end.error;
         return null;
@@ -44,4 +55,38 @@ export class PageQueue {
       await new Promise<void>((resolve) => (this.#wake = resolve));
     }
   }
+
+  #chunkWithRoom(needed: number): Chunk {
+    const last = this.#chunks.at(-1);
+    if (last !== undefined && last.written + needed <= last.bytes.length) return last;
+    // A reader that keeps up needs no room for further pages, and a large page gains nothing from sharing.
+    const bytes = new Uint8Array(last === undefined || needed > CHUNK_BYTES / 8 ? needed : CHUNK_BYTES);
+    const chunk = { bytes, view: new DataView(bytes.buffer), read: 0, written: 0 };
+    if (last !== undefined && 2 * last.written < last.bytes.length) this.#chunks.splice(-1, 1, trimmed(last));
+    this.#chunks.push(chunk);
+    return chunk;
+  }
+
+  #take(chunk: Chunk): Page {
+    const revision = chunk.view.getFloat64(chunk.read);
+    const start = chunk.read + HEADER_BYTES;
+    chunk.read = start + chunk.view.getUint32(chunk.read + LENGTH_AT);
+    if (chunk.read === chunk.written) this.#chunks.shift();
+    // The events of a page are views of it, and one that the reader keeps must not keep the other pages.
+    const isAlone = chunk.bytes.length === HEADER_BYTES + chunk.read - start;
+    const result = isAlone ? chunk.bytes.subarray(start) : chunk.bytes.slice(start, chunk.read);
+    this.#bytes -= countedBytes(result);
+    return { revision, result };
+  }
+}
+
+/** A page that only reports progress counts too, or a reader that has stopped would collect them without end. */
+function countedBytes(result: Uint8Array): number {
+  return Math.max(result.length, HEADER_BYTES);
+}
+
+/** The chunk without its unused room. */
+function trimmed(chunk: Chunk): Chunk {
+  const bytes = chunk.bytes.slice(0, chunk.written);
+  return { ...chunk, bytes, view: new DataView(bytes.buffer) };
 }

@@ -19,7 +19,7 @@ import type { Bytes } from './bytes.ts';
 import { IdleTimer } from './idle-timer.ts';
 import { toKeyEvent, type KeyValue } from './key-value.ts';
 import { keysIn, type RangeOptions } from './list.ts';
-import { PageQueue } from './page-queue.ts';
+import { PageQueue, type Page } from './page-queue.ts';
 import { asItem } from './plain-item.ts';
 import { readRange, readRevision } from './read-range.ts';
 import { checkWatch } from './validate.ts';
@@ -291,7 +291,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     return handle;
   }
 
-  *#read({ revision, result = NO_BYTES }: Answer): Generator<RevisionEvents, void, undefined> {
+  *#read({ revision, result = NO_BYTES }: Page): Generator<RevisionEvents, void, undefined> {
     const changes = decodeChangesWith(result, (reader) => new ItemInPlace(reader, this.#scopeBytes));
     for (const [changed, events] of byRevision(changes.map(toKeyEvent))) {
       if (this.#isAborted) return;
