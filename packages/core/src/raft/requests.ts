@@ -22,6 +22,8 @@ export class Requests {
   #givenUp = 0;
   /** The multiple of the time limit that requests to this leader get. */
   #backoff = 1;
+  /** The time limit without the backoff, as the last tick gave it. */
+  #limitTicks = 0;
 
   constructor(incarnation: number) {
     this.#incarnation = incarnation;
@@ -42,7 +44,9 @@ export class Requests {
     if (incarnation !== this.#incarnation) return undefined;
     this.#noteAnswer(id);
     const position = this.#reads.findIndex(({ requests }) => requests.includes(id));
-    return position === -1 ? undefined : this.#reads.splice(position, 1)[0]?.id;
+    const [read] = position === -1 ? [] : this.#reads.splice(position, 1);
+    this.#noteWait(read);
+    return read?.id;
   }
 
   addProposal(): RequestName {
@@ -55,6 +59,7 @@ export class Requests {
   takeProposal({ incarnation, id }: RequestName): boolean {
     if (incarnation !== this.#incarnation) return false;
     this.#noteAnswer(id);
+    this.#noteWait(this.#proposals.get(id));
     return this.#proposals.delete(id);
   }
 
@@ -65,12 +70,19 @@ export class Requests {
     this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
   }
 
+  /** A quick answer shows that the delay is over, so a lost request need not wait that long any more. */
+  #noteWait(answered: { readonly ticks: number } | undefined): void {
+    if (answered === undefined || this.#backoff === 1) return;
+    if (answered.ticks < (this.#backoff * this.#limitTicks) / 4) this.#backoff /= 2;
+  }
+
   /** Lets a tick pass. Says which reads to ask for again, and which reads and proposals have waited for too long. */
   tick(
     repeatTicks: number,
     limitTicks: number,
   ): { readonly repeat: RequestName[]; readonly lostRead: number | null; readonly lostProposals: number[] } {
     const limit = this.#backoff * limitTicks;
+    this.#limitTicks = limitTicks;
     const lost = this.#reads.filter((read) => ++read.ticks >= limit);
     this.#reads = this.#reads.slice(lost.length);
     const due = this.#reads.filter((read) => ++read.ticksSinceRequest >= repeatTicks);
