@@ -20,25 +20,36 @@ it.each([
   { workMs: 0, refusesAt: 1_500 },
   { workMs: 5_000, refusesAt: 5_000 },
   { workMs: Infinity, refusesAt: STOP_ENDS_MS.work },
-])('refuses requests once the open work is done or its time is over: %j', async ({ workMs, refusesAt }) => {
-  const clock = new VirtualClock();
-  let refusedAt = NaN;
-  const parts = {
-    member: { node: null, handOver: () => Promise.resolve() },
-    service: {
-      hasRecovered: true,
-      refuseNew: () => (refusedAt = clock.monotonicNow()),
-      drained: () => new Promise(() => undefined),
-    },
-    native: { wasUsedWithin: () => true },
-    apis: { isDrained: () => false, isWorkingSince: () => clock.monotonicNow() < workMs },
-  } as unknown as ServerParts;
-  await settleInVirtualTime(clock, finishRequests(parts, { clock, electionTimeoutMs: 500 }));
-  // Virtual time also passes between the steps.
-  expect(refusedAt).toBeGreaterThanOrEqual(refusesAt);
-  expect(refusedAt).toBeLessThan(refusesAt + 50);
-  expect(clock.monotonicNow()).toBeLessThan(STOP_ENDS_MS.requests + 50);
-});
+  { workMs: Infinity, stallsAt: 0, refusesAt: 1_500 },
+  { workMs: Infinity, stallsAt: 3_000, refusesAt: 4_500 },
+])(
+  'refuses requests once the open work is done or has stalled, or its time is over: %j',
+  async ({ workMs, stallsAt = Infinity, refusesAt }) => {
+    const clock = new VirtualClock();
+    let refusedAt = NaN;
+    const parts = {
+      member: { node: null, handOver: () => Promise.resolve() },
+      service: {
+        hasRecovered: true,
+        refuseNew: () => (refusedAt = clock.monotonicNow()),
+        drained: () => new Promise(() => undefined),
+      },
+      native: { wasUsedWithin: () => true },
+      apis: {
+        isDrained: () => false,
+        isWorkingSince: () => clock.monotonicNow() < workMs,
+        get traffic() {
+          return Math.min(clock.monotonicNow(), stallsAt);
+        },
+      },
+    } as unknown as ServerParts;
+    await settleInVirtualTime(clock, finishRequests(parts, { clock, electionTimeoutMs: 500 }));
+    // Virtual time also passes between the steps.
+    expect(refusedAt).toBeGreaterThanOrEqual(refusesAt);
+    expect(refusedAt).toBeLessThan(refusesAt + 50);
+    expect(clock.monotonicNow()).toBeLessThan(STOP_ENDS_MS.requests + 50);
+  },
+);
 
 describe('a stopping server', () => {
   async function setUp() {

@@ -1,3 +1,4 @@
+import type { Clock } from '@seaworthy/core';
 import { pause, within, type Member } from '@seaworthy/replica/internal';
 
 import type { ClientApis } from '../api/listener/client-listener.ts';
@@ -15,6 +16,8 @@ export const STOP_ENDS_MS = { work: 6000, requests: 6400, connections: 6700, sto
 const LEAVE_MS = 1500;
 /** A connection that was used this recently may carry a request that would cross its close. */
 const QUIET_MS = { usually: 250, atMost: 750 };
+/** Open work that has not advanced for this long, or for an election timeout if that is longer, is not waited for. */
+const STALLED_MS = 1500;
 const CHECK_MS = 5;
 
 export interface ServerParts {
@@ -48,14 +51,38 @@ export async function finishRequests(
   if (service.leads) service.handoverGate.open();
   apis?.drain?.();
   const isHolding = (): boolean => service.handoverGate.isClosed && service.inFlight > 0;
-  await waitWhile(() => apis?.isDrained?.(quietMs) === false || isHolding(), LEAVE_MS);
+  const idleMs = watchProgress({ member, service, apis }, clock);
+  await waitWhile(() => {
+    idleMs();
+    return apis?.isDrained?.(quietMs) === false || isHolding();
+  }, LEAVE_MS);
+  const isAdvancing = (): boolean => idleMs() < Math.max(STALLED_MS, electionTimeoutMs ?? 0);
   const leftAt = clock.monotonicNow();
   // A node that has not recovered has begun no work, and needs the time to end its bootstrap.
   if (service.hasRecovered)
-    await waitWhile(() => apis?.isWorkingSince?.(leftAt) === true, beganAt + STOP_ENDS_MS.work - leftAt);
+    await waitWhile(
+      () => apis?.isWorkingSince?.(leftAt) === true && isAdvancing(),
+      beganAt + STOP_ENDS_MS.work - leftAt,
+    );
   service.refuseNew();
   await within(clock, Math.max(0, endsAt - clock.monotonicNow()), service.drained());
   // The client library leaves at its first refusal, which tells it more than a close: that the write had no effect.
   // A client whose request was held back during the handover sends its next one only now.
   await waitWhile(() => native.wasUsedWithin(clock.monotonicNow() - beganAt + quietMs), quietMs);
+}
+
+/**
+ * Returns a function that looks for progress and tells how long ago it last saw some. Progress is traffic with a client, or a
+ * log that is applied while this node has a write open. A client that has stalled and a write without a majority make neither.
+ */
+function watchProgress({ member, service, apis }: Omit<ServerParts, 'native'>, clock: Clock): () => number {
+  let [traffic, applied] = [apis?.traffic, member.node?.status().applied];
+  let advancedAt = clock.monotonicNow();
+  let wasWriting = service.inFlight > 0;
+  return () => {
+    const [trafficNow, appliedNow] = [apis?.traffic, member.node?.status().applied];
+    if (trafficNow !== traffic || (wasWriting && appliedNow !== applied)) advancedAt = clock.monotonicNow();
+    [traffic, applied, wasWriting] = [trafficNow, appliedNow, service.inFlight > 0];
+    return clock.monotonicNow() - advancedAt;
+  };
 }

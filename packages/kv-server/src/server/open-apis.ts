@@ -196,6 +196,10 @@ class ListenerWithLines implements ClientApis {
     return this.#first.isDrained(quietMs);
   }
 
+  get traffic(): number {
+    return this.#first.traffic + this.#lines.traffic;
+  }
+
   isWorkingSince(time: number): boolean {
     return this.#first.isWorkingSince(time) || this.#lines.isWorkingSince(time);
   }

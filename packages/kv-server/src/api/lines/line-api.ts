@@ -87,6 +87,11 @@ export class LineApi {
   }
 
   /** @internal */
+  get traffic(): number {
+    return [...this.#open.keys()].reduce((sum, socket) => sum + socket.bytesRead + socket.bytesWritten, 0);
+  }
+
+  /** @internal */
   isWorkingSince(time: number): boolean {
     return [...this.#open.values()].some((connection) => connection.isWorkingSince(time));
   }

@@ -74,6 +74,11 @@ export class Acceptor {
     return [...this.#open].every((one) => one.isUpgraded || (!isRecent && one.isDrained(quietMs)));
   }
 
+  /** The sum of {@link HttpConnection.traffic} over the open connections. */
+  get traffic(): number {
+    return [...this.#open].reduce((sum, one) => sum + one.traffic, 0);
+  }
+
   isWorkingSince(time: number): boolean {
     return [...this.#open].some((one) => one.isWorkingSince(time));
   }

@@ -92,6 +92,8 @@ export interface ClientApis {
   isDrained?(quietMs: number): boolean;
   /** @internal After `drain`: whether a request from no later than `time` is unfinished. Watches and other endless ones do not count. */
   isWorkingSince?(time: number): boolean;
+  /** @internal A number that changes whenever a client sends or takes bytes. */
+  readonly traffic?: number;
   /** Stops accepting connections, and resolves when the open ones have drained. */
   close(): Promise<void>;
   /** Ends the connections that are still open. */
@@ -153,6 +155,11 @@ export class ClientListener implements ClientApis {
   /** @internal */
   isDrained(quietMs: number): boolean {
     return this.#acceptor?.isDrained(quietMs) !== false && this.#grpc?.isDrained !== false;
+  }
+
+  /** @internal */
+  get traffic(): number {
+    return this.#acceptor?.traffic ?? 0;
   }
 
   /** @internal */

@@ -39,6 +39,11 @@ export class HttpConnection implements TrackedConnection {
     return this.#socket.isPaused();
   }
 
+  /** The bytes that were received and sent so far. */
+  get traffic(): number {
+    return this.#socket.bytesRead + this.#socket.bytesWritten;
+  }
+
   get isUpgraded(): boolean {
     return this.#webSocket !== null;
   }
