@@ -29,6 +29,20 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
     failure: 'a failover after the leader crashed took more than',
   },
   {
+    id: 'forwarded-proposal-overwritten',
+    what: 'a forwarded proposal is never answered if the next leader gives its index to another',
+    edits: [
+      {
+        file: 'core/src/node/forwarded-proposals.ts',
+        find: 'earlier?.settle({ ok: false, error: unknownOutcome() });',
+        replace: 'void earlier;',
+      },
+    ],
+    testFile: 'core/src/node/forwarded-proposals.test.ts',
+    test: 'answers both proposals',
+    failure: "expected [ 'second ok' ] to",
+  },
+  {
     id: 'waiting-node-knows-no-peer',
     what: 'a node that waits for a program to add it accepts no message',
     edits: [

@@ -22,7 +22,7 @@ export class ForwardedProposals<Result> {
   readonly #expected = new Map<number, Expected<Result>>();
   /**
    * What was applied since the oldest question that waits for its answer: the answer may be slower than the entry itself.
-   * No answer is waited for longer than an election timeout, so this is never more than is applied meanwhile.
+   * The wait for an answer is limited to a few election timeouts, so this is never more than is applied meanwhile.
    */
   readonly #recent = new Map<number, { readonly term: Term; readonly result: Result }>();
   #applied = logIndex(0);
@@ -36,7 +36,7 @@ export class ForwardedProposals<Result> {
     for (const [offset, settle] of this.#take(id).entries()) {
       const index = (first + offset) as LogIndex;
       const recent = this.#recent.get(index);
-      if (index > applied) this.#expected.set(index, { term, settle });
+      if (index > applied) this.#expect(index, { term, settle });
       else if (recent === undefined) settle({ ok: false, error: unknownOutcome() });
       else settle(recent.term === term ? { ok: true, index, result: recent.result } : superseded());
     }
@@ -87,6 +87,13 @@ export class ForwardedProposals<Result> {
     this.#expected.clear();
     this.#recent.clear();
     for (const settle of settles) settle({ ok: false, error });
+  }
+
+  #expect(index: LogIndex, expected: Expected<Result>): void {
+    // An earlier leader may have given the same index to another command. A later leader could still commit that one.
+    const earlier = this.#expected.get(index);
+    this.#expected.set(index, expected);
+    earlier?.settle({ ok: false, error: unknownOutcome() });
   }
 
   #take(id: number): readonly SettleProposal<Result>[] {
