@@ -291,6 +291,8 @@ export class FaultInjector {
   #damage(node: SimulatedNode, kind: 'bit-rot' | 'torn-write' | 'misdirected-write', where?: DiskPart): void {
     const world = this.#world;
     if (node.state !== 'up' || this.#operators?.canSpare(node) === false) return;
+    // On a slow site, the cluster may not be founded yet. Its founders rightly wait for one whose disk is beyond repair.
+    if (world.plan.site !== undefined && world.exercised.elections === 0) return;
     const random = new SeededRandom(world.random.uint32());
     node.damaged = true;
     if (kind === 'torn-write') node.disk.tearNext({ random });
