@@ -26,6 +26,9 @@ export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'ele
   const site = given.site ?? chooseSite(plan.seed, limits);
   const trialSite = given.site ?? chooseSite(plan.seed, SLOWEST);
   const placed = { ...tunedTo(site, plan), site, trialSite };
+  // A client that reads a bulk of keys in pages of one would need minutes, with a round trip for each page.
+  if (plan.keysLoad !== undefined && site.roundTripMs > NEAR.roundTripMs)
+    placed.keysLoad = { ...plan.keysLoad, bulk: 0 };
   if (plan.limits === undefined) return placed;
   // No client could write if its session expired between being opened and being used.
   const sessionTtlMs = Math.max(plan.limits.sessionTtlMs, allowanceMs(site));

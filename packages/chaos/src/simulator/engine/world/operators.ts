@@ -15,6 +15,8 @@ import type { World } from './world.ts';
 const REACTION_MS = 1_000;
 const STARTING_MS = 100;
 const RESPONSE_TIMEOUT_MS = 20_000;
+/** A new member looks left over until its node has learnt its id, which takes up to this many round trips and syncs. */
+const JOINING_ROUNDS = 20;
 
 type FaultOf<Type extends Fault['type']> = Fault & { readonly type: Type };
 
@@ -43,6 +45,8 @@ export class Operators implements OperatorActions {
   readonly staleDisks: StaleDisks;
   readonly #transport: MemoryTransport;
   readonly #hostPlans = new Map<SimulatedNode, HostPlan>();
+  /** When each member first looked left over. */
+  readonly #leftOverSince = new Map<NodeId, number>();
 
   constructor(world: World, hasCuts: () => boolean) {
     this.#world = world;
@@ -255,7 +259,12 @@ export class Operators implements OperatorActions {
     const left = membersOf(members).find((id) =>
       wanted.every(([node, { usual }]) => node.id !== id && !(id.startsWith(node.host) && votes(usual))),
     );
-    if (left !== undefined)
+    if (left === undefined) return;
+    const { roundTripMs = 0, syncMs = 0 } = this.#world.plan.site ?? {};
+    const { nowMs } = this.#world.scheduler;
+    const since = this.#leftOverSince.get(left) ?? nowMs;
+    this.#leftOverSince.set(left, since);
+    if (nowMs - since >= JOINING_ROUNDS * (roundTripMs + syncMs))
       this.#requestChange({ type: 'remove', id: left }, `remove ${left}, which is left over`);
   }
 
