@@ -123,8 +123,8 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
     edits: [
       {
         file: `${ENGINE}/world/fault-injector.ts`,
-        find: 'world.exercised.elections === 0',
-        replace: 'false',
+        find: 'if (world.exercised.elections === 0) {',
+        replace: 'if (false) {',
       },
     ],
     testFile: SCRIPTS,
