@@ -58,6 +58,7 @@ const fields = {
   keys: SETTINGS.keys,
   minOperations: SETTINGS.minOperations,
   waive: SETTINGS.waive,
+  strict: SETTINGS.strict,
   variant: SETTINGS.name,
   client: z.string().min(1, 'expected a program'),
   consistency: oneOf(['eventual', 'linearizable']),

@@ -126,6 +126,7 @@ export function addSeriesFlags(command: Command): Command {
     )
     .option('--jobs <number>', 'number of those runs that go on side by side (default: 1)')
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
+    .option('--strict', 'make a run unknown if the runner had to assume what the test does not declare')
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
     .option('--shrink', 'after an invalid run, do what the command shrink does')
     .option(

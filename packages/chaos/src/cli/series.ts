@@ -4,26 +4,17 @@ import { resolve } from 'node:path';
 import { ChaosError, messageOf } from '../errors.ts';
 import type { Environment } from '../runner/environment/environment.ts';
 import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
-import type { SecondInstance } from '../runner/run/load/second-instance.ts';
-import { needsChecker } from '../runner/run/load/work-probes.ts';
 import type { Output } from '../runner/run/output/progress.ts';
 import { runAndRepeat, type Attempt, type Restrictions } from '../runner/run/repeat-run.ts';
 import { attemptExperiment, type RunExtensions, type RunOutcome } from '../runner/run/run-experiment.ts';
 import { checkExperiment } from '../runner/run/setup/check-experiment.ts';
 import type { Experiment } from '../runner/run/setup/experiment.ts';
 import { defaultStore } from '../runner/run/storing/run-folder.ts';
-import { readRoles } from '../runner/test-file/roles.ts';
-import { parseTest, type TestDefinition } from '../runner/test-file/test-definition.ts';
-import { toExperiment, workloadOf } from '../runner/test-file/to-experiment.ts';
+import type { TestDefinition } from '../runner/test-file/test-definition.ts';
+import { toExperiment } from '../runner/test-file/to-experiment.ts';
 import { startFolder } from './files.ts';
 import { omitSettings, type RunSettings } from './options.ts';
-import {
-  startInstance,
-  type RunInstance,
-  type RunRequest,
-  type TestInstance,
-  type TestSource,
-} from './test-instance.ts';
+import { startInstance, type RunInstance, type RunRequest } from './test-instance.ts';
 
 export interface Series {
   /** Missing for a built-in system. */
@@ -83,12 +74,11 @@ export class SeriesRunner {
     [this.#batch, this.#attempts] = [[], []];
   }
 
-  /** The test of this process, with a second instance if it needs one. */
-  async ownInstance(): Promise<RunInstance> {
-    const second = asksBetweenFaults(this.series) ? await this.#startInstance('questions') : undefined;
+  /** The test of this process. */
+  ownInstance(): RunInstance {
     return {
-      attempt: (request, restrictions) => this.#attempt(request, restrictions, second),
-      close: async () => await second?.close(),
+      attempt: (request, restrictions) => this.#attempt(request, restrictions),
+      close: () => Promise.resolve(),
     };
   }
 
@@ -96,16 +86,15 @@ export class SeriesRunner {
   async #loadBatch(size: number): Promise<void> {
     await this.close();
     while (this.#batch.length < size) {
-      const other = this.#isUsed ? await this.#startInstance('run') : undefined;
+      const other = this.#isUsed ? await this.#startInstance() : undefined;
       this.#isUsed = true;
-      this.#batch.push(other ?? (await this.ownInstance()));
+      this.#batch.push(other ?? this.ownInstance());
     }
   }
 
   async #attempt(
     { seed, plan, showsProgress, ofShrinking }: RunRequest,
     restrictions: Restrictions,
-    second?: SecondInstance,
   ): Promise<Attempt> {
     const { series, output, signal } = this;
     const { test, settings, commandFor } = series;
@@ -124,18 +113,15 @@ export class SeriesRunner {
       signal,
       ...(showsProgress && { output }),
     };
-    return await attemptExperiment(experiment, options, restrictions, {
-      ...(await extensionsOf(test)),
-      second,
-    });
+    return await attemptExperiment(experiment, options, restrictions, await extensionsOf(test));
   }
 
-  async #startInstance(purpose: TestSource['purpose']): Promise<TestInstance | undefined> {
+  async #startInstance(): Promise<RunInstance | undefined> {
     const { series, output, signal } = this;
     const { file, settings, stored } = series;
     if (file === undefined || !this.#loadsAgain) return undefined;
     try {
-      return await startInstance({ file, settings, stored, purpose }, output, signal);
+      return await startInstance({ file, settings, stored }, output, signal);
     } catch (error) {
       this.#loadsAgain = false;
       const [why] = messageOf(error).split('\n');
@@ -164,15 +150,6 @@ export async function experimentOf(
 async function extensionsOf(test: TestDefinition | undefined): Promise<RunExtensions> {
   if (test !== undefined && !('look' in (test.system ?? {}))) return {};
   return (await import('../seaworthy/system/run-experiment.ts')).SEAWORTHY_EXTENSIONS;
-}
-
-/** Only a system with nodes that take no clients can be an application. */
-function asksBetweenFaults({ test, stored }: Series): boolean {
-  if (test === undefined || !needsChecker(workloadOf(test))) return false;
-  const { nemesis, waive = [] } = toExperiment(test, 0, stored);
-  if (nemesis?.names?.length === 0 || waive.includes('liveness')) return false;
-  const { nodes, withClients } = readRoles(parseTest(test));
-  return withClients.length < nodes.length;
 }
 
 function following({ seed, timeLimitSeconds, nodes }: FaultPlan, experiment: Experiment): Experiment {

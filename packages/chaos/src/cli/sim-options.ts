@@ -42,6 +42,8 @@ const schema = z
     shrinkRuns: whole(0, 100_000),
     steer: whole(1, 100),
     json: z.boolean(),
+    // A simulation assumes nothing.
+    strict: z.boolean(),
     plan: z.string().min(1, 'expected a file'),
     trace: z.string().min(1, 'expected a file, or - for standard output'),
     store: z.string().min(1, 'expected a folder'),

@@ -1,9 +1,7 @@
 // The process of `test-instance.ts`. It ends with its channel to the command.
 import { ChaosError, messageOf } from '../errors.ts';
 import { listenForInterrupts } from '../runner/run/interrupt.ts';
-import { secondInstanceOf, type SecondInstance } from '../runner/run/load/second-instance.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
-import { workloadOf } from '../runner/test-file/to-experiment.ts';
 import { pauseFor } from '../util/pause-for.ts';
 import { commandOf } from './options.ts';
 import { SeriesRunner } from './series.ts';
@@ -16,25 +14,21 @@ const LATE_ERROR_MS = 100;
 const interrupted = new AbortController();
 const interrupt = (): void => interrupted.abort(new ChaosError('interrupted', 'the run was interrupted'));
 let own: RunInstance | undefined;
-let second: SecondInstance;
 
 const calls: Calls = {
-  async load({ file, settings, stored, purpose }, terminal) {
+  async load({ file, settings, stored }, terminal) {
     const onError = (error: unknown): void => send(toSent(error));
     process.on('uncaughtException', onError);
     const test = (await testOfSettings(file, settings)) as TestDefinition;
     await pauseFor(LATE_ERROR_MS, interrupted.signal);
     process.off('uncaughtException', onError);
-    second = secondInstanceOf(workloadOf(test));
     const runner = new SeriesRunner(
       { test, file, settings, stored, commandFor: (given) => commandOf(given, file) },
       { ...terminal, write: (text) => send({ text }) },
       interrupted.signal,
     );
-    if (purpose === 'run') own = await runner.ownInstance();
+    own = runner.ownInstance();
   },
-  listFinal: (keys) => second.listFinal(keys),
-  check: (history) => second.check(history),
   async attempt(request, restrictions) {
     const { outcome, error, ...facts } = {
       error: undefined,

@@ -7,7 +7,6 @@ import { fileURLToPath } from 'node:url';
 import { ChaosError, type ChaosErrorCode } from '../errors.ts';
 import { Child } from '../runner/environment/process/child.ts';
 import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
-import type { SecondInstance } from '../runner/run/load/second-instance.ts';
 import type { Output } from '../runner/run/output/progress.ts';
 import type { Attempt, AttemptFacts, Restrictions } from '../runner/run/repeat-run.ts';
 import type { RunOutcome } from '../runner/run/run-experiment.ts';
@@ -19,7 +18,6 @@ export interface TestSource {
   readonly file: string;
   readonly settings: RunSettings;
   readonly stored: FaultPlan | undefined;
-  readonly purpose: 'run' | 'questions';
 }
 
 export interface RunRequest {
@@ -29,8 +27,6 @@ export interface RunRequest {
   /** Set for a run of shrinking: the settings that repeat it, less its plan. */
   readonly ofShrinking?: RunSettings;
 }
-
-export type TestInstance = RunInstance & SecondInstance;
 
 export interface RunInstance {
   /** Rejects if the process ends. */
@@ -45,7 +41,7 @@ export interface SentError {
 }
 
 /** The calls that the process answers. */
-export interface Calls extends SecondInstance {
+export interface Calls {
   load(source: TestSource, terminal: Omit<Output, 'write'>): Promise<void>;
   attempt(
     request: RunRequest,
@@ -68,14 +64,13 @@ export async function startInstance(
   source: TestSource,
   output: Output,
   signal: AbortSignal,
-): Promise<TestInstance> {
-  const stdio = source.purpose === 'run' ? 'inherit' : 'ignore';
+): Promise<RunInstance> {
   const flags = process.execArgv.filter((flag) => !flag.startsWith('--inspect'));
   const child = new Child([process.execPath, ...flags, fileURLToPath(PROGRAM), ...process.argv.slice(2)], {
     ...INITIAL,
     detached: false,
     serialization: 'advanced',
-    stdio: ['ignore', stdio, stdio, 'ipc'],
+    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
   let answer: (message: Exclude<FromInstance, { text: string }>) => void = () => undefined;
   child.process.on('message', ({ toRunner: message }: { readonly toRunner?: FromInstance }) => {
@@ -103,7 +98,6 @@ export async function startInstance(
     send('exit');
     await child.closeWithin(EXIT_TIMEOUT_MS);
   };
-  // Each job has an instance or two.
   setMaxListeners(0, signal);
   signal.addEventListener('abort', interrupt);
   try {
@@ -117,8 +111,6 @@ export async function startInstance(
   }
   return {
     close,
-    listFinal: (keys) => call('listFinal', keys),
-    check: (history) => call('check', history),
     attempt: async (request, restrictions) => {
       const [facts, end] = await call('attempt', request, { ...restrictions, isReused: false });
       if ('error' in end) return { ...facts, error: toError(end) };

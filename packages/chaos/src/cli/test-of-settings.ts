@@ -95,6 +95,7 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
     ...definedOf({ name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys }),
     ...definedOf({ port, allowOutside, setUpServices, clientRoles, faultRoles, clientService }),
     ...definedOf({ minOperations, diskSize, isolation, waive, thorough, nemesis: nemesisOf(base, settings) }),
+    ...definedOf({ strict: settings.strict }),
   };
 }
 

@@ -179,6 +179,8 @@ export interface Caveat {
   readonly text: string;
   /** What it turns into `unknown`. */
   readonly doubts: 'nothing' | 'a violation' | 'any verdict';
+  /** @internal Set if the environment went without this aid, because a node failed with it. */
+  readonly without?: Aid;
 }
 
 export interface EnvironmentOptions {

@@ -176,7 +176,7 @@ export interface NoteRecord {
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
   readonly term?: number;
-  /** Set if the runner has inferred a leader from the messages of the nodes, or a stall from the answers of a checker. */
+  /** Set if the runner has inferred a leader from the messages of the nodes, or, in a run of 0.5.0, a stall from the answers of a checker. */
   readonly isGuess?: boolean;
   readonly description: string;
   /** Of a crash: the error that the node logged, with its location, or else its last lines. */

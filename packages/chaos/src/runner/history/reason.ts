@@ -15,6 +15,7 @@ export const REASON_CODES = [
   'altered_system',
   'flooded',
   'run_failed',
+  'assumption',
 ] as const;
 
 export type ReasonCode = (typeof REASON_CODES)[number];

@@ -1,4 +1,5 @@
 // The runner describes a run in the first and the last note of its history, so that the history alone gives the verdict.
+import type { Assumption } from './assumption.ts';
 import type { HistoryEvent, NoteRecord } from './event.ts';
 import type { Json } from './operation.ts';
 import type { ReasonCode } from './reason.ts';
@@ -51,6 +52,8 @@ export interface RunStart {
   /** How long the system may take to recover after the last fault. */
   readonly recoveryMs: number;
   readonly waived: readonly Rule[];
+  /** Set if an assumption makes the run inconclusive. */
+  readonly strict?: boolean;
 }
 
 /** What the last note of a history says about its run. A history that has the first note and not this one is truncated. */
@@ -65,6 +68,8 @@ export interface RunEnd {
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
   readonly troubleCodes?: readonly ReasonCode[];
+  /** What the runner inferred as the run went on. Missing if it inferred nothing, and up to 0.5.0. */
+  readonly assumptions?: readonly Assumption[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;
   readonly ending?: FinalState;

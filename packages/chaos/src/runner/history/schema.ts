@@ -1,5 +1,6 @@
 import { z } from 'zod';
 
+import { ASSUMPTION_CODES } from './assumption.ts';
 import { KEYS_FUNCTIONS, NOTE_KINDS } from './event.ts';
 import { REASON_CODES } from './reason.ts';
 import { PHASES, RULES } from './run-notes.ts';
@@ -71,6 +72,7 @@ const runStart = z.looseObject({
   stricterThan: z.object({ tool: z.string(), rules: z.array(z.enum(RULES)) }).optional(),
   recoveryMs: z.coerce.number(),
   waived: z.array(z.enum(RULES)),
+  strict: z.boolean().optional(),
 });
 
 const runEnd = z.looseObject({
@@ -80,6 +82,9 @@ const runEnd = z.looseObject({
   succeeded: index.optional(),
   troubles: texts,
   troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
+  assumptions: z
+    .array(z.object({ code: z.enum(ASSUMPTION_CODES), message: z.string(), remedy: z.string() }))
+    .optional(),
   wasStopped: z.boolean(),
   ending: finalState.optional(),
   messages: z.object({ all: index, servers: index }).optional(),

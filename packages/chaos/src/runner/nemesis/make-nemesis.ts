@@ -14,6 +14,7 @@ import type { Fault } from './interface/fault.ts';
 import type { Nemesis, RunParameters } from './interface/nemesis.ts';
 import { peersOf, targetsOf } from './interface/nodes.ts';
 import type { NemesisMode, Policy } from './interface/policy.ts';
+import { withDependenciesLast } from './planning/dependencies-last.ts';
 import { fitPlan, type FittedPlan } from './planning/fit-plan.ts';
 import { NOT_CHOSEN, scheduleFromGoals } from './planning/schedule.ts';
 import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from './planning/select-faults.ts';
@@ -137,8 +138,11 @@ export function makeNemesis(
       });
       const fitted = await fitPlan(allowed, environment, planner, (some) => scheduleFromGoals(some, planner));
       const optional = listsFaults ? [] : optionalKinds(selection, fitted, environment, policy);
+      const limitMs = policy.endsAtLimit ? planner.durationMs : undefined;
+      const ordered =
+        run?.withUnseenWork && withDependenciesLast(fitted.faults, run.withUnseenWork, allowed, limitMs);
       return {
-        faults: fitted.faults.map((fault) => ({
+        faults: (ordered ?? fitted.faults).map((fault) => ({
           ...fault,
           need: optional.includes(fault.action.kind) ? 'optional' : 'required',
         })),

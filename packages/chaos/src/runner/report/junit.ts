@@ -1,3 +1,4 @@
+import { describeAssumption } from '../history/assumption.ts';
 import { allChecks, describeCounts } from '../verdict/all-checks.ts';
 import { describeEdges, describeIsolation, describeViolation } from '../verdict/describe-findings.ts';
 import type { CheckReport, Crash } from '../verdict/results.ts';
@@ -30,7 +31,8 @@ export function renderJunit(runs: readonly FinishedRun[], error?: string): strin
         ...details.map((detail) => `  ${detail}`),
       ]);
     const waived = results.waived?.map((rule) => `Waived: ${rule}`) ?? [];
-    const output = [...waived, ...findings, `Folder: ${folder.path}`, ...again];
+    const assumed = results.assumptions?.map((one) => `Assumed: ${describeAssumption(one)}`) ?? [];
+    const output = [...assumed, ...waived, ...findings, `Folder: ${folder.path}`, ...again];
     return suite(`${experiment.name}, seed ${experiment.seed}`, cases, output);
   });
   if (error !== undefined)

@@ -35,6 +35,9 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
   const untested = results.exposure?.notExercised ?? [];
   const facts = [
     ...explainReasons(firstFew(results.reasons), all).map(item),
+    ...(results.assumptions ?? []).map(
+      ({ message, remedy }) => `Assumed: ${item({ line: message, details: [remedy] })}`,
+    ),
     ...all.flatMap(describeIsolation).map((finding) => `${finding.label}: ${item(finding)}`),
     ...(results.remarks ?? []).map((remark) => code(remark)),
     ...(waived.length === 0 ? [] : [`Waived: ${waived.join(', ')}`]),

@@ -1,5 +1,17 @@
-import type { Caveat, Environment } from '../environment/environment.ts';
+import type { Aid, Caveat, Environment } from '../environment/environment.ts';
+import type { Assumption } from '../history/assumption.ts';
 import type { Reason } from '../history/reason.ts';
+
+/** That the system failed only because of these aids of the runner. Each has the name of the group of faults that need it. */
+export function assumptionOfAids(aids: readonly Aid[], message: string): Assumption {
+  const except = aids.map((aid) => `'${aid}'`).join(', ');
+  const remedy = `Leave those faults out with \`nemesis: nemesis({ except: [${except}] })\`, or list the test's faults.`;
+  return { code: 'without_aid', message, remedy };
+}
+
+export function environmentAssumptions({ caveats = [] }: Environment): Assumption[] {
+  return caveats.flatMap(({ text, without }) => (without ? assumptionOfAids([without], `${text}.`) : []));
+}
 
 /** The reasons for UNKNOWN that the environment gives: it may have changed the system, or caused a violation. */
 export function environmentReasons({ caveats = [], doubts = [] }: Environment): Reason[] {

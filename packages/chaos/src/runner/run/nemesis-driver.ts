@@ -65,13 +65,13 @@ export class NemesisDriver {
     );
   }
 
-  /** The default plan of an application follows from the traffic between its services. */
+  /** The plan of an application follows from the traffic between its services. */
   get plansUnderLoad(): boolean {
-    return this.#parts.policy.adaptsToSystem && servicesOf(this.#parts.environment) !== undefined;
+    return servicesOf(this.#parts.environment) !== undefined;
   }
 
   /** Has the nemesis draw its plan, and stores that. */
-  async plan(): Promise<void> {
+  async plan(work?: LiveRun['work']): Promise<void> {
     const { seed, timeLimitSeconds } = this.#experiment;
     const { environment, callTimeoutMs, progress, view, folder, policy } = this.#parts;
     const { extendsTime, endsAtLimit, depth, keepsMajority } = policy;
@@ -81,7 +81,8 @@ export class NemesisDriver {
       seed,
       timeLimitSeconds,
       callTimeoutMs,
-      application: view.application,
+      application: policy.adaptsToSystem ? view.application : undefined,
+      withUnseenWork: work?.isSeen === false ? view.application : undefined,
     };
     const plan = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
     if (extendsTime) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
@@ -157,10 +158,10 @@ export class NemesisDriver {
     return ((this.#haltedAt ?? this.#parts.recorder.now()) - this.#start) / 1e6;
   }
 
-  /** In a run without a time limit this wait takes no time from the faults, since a worker may be much slower than the clients. */
+  /** A worker may be much slower than the clients, so this wait takes time from the faults only of an application with a time limit. */
   async #awaitWork(wait: () => Promise<string | undefined>): Promise<string | undefined> {
-    const { recorder, policy } = this.#parts;
-    if (policy.extendsTime) this.#haltedAt = recorder.now();
+    const { recorder, policy, view } = this.#parts;
+    if (policy.extendsTime || view.application === undefined) this.#haltedAt = recorder.now();
     try {
       return await (this.#waiting = wait());
     } finally {
@@ -194,7 +195,7 @@ export class NemesisDriver {
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
       work: work && {
-        isInferred: work.isInferred,
+        isSeen: work.isSeen,
         awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
         awaitAll: () => this.#awaitWork(() => work.awaitAll()),
       },

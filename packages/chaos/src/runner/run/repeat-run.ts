@@ -2,9 +2,11 @@
 // fail, the test is repeated on a new cluster with a restriction, and the repetition gives the verdict.
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Aid } from '../environment/environment.ts';
+import { describeAssumption, type Assumption } from '../history/assumption.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import { hasWrongAnswer } from '../verdict/all-checks.ts';
 import { fatalErrorsOf, logsOf, quoteAidError } from './aid-errors.ts';
+import { assumptionOfAids } from './environment-reasons.ts';
 import type { RunOptions, RunOutcome } from './run-experiment.ts';
 import { RunFolder } from './storing/run-folder.ts';
 
@@ -16,8 +18,8 @@ export interface Restrictions {
   readonly withheld: readonly Aid[];
   /** The services that turned out to prepare the system. */
   readonly awaited: readonly string[];
-  /** How these were found. */
-  readonly remarks: readonly string[];
+  /** One for each of these restrictions, with how it was found. */
+  readonly assumptions: readonly Assumption[];
   /** Set if the run is to fail before its first fault unless the system serves. */
   readonly mustServe?: boolean;
   /** Set if this instance of the test has seen the writes of an earlier run. */
@@ -54,7 +56,7 @@ export async function runAndRepeat(
     const isReused = before.isReused === true || last.hasWritten;
     for (const next of repetitionsOf(last, { ...before, isReused, mustServe: false })) {
       if (signal?.aborted === true) break;
-      output?.write(`${announce(next, before)}\n`);
+      output?.write(`${announce(next)}\n`);
       const again = await attempt(next);
       if (!refutes(again, next, before)) return await follow(again, next);
       output?.write('That was not the cause.\n');
@@ -64,7 +66,7 @@ export async function runAndRepeat(
     }
     return last;
   };
-  const none = { withheld: [], awaited: [], remarks: [] };
+  const none = { withheld: [], awaited: [], assumptions: [] };
   const standing = await follow(await attempt(none), none);
   if (standing.outcome === undefined) throw standing.error;
   return standing.outcome;
@@ -81,13 +83,14 @@ function refutes(
   return aid !== undefined && outcome !== undefined && quoteAidError(aid, logsOf(outcome)) !== undefined;
 }
 
-function announce(
-  { mustServe, withheld, afterOutage, remarks }: Restrictions,
-  before: Restrictions,
-): string | undefined {
+function announce({ mustServe, withheld, assumptions }: Restrictions): string {
   if (mustServe === true)
     return `The system has not served. Starting it without the runner's ${withheld.join(' and ')}.`;
-  return afterOutage === before.afterOutage ? remarks.at(-1) : afterOutage;
+  return describeAssumption(assumptions.at(-1) as Assumption);
+}
+
+function assuming(before: Restrictions, assumption: Assumption): Restrictions {
+  return { ...before, assumptions: [...before.assumptions, assumption] };
 }
 
 /** The runs that may replace the last one, to be tried in this order. Empty if it stands. */
@@ -96,21 +99,19 @@ function repetitionsOf(last: Attempt, before: Restrictions): Restrictions[] {
   if (outcome?.results.verdict === 'valid') return [];
   const late = last.lateSetUps.filter((service) => !before.awaited.includes(service));
   if (late.length > 0) {
-    const remark = `In a first run (${directory}), ${late.join(' and ')} finished after the workload had begun, so this run waits for that. To spare the first run, set setUpServices.`;
-    const awaited = [...before.awaited, ...late];
-    return [
-      {
-        ...before,
-        ...(outcome && violationAfterFault(outcome)),
-        awaited,
-        remarks: [...before.remarks, remark],
-      },
-    ];
+    const next = assuming(before, {
+      code: 'late_set_up',
+      message: `In a first run (${directory}), ${late.join(' and ')} finished after the workload had begun. The runner took that for the cause of its failure, so this run waits for it.`,
+      remedy: 'List the services that prepare the system in `setUpServices`.',
+    });
+    return [{ ...next, ...(outcome && violationAfterFault(outcome)), awaited: [...before.awaited, ...late] }];
   }
   const withoutAids = repetitionsWithoutAids(last, before);
   if (withoutAids.length > 0 || outcome === undefined || before.afterOutage !== undefined) return withoutAids;
-  const afterOutage = describeOutage(outcome);
-  return afterOutage === undefined ? [] : [{ ...before, afterOutage }];
+  const outage = assumptionOfOutage(outcome);
+  return outage === undefined
+    ? []
+    : [{ ...assuming(before, outage), afterOutage: describeAssumption(outage) }];
 }
 
 function repetitionsWithoutAids(last: Attempt, before: Restrictions): Restrictions[] {
@@ -124,8 +125,9 @@ function repetitionsWithoutAids(last: Attempt, before: Restrictions): Restrictio
       .replaceAll(`${last.directory}/`, '')
       .replaceAll(/\s+/g, ' ')
       .slice(0, QUOTE_LENGTH);
-    const remark = `The system does not work with ${list('name')}. This run goes without that, so ${list('faults')} are untested. In a first run (${last.directory}): ${quote}`;
-    return { ...before, withheld: [...before.withheld, ...some], remarks: [...before.remarks, remark] };
+    const message = `The system does not work with ${list('name')}. This run goes without that, so ${list('faults')} are untested. In a first run (${last.directory}): ${quote}`;
+    const next = assuming(before, assumptionOfAids(some, message));
+    return { ...next, withheld: [...before.withheld, ...some] };
   };
   const errors = outcome === undefined ? [messageOf(error)] : fatalErrorsOf(outcome, last.hasWritten);
   for (const aid of aids) {
@@ -150,10 +152,14 @@ function violationAfterFault({ results, folder }: RunOutcome): Pick<Restrictions
 }
 
 /** The faults before such an outage have no verdict without final reads, which only a new cluster can answer. */
-function describeOutage({ results, folder }: RunOutcome): string | undefined {
+function assumptionOfOutage({ results, folder }: RunOutcome): Assumption | undefined {
   const { causes, crashes = [], faults } = results;
   const outage = causes?.find(({ code }) => code === 'needs_operator');
   if (outage === undefined || hasReason(causes, 'violation')) return undefined;
   const exit = crashes.findLast(({ isAtStart }) => !isAtStart);
-  return `In a first run (${folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. It may wait for an operator by design, so this run has only the milder faults. To demand a recovery, name ${faults.windows.at(-1)?.kind}.`;
+  return {
+    code: 'without_outages',
+    message: `In a first run (${folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. It may wait for an operator by design, so this run has only the milder faults.`,
+    remedy: `If it does, give the test \`nemesis: ['single']\`. To demand a recovery, name ${faults.windows.at(-1)?.kind}.`,
+  };
 }

@@ -3,7 +3,6 @@ import type { Recorder } from '../history/recorder.ts';
 import type { Policy } from '../nemesis/interface/policy.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { Groups } from './load/plan-groups.ts';
-import type { SecondInstance } from './load/second-instance.ts';
 import type { Output } from './output/progress.ts';
 import type { CallGuard } from './setup/call-guard.ts';
 import type { RunFolder } from './storing/run-folder.ts';
@@ -17,7 +16,6 @@ export type RunObserver = (
 
 export interface RunDependencies {
   readonly observer: RunObserver | undefined;
-  readonly second: SecondInstance | undefined;
   /** Set if the run is to fail before its first fault unless the system serves. */
   readonly mustServe: boolean;
   readonly environment: Environment;

@@ -20,7 +20,6 @@ import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
 import { resolveWorkload } from '../workloads/resolve-workload.ts';
 import { planGroups, type SystemGroup } from './load/plan-groups.ts';
-import type { SecondInstance } from './load/second-instance.ts';
 import { runAndRepeat, type Attempt, type AttemptFacts, type Restrictions } from './repeat-run.ts';
 import type { RunObserver } from './run-dependencies.ts';
 import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS } from './run.ts';
@@ -63,7 +62,6 @@ export interface RunOutcome {
 /** What a particular system, or the command line, adds to a run. Without `checkLogs`, the logs are checked as its definition says. */
 export interface RunExtensions extends SystemChecks {
   readonly observer?: RunObserver;
-  readonly second?: SecondInstance | undefined;
   readonly planGroup?: (experiment: Experiment) => SystemGroup | undefined;
 }
 
@@ -116,8 +114,16 @@ export async function attemptExperiment(
 async function runOnce(
   given: Experiment,
   options: RunOptions,
-  { afterOutage, remarks, withheld, awaited, mustServe = false, isReused = false, unexplained }: Restrictions,
-  { observer, second, planGroup, checkLogs, runCheckers }: RunExtensions,
+  {
+    afterOutage,
+    assumptions,
+    withheld,
+    awaited,
+    mustServe = false,
+    isReused = false,
+    unexplained,
+  }: Restrictions,
+  { observer, planGroup, checkLogs, runCheckers }: RunExtensions,
   facts: AttemptFacts,
 ): Promise<RunOutcome> {
   const experiment = upgradeExperiment(given);
@@ -176,7 +182,6 @@ async function runOnce(
       output,
       signal,
       observer,
-      second,
       mustServe,
       check,
       stopAtFirstViolation,
@@ -185,6 +190,7 @@ async function runOnce(
     },
   );
   facts.directory = folder.path;
+  run.assumptions.push(...assumptions);
   if (unexplained !== undefined) run.runErrors.push(unexplained);
   if (isReused && builtInOptions(groups[0].workload) === undefined) run.runErrors.push(REUSED_TEST);
   onWaiting = (what) => run.awaits(what);
@@ -212,7 +218,10 @@ async function runOnce(
   const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
   const logCheck = checkLogs ?? made.system.checkLogs;
-  const caveats = [...remarks, ...run.remarks, ...(environment.caveats ?? []).map(({ text }) => text)];
+  const caveats = [
+    ...run.remarks,
+    ...(environment.caveats ?? []).flatMap(({ text, without }) => (without ? [] : text)),
+  ];
   // A Node.js program has the module for its clock under any faults.
   const aids = facts.aids.filter((aid) => aid !== 'clock' || made.system.runtime !== 'node');
   const final: ExperimentRecord = {

@@ -6,6 +6,7 @@ import { unlessAborted } from '../../util/unless-aborted.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Mistake } from '../environment/message-relay.ts';
+import type { Assumption } from '../history/assumption.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
@@ -16,12 +17,12 @@ import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { callFinalChecks } from './call-final-checks.ts';
-import { environmentReasons } from './environment-reasons.ts';
+import { environmentAssumptions, environmentReasons } from './environment-reasons.ts';
 import { LiveCheck } from './live-check.ts';
 import type { AcceptedWork } from './load/accepted-work.ts';
 import { settleAndRead } from './load/settle.ts';
 import { connectorOf } from './load/test-client.ts';
-import { watchApplication } from './load/watch-application.ts';
+import { watchWork } from './load/watch-work.ts';
 import { WorkloadRunner } from './load/workload-runner.ts';
 import { awaitNodes } from './monitoring/await-nodes.ts';
 import { awaitSystem } from './monitoring/await-system.ts';
@@ -59,6 +60,7 @@ export class Run {
   /** Problems of the run itself, which make it inconclusive. */
   readonly runErrors: Reason[] = [];
   readonly remarks: string[] = [];
+  readonly assumptions: Assumption[] = [];
   /** When the run was stopped at a violation, in seconds since its start. */
   stoppedAtSeconds: number | undefined;
   finalState: FinalState | undefined;
@@ -136,9 +138,8 @@ export class Run {
       clients: this.#clients,
     });
     this.recorder.subscribe((event) => {
-      const { kind, isGuess = false } = noteOf(event) ?? {};
-      // The runner has waited for longer than the rest of the run would. Only the final reads can confirm a guess.
-      if (kind === 'stall' && !isGuess) this.#stop();
+      // The runner has waited for longer than the rest of the run would.
+      if (noteOf(event)?.kind === 'stall') this.#stop();
     });
     const stop = new AbortController();
     for (const signal of [parts.signal, this.#clients.misuse, this.#liveCheck.failure]) {
@@ -237,12 +238,13 @@ export class Run {
   #noteEnd(): void {
     const { relay } = this.#environment;
     this.runErrors.push(...environmentReasons(this.#environment));
+    this.assumptions.push(...environmentAssumptions(this.#environment));
     this.#report('run_failed', ...this.#parts.guard.problems);
     const { misuse, isLimitedByGenerator } = this.#clients;
     const mistakes = [misuse, this.#liveCheck.failure]
       .filter(({ aborted }) => aborted)
       .map(({ reason }) => messageOf(reason));
-    const { minOperations, finalState } = this;
+    const { minOperations, finalState, assumptions } = this;
     const isComplete = this.#isPerformed || mistakes.length > 0;
     this.#report('run_failed', ...mistakes, ...(isComplete ? [] : ['the run failed']));
     this.#phase('end', 'the nodes have stopped', {
@@ -252,6 +254,7 @@ export class Run {
         minOperations,
         succeeded: this.#check.view.succeeded,
         ...storeTroubles(this.runErrors),
+        ...(assumptions.length > 0 && { assumptions }),
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),
         ...(relay && { messages: relay.counts }),
@@ -311,8 +314,7 @@ export class Run {
       await untilView(() => this.#check.view.service.hasAnsweredWrite, this.#startTimeoutMs / 3, signal);
       if (!this.hasServed) throw new ChaosError('environment_failed', 'the system does not serve');
     }
-    this.#accepted = await watchApplication({
-      second: this.#parts.second,
+    this.#accepted = await watchWork({
       environment: this.#environment,
       workload: this.#workload,
       clients: this.#clients,
@@ -321,9 +323,10 @@ export class Run {
       progress: this.#progress,
       nemesis: this.#experiment.nemesis,
       policy: this.#parts.policy,
+      assume: (assumption) => void this.assumptions.push(assumption),
       signal: this.#decided.signal,
     });
-    if (this.faults.plansUnderLoad) await this.faults.plan();
+    if (this.faults.plansUnderLoad) await this.faults.plan(this.#accepted);
     const hooks = { leader: () => this.monitor.leader?.node, beforeFault: () => this.#clients.expectFault() };
     this.runErrors.push(...(await this.faults.run(hooks, this.#accepted, signal)));
     if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();
@@ -426,6 +429,7 @@ export class Run {
       onWaiting,
       print: (line) => this.#progress.print(line),
       remark: (sentence) => void this.remarks.push(sentence),
+      assume: (assumption) => void this.assumptions.push(assumption),
       report: this.#report.bind(this),
     });
     if (!(await this.#clients.drain(this.#decided.signal)))

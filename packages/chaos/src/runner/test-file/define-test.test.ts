@@ -145,6 +145,7 @@ describe('a test', () => {
       callTimeoutMs: true,
       isolation: true,
       waive: true,
+      strict: true,
       tolerates: true,
       availability: true,
       maelstrom: true,

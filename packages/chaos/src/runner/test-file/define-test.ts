@@ -3,6 +3,8 @@
 import { AssertionError } from 'node:assert';
 import { randomInt } from 'node:crypto';
 
+import { warn } from '../../util/unknown-names.ts';
+import { describeAssumption } from '../history/assumption.ts';
 import { summarize } from '../run/output/summary.ts';
 import { executeExperiment, type RunOptions, type RunOutcome } from '../run/run-experiment.ts';
 import { defaultStore } from '../run/storing/run-folder.ts';
@@ -17,7 +19,7 @@ export interface ChaosTest<Port extends string = string> {
   with(changes: Partial<TestDefinition<Port>>): ChaosTest<Port>;
   /** Resolves whatever the verdict. Rejects with a `ChaosError` if there is none. The default store is `store`. */
   run(options?: Partial<RunOptions>): Promise<RunOutcome>;
-  /** As `run`, but rejects with an `AssertionError` that holds the summary unless the verdict is `valid`. */
+  /** As `run`, but rejects with an `AssertionError` that holds the summary unless the verdict is `valid`. It warns of each assumption of a valid run. */
   verify(options?: Partial<RunOptions>): Promise<RunOutcome>;
 }
 
@@ -37,8 +39,11 @@ export function defineTest<Port extends string = string>(definition: TestDefinit
     verify: async (options) => {
       const outcome = await run(options);
       const { experiment, results, folder } = outcome;
-      if (results.verdict === 'valid') return outcome;
-      throw new AssertionError({ message: summarize(experiment, results, folder.file('report')).trim() });
+      if (results.verdict !== 'valid')
+        throw new AssertionError({ message: summarize(experiment, results, folder.file('report')).trim() });
+      for (const one of results.assumptions ?? [])
+        warn(`${experiment.name} is VALID on an assumption. ${describeAssumption(one)}`);
+      return outcome;
     },
   };
 }

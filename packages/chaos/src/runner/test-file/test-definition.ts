@@ -92,6 +92,8 @@ export interface TestDefinition<Port extends string = string> {
   readonly minOperations?: number;
   /** The rules that the system does not promise to keep. The verdict names them. */
   readonly waive?: readonly Rule[];
+  /** Makes a run inconclusive if the runner had to assume what the test does not declare. Default false. */
+  readonly strict?: boolean;
   /** How many nodes may be down or cut off while the system still takes writes. Default: it promises nothing. */
   readonly tolerates?: number;
   /** The share of the operations that must succeed, from 0 to 1. Default: it promises nothing. */

@@ -66,6 +66,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
       minOperations,
       operationTimeoutMs,
       waive: test.waive,
+      strict: test.strict,
       tolerates: test.tolerates,
       startTimeoutMs: test.startTimeoutMs,
       callTimeoutMs: test.callTimeoutMs,

@@ -2,6 +2,7 @@
 // keys and the invariants. One violation makes the run invalid. Otherwise it is valid only if every check has decided,
 // and nothing else makes it inconclusive, such as a fault without effect or a truncated history.
 import type { CheckerViolation } from '../checkers/checker.ts';
+import type { Assumption } from '../history/assumption.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, TRUNCATED, type Reason } from '../history/reason.ts';
 import { SERVICE_RULES, toLinearizability } from './all-checks.ts';
@@ -15,7 +16,7 @@ import { remarkOnOutages } from './rules/availability.ts';
 import { findCrashes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
 import { judgeRules } from './rules/judge-rules.ts';
-import { remarkOnRefusals } from './rules/liveness.ts';
+import { assumptionOfRefusals } from './rules/liveness.ts';
 import { remarkOnRate, remarkOnStricterRules } from './rules/stricter-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
 import { describeSurvival, remarkOnCrashes, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
@@ -79,12 +80,11 @@ export function concludeRun(findings: RunFindings): Results {
   // Its sentence names the fault.
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
-  const { verdict, causes } = conclude(
-    reports,
-    own,
-    located,
-    findUnknownReasons(findings, facts.elections, reports, endedEarly),
-  );
+  const assumptions = [...(view.end?.assumptions ?? []), ...assumptionOfRefusals(view)];
+  const { verdict, causes } = conclude(reports, own, located, [
+    ...findUnknownReasons(findings, facts.elections, reports, endedEarly),
+    ...(run?.strict === true && !reports.some(isInvalid) ? objectTo(assumptions) : []),
+  ]);
   const ofService = ruled.filter(({ name }) => SERVICE_RULES.includes(name));
   const ofData = reports
     .filter((report) => !ofService.includes(report))
@@ -99,10 +99,10 @@ export function concludeRun(findings: RunFindings): Results {
     verdict,
     reasons: causes.map(({ message }) => message),
     causes,
+    assumptions,
     remarks: [
       ...remarkOnStaleLeaders(view),
       ...remarkOnOutages(view),
-      ...remarkOnRefusals(view),
       ...(findings.caveats ?? []),
       ...(lost > 0 && run?.waived.includes('durability') === true
         ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]
@@ -166,6 +166,15 @@ function findUnknownReasons(
   return unknownReasons;
 }
 
+/** A strict test accepts no assumption. Their sentences stand beside the reasons wherever those are shown. */
+function objectTo(assumptions: readonly Assumption[]): Reason[] {
+  const codes = [...new Set(assumptions.map(({ code }) => code))].join(', ');
+  const count = assumptions.length === 1 ? 'an assumption' : `${assumptions.length} assumptions`;
+  return codes === ''
+    ? []
+    : [{ code: 'assumption', message: `the test is strict, and the run made ${count} (${codes})` }];
+}
+
 function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean): boolean {
   if (run !== undefined || end !== undefined) return run === undefined || end?.events !== events.main - 1;
   // Older releases wrote no last note, but began this phase in every run that did not end early.
@@ -196,8 +205,11 @@ function conclude(
   const doubts = unknownReasons.filter(({ code }) =>
     ['doubtful_start', 'unsettled', 'reused_test'].includes(code),
   );
+  // Waiting makes no history linearizable.
   const excuses = doubts.filter(
-    ({ code }) => code === 'doubtful_start' || invalid.every((one) => own.includes(one)),
+    ({ code }) =>
+      code === 'doubtful_start' ||
+      invalid.every((one) => own.includes(one) && (code !== 'unsettled' || one.model === undefined)),
   );
   const others = unknownReasons.filter((reason) => !doubts.includes(reason));
   if (invalid.length > 0)
@@ -221,6 +233,7 @@ function withName({ name, model, verdict, violations, reason }: CheckReport): Ch
     sentences.push(model === undefined ? `${name}: ${reason ?? 'the history is invalid'}` : label);
   return {
     name,
+    ...(model === undefined ? {} : { model }),
     verdict,
     violations: sentences.map((sentence, at) => ({ ...violations[at], sentence })),
     reason: `${model === undefined ? name : 'linearizability'} is undecided: ${reason ?? 'no reason given'}`,

@@ -1,5 +1,6 @@
 import type { CheckerResult } from '../checkers/checker.ts';
 import type { Application } from '../history/application.ts';
+import type { Assumption } from '../history/assumption.ts';
 import type { FaultRecord } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
@@ -94,6 +95,8 @@ export interface Results {
   readonly reasons: readonly string[];
   /** The same, each with its code. Missing in the results of older releases. */
   readonly causes?: readonly Reason[];
+  /** What the runner inferred because the test did not declare it. Missing in the results of older releases. */
+  readonly assumptions?: readonly Assumption[];
   /** What stands beside the verdict without changing it, such as a long outage. */
   readonly remarks?: readonly string[];
   /** How the system fared under each class of fault that took effect. */

@@ -11,6 +11,17 @@ const UNDECLARED = { cas: false, acquire: false, dequeue: null };
 /** That while, as a share of the time for a recovery. A write hangs after half of it. */
 const SERVING_SHARE = 1 / 6;
 
+/** The answers of a function to its writes. Answers are JSON text. */
+interface Answers {
+  readonly first: string;
+  readonly last: string;
+  /** When the write began that got `last` first, without another answer since, and the one that got it last. */
+  readonly from: number;
+  readonly to: number;
+  /** When the last write began that got another answer. */
+  readonly otherAt: number;
+}
+
 export class Refusals {
   /** When the last write began that was not refused. */
   changedAt = -1;
@@ -25,6 +36,7 @@ export class Refusals {
   /** By node that has answered: when a write first failed through it after that. */
   readonly #failedAt = new Map<string | undefined, number>();
   readonly #since = new Map<string | undefined, number>();
+  readonly #answers = new Map<string, Answers>();
 
   constructor(run: RunStart | undefined) {
     this.#declared = new Map(Object.entries(run?.refusals ?? UNDECLARED));
@@ -35,6 +47,19 @@ export class Refusals {
   /** Since when the node has given nothing but refusals. */
   since(node: string | undefined): number | undefined {
     return this.#since.get(node);
+  }
+
+  /**
+   * Set if every write since `time` was refused, or got again and again an answer that its function did not give at first. That is
+   * how a refusal of any form looks. It decides nothing but whether the run records an assumption.
+   */
+  onlyNewAnswerSince(time: number): { readonly f: string; readonly value: Json } | undefined {
+    const recent = [...this.#answers].filter(([, { to }]) => to >= time);
+    const mayRefuse = ([f, { first, last, from, to, otherAt }]: [string, Answers]): boolean =>
+      otherAt < time &&
+      (this.#declared.has(f) ? last === JSON.stringify(this.#declared.get(f)) : last !== first && from < to);
+    const undeclared = recent.every(mayRefuse) ? recent.find(([f]) => !this.#declared.has(f)) : undefined;
+    return undeclared && { f: undeclared[0], value: JSON.parse(undeclared[1].last) as Json };
   }
 
   /** `pending`: the other writes under way. */
@@ -53,6 +78,7 @@ export class Refusals {
     }
     const isRefusal = this.#isRefusal(invocation, completion);
     if (final) return isRefusal ? 'refused' : 'taken';
+    if (this.#servingNs < Infinity) this.#noteAnswer(f, JSON.stringify(value ?? null), invocation.time);
     const failedAt = this.#failedAt.get(node) ?? Infinity;
     this.#failedAt.set(node, failedAt);
     this.areFailuresUsual ||= !hadFault && failedAt < invocation.time && this.#servingNs < Infinity;
@@ -67,6 +93,12 @@ export class Refusals {
     const hangs = (other: OperationEvent): boolean =>
       other.node === node && time - other.time > this.#servingNs / 2;
     return time - since >= this.#servingNs && !pending().some(hangs) ? 'taken' : 'refused';
+  }
+
+  #noteAnswer(f: string, answer: string, time: number): void {
+    const before = this.#answers.get(f) ?? { first: answer, last: answer, from: time, to: time, otherAt: -1 };
+    const change = answer !== before.last && { last: answer, from: time, otherAt: before.to };
+    this.#answers.set(f, { ...before, ...change, to: Math.max(before.to, time) });
   }
 
   #isRefusal(invocation: OperationEvent, { f, value, answer }: OperationEvent): boolean {

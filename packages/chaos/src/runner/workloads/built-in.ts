@@ -20,6 +20,7 @@ export function markBuiltIn(workload: Workload): Workload {
   const checks = checksOf(workload);
   const mark: Mark = { ...workload, checks };
   Object.defineProperty(checks[0], MARK, { value: mark });
+  if (typeof workload.done === 'object') Object.defineProperty(workload.done, MARK, { value: mark });
   return workload;
 }
 
@@ -36,6 +37,11 @@ export function builtInOptions(workload: Workload): Workload['options'] {
 
 export function hasOwnGenerator(workload: Workload): boolean {
   return markOf(workload)?.generator !== workload.generator;
+}
+
+/** Whether the test has given the workload `done`. That of a built-in workload is meant for applications alone. */
+export function declaresDone({ done }: Workload): boolean {
+  return done === 'acknowledged' || (done !== undefined && !(MARK in done));
 }
 
 /** The final operations that were made together with the workload's checkers. */

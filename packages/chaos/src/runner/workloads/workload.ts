@@ -31,7 +31,7 @@ export type FinalOperations =
   | ((used: { readonly keys: readonly string[] }) => Operation | readonly Operation[] | StatefulGenerator)
   | StatefulGenerator;
 
-/** How the runner sees, between faults, that an application has done a job that it accepted. A job is an acknowledged write. */
+/** How the runner sees, between faults, that a system has done a job that it accepted. A job is an acknowledged write. */
 export interface Done {
   /** The read that shows it. A function gives one for each job, or undefined for a write that needs no further work. */
   readonly ask: Operation | ((job: CompletedOperation) => Operation | undefined);
@@ -50,8 +50,8 @@ export interface Workload {
   readonly final?: FinalOperations;
   /** How long the system may take to settle before the final reads, and its nodes may answer them differently. Default 15,000. */
   readonly convergenceMs?: number;
-  /** For an application. Default: a job is done once the checker accepts it with the final reads. */
-  readonly done?: Done;
+  /** How the runner sees that a job is done, or `'acknowledged'` if the system does no work in the background. */
+  readonly done?: Done | 'acknowledged';
   /** With several, `invalid` beats `unknown`, which beats `valid`. */
   readonly checker: Checkers;
   /** The functions that change nothing, so that a timeout counts as `fail`. Default: `read` and `get`. */
@@ -112,15 +112,20 @@ const schema = z.strictObject({
   ),
   convergenceMs: z.number().nonnegative().optional(),
   done: z
-    .strictObject(
-      {
-        ask: z.custom(
-          (value) => typeof value === 'function' || isOperation(value),
-          'expected an operation, or a function that gives one',
-        ),
-        when: functionSchema,
-      },
-      'expected { ask, when }',
+    .preprocess(
+      (value) => (value === 'acknowledged' ? undefined : value),
+      z
+        .strictObject(
+          {
+            ask: z.custom(
+              (value) => typeof value === 'function' || isOperation(value),
+              'expected an operation, or a function that gives one',
+            ),
+            when: functionSchema,
+          },
+          "expected { ask, when }, or 'acknowledged'",
+        )
+        .optional(),
     )
     .optional(),
   reads: z.array(z.string()).optional(),

@@ -33,10 +33,10 @@ export interface NemesisContext {
   readonly feedback?: RunFeedback;
 }
 
-/** The waits for the jobs that an application has accepted. Each describes what is not done after a time without progress. */
+/** The waits for the jobs that a system has accepted. Each describes what is not done after a time without progress. */
 export interface WorkWaits {
-  /** Set if the workload does not declare when a job is done. */
-  readonly isInferred: boolean;
+  /** Whether the runner can see which jobs are done. If not, it waits for none. */
+  readonly isSeen: boolean;
   /** Until some jobs that are accepted from now on are done. */
   awaitNew(timeoutMs: number): Promise<string | undefined>;
   /** Until all are done, if the run has the time for that. */
@@ -47,7 +47,7 @@ export interface WorkWaits {
 export interface LiveRun {
   readonly view: RunView;
   readonly clients: ClientControl;
-  /** Missing for a cluster, and if a write needs no further work. */
+  /** Missing if a write needs no further work. */
   readonly work?: WorkWaits | undefined;
   readonly policy: Policy;
   /** How long the system may take to recover. */
@@ -78,6 +78,8 @@ export interface RunParameters {
   readonly keepsMajority?: string | undefined;
   /** @internal */
   readonly application?: Application | undefined;
+  /** @internal Set if the runner cannot see which jobs of this application are done. */
+  readonly withUnseenWork?: Application | undefined;
 }
 
 /** Injects faults while the clients run. */

@@ -7,14 +7,14 @@ import type { InjectorOptions } from './injector.ts';
 /** Between faults, a node gets this many times the time for a recovery, since a run that ends early has tested less. */
 const RECOVERY_FACTOR = 2;
 
-/** What an application adds to the wait. */
+/** What an application, or a system with jobs, adds to the wait. */
 export interface ServiceRecovery {
   /** How much longer than usual it may take. */
   readonly extraMs: number;
   /** Whether the work that it accepts from now on gets done. */
   awaitWork(timeoutMs: number): Promise<boolean>;
-  /** `failing`: such as `the system took no write`. */
-  reportFailures(failing: string, timeoutMs: number): Promise<void>;
+  /** Of an application. `failing`: such as `the system took no write`. */
+  reportFailures?(failing: string, timeoutMs: number): Promise<void>;
 }
 
 /** False if the system has not recovered, which ends the faults. */
@@ -31,7 +31,7 @@ export async function awaitRecovery(
   const failing = run.policy.awaitsRecovery ? await findFailing(options, timeoutMs) : undefined;
   if (failing === undefined) return (await services?.awaitWork(timeoutMs)) ?? true;
   if (signal.aborted) return false;
-  if (services !== undefined) await services.reportFailures(failing, timeoutMs);
+  if (services?.reportFailures !== undefined) await services.reportFailures(failing, timeoutMs);
   else
     run.report(
       'not_recovered',

@@ -1,18 +1,15 @@
-// What the player waits for in an application. Its clients may be served while a worker has stopped for good, and the next restart
+// What the player waits for in an application, and in any system whose workload declares `done`. Its clients may be served while a worker has stopped for good, and the next restart
 // of that worker would hide it.
 import { formatDuration } from '../../../util/temporal.ts';
 import { pollRoles } from '../../environment/role-poller.ts';
-import { dependentsOf, isBackend, serviceOf, type Application } from '../../history/application.ts';
-import type { Effect } from '../../history/effects.ts';
+import { dependentsOf, serviceOf, type Application } from '../../history/application.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
-import type { Target } from '../interface/fault.ts';
 import type { LiveRun } from '../interface/nemesis.ts';
 import { idsOf } from '../interface/nodes.ts';
+import { impactOn, mayRestartWorker } from '../planning/dependencies-last.ts';
 import type { ServiceRecovery } from './await-recovery.ts';
 import { describeStall, slowRecoveryHint, type Stall } from './describe-stall.ts';
 import type { Injector, InjectorOptions } from './injector.ts';
-
-const RESTARTING: readonly Effect[] = ['stops', 'shuts-down', 'restarts', 'restarts-in-turn'];
 
 /** The longest pause between two retransmissions of TCP. It also covers the usual heartbeats, and a back-off that has doubled for a minute. */
 const SLOW_RECOVERY_MS = 120_000;
@@ -33,10 +30,10 @@ export class ServiceWaits {
     this.#application = application;
   }
 
-  /** Undefined for a cluster, and if the test waives liveness. */
+  /** Undefined for a cluster without jobs, and if the test waives liveness. */
   static of(options: InjectorOptions, injector: Injector): ServiceWaits | undefined {
     const { run } = options;
-    const application = run?.view.application;
+    const application = run?.view.application ?? (run?.work && asApplication(options));
     if (run === undefined || application === undefined) return undefined;
     const isWaived = run.view.run?.waived.includes('liveness') === true;
     return isWaived ? undefined : new ServiceWaits(options, injector, run, application);
@@ -61,7 +58,10 @@ export class ServiceWaits {
     return {
       extraMs: slowRecoveryHint(fault) === undefined ? 0 : SLOW_RECOVERY_MS,
       awaitWork: (timeoutMs) => this.#awaitWork(fault, timeoutMs),
-      reportFailures: (failing, timeoutMs) => this.#reportFailures(fault, failing, timeoutMs),
+      ...(this.#run.view.application && {
+        reportFailures: (failing: string, timeoutMs: number) =>
+          this.#reportFailures(fault, failing, timeoutMs),
+      }),
     };
   }
 
@@ -88,29 +88,22 @@ export class ServiceWaits {
     const { answering } = await pollRoles(environment);
     const silent = idsOf(environment).filter((node) => !answering.includes(node));
     const { nodes, cause } = describeStall(this.#application, { ...stall, silent });
-    const isGuess = stall.of === 'work' && this.#run.work?.isInferred === true;
-    if (isGuess)
-      this.#run.report(
-        'not_recovered',
-        'the faults ended early, because the checker kept objecting to new jobs, which the runner takes for a stall',
-      );
     const hint = slowRecoveryHint(stall.fault);
     const advice = hint === undefined ? '' : `; ${hint}; if it only takes longer, raise startTimeoutMs`;
     sink.note({
       kind: 'stall',
       nodes,
-      ...(isGuess && { isGuess }),
       at: this.#run.view.faults.healedAt,
       description: `${cause}: ${evidence}${advice}`,
     });
   }
 
-  /** A fault that does not name its node may hit any. */
   #restartsWorker(planned: FaultToPlay): boolean {
-    const { effects = [] } = this.#injector.faultOf(planned) ?? {};
-    const { target } = planned.action as { readonly target?: Target };
-    const service = serviceOf(this.#application, target?.node ?? '');
-    const hitsBackend = service !== undefined && isBackend(this.#application, service);
-    return !hitsBackend && effects.some((effect) => RESTARTING.includes(effect));
+    return mayRestartWorker(impactOn(this.#application, planned, this.#injector.faultOf(planned)));
   }
+}
+
+/** A single service or a cluster does its jobs itself. */
+function asApplication({ environment }: InjectorOptions): Application {
+  return { services: [{ name: 'the work', nodes: idsOf(environment), hasClients: true }], dependencies: [] };
 }

@@ -1,3 +1,4 @@
+import { describeAssumption } from '../../history/assumption.ts';
 import { describeFigures } from '../../verdict/figures.ts';
 import type { FinalState, ExperimentRecord } from '../../verdict/results.ts';
 import { h, masthead, section, verdictBadge } from '@seaworthy/porcupine/page';
@@ -25,6 +26,9 @@ export function makeHeader(model: Model, hasFigures: boolean): HTMLElement {
     ),
     others.length > 0 &&
       h('ul', { class: 'reasons' }, ...others.map((line) => h('li', {}, format.visible(line)))),
+    ...(results.assumptions ?? []).map((one) =>
+      h('p', { class: 'notice' }, h('strong', {}, 'Assumed: '), format.visible(describeAssumption(one))),
+    ),
     ...(results.remarks ?? []).map((remark) => h('p', { class: 'notice' }, format.visible(remark))),
     model.data.unplaced > 0 &&
       h(

@@ -21,7 +21,6 @@ import { addressOf, ScriptedEnvironment } from '../../nemesis/testing/scripted-e
 import type { TestDefinition } from '../../test-file/test-definition.ts';
 import { toExperiment } from '../../test-file/to-experiment.ts';
 import type { Workload } from '../../workloads/workload.ts';
-import { secondInstanceOf } from '../load/second-instance.ts';
 import { summarize } from '../output/summary.ts';
 import { executeExperiment } from '../run-experiment.ts';
 
@@ -195,11 +194,7 @@ async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}, other
     ...fields,
   };
   const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
-  const outcome = await executeExperiment(
-    experiment,
-    { store },
-    other ? { second: secondInstanceOf(other) } : {},
-  );
+  const outcome = await executeExperiment(experiment, { store }, other ? {} : {});
   return { ...outcome, summary: summarize(outcome.experiment, outcome.results, 'report') };
 }
 

@@ -1,4 +1,4 @@
-// Follows the jobs that an application accepts, and waits until they are done. The clients are held while the runner looks, so
+// Follows the jobs that a system accepts, and waits until they are done. The clients are held while the runner looks, so
 // that a worker which is slower than they are catches up. They send a few jobs at growing intervals, since one may be lost on a
 // broken connection, or be needed to wake a worker.
 import { ChaosError, messageOf } from '../../../errors.ts';
@@ -11,7 +11,7 @@ import type { WorkWaits } from '../../nemesis/interface/nemesis.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { untilView } from '../setup/until-view.ts';
 import { Patience } from './patience.ts';
-import { UnfitChecker, type Job, type Read, type Undone, type WorkProbe } from './work-probes.ts';
+import type { Job, Read, Undone, WorkProbe } from './work-probes.ts';
 
 /** A batch has `jobs` jobs, unless they take longer than `mostMs` to come. */
 const BATCH = { jobs: 5, mostMs: 1500 };
@@ -19,8 +19,8 @@ const FIRST_HOLD_MS = 1000;
 const POLL_MS = { least: 100, most: 1000 };
 
 export interface WorkParts {
-  readonly probe: WorkProbe;
-  readonly isInferred: boolean;
+  /** Undefined if the runner cannot see which jobs are done. */
+  readonly probe: WorkProbe | undefined;
   readonly recorder: Recorder;
   readonly view: RunView;
   /** Holds the clients while `step` runs, which begins once their operations have ended. */
@@ -29,7 +29,7 @@ export interface WorkParts {
   readonly convergenceMs: number;
   /** How long all accepted work is awaited without progress. Undefined if the run does not wait for that. */
   readonly backlogMs: number | undefined;
-  /** Called once, with the cause and the remedy, if the runner cannot see which jobs are done. Nothing is awaited from then on. */
+  /** Called with the cause if the probe shows no job as done. Nothing is awaited from then on. */
   readonly onUnseen: (why: string) => void;
   /** Told what the run waits for, and undefined when it goes on. */
   readonly onWaiting: (what: string | undefined) => void;
@@ -48,19 +48,17 @@ type Sight =
   | { readonly error: string };
 
 export class AcceptedWork implements WorkWaits {
-  readonly isInferred: boolean;
   readonly #parts: WorkParts;
   /** The jobs that are not known to be done. */
   #open: Job[] = [];
-  #isSeen = true;
-  #mayBeBlind = false;
+  #isSeen: boolean;
   #hasClients = true;
   /** Set if jobs take longer than `convergenceMs` even without faults, as those of a batch do: how long the first ones took. */
   #slowMs = 0;
 
   constructor(parts: WorkParts) {
     this.#parts = parts;
-    this.isInferred = parts.isInferred;
+    this.#isSeen = parts.probe !== undefined;
     const pairing = new OperationPairing();
     const writes = new Set<number>();
     parts.recorder.subscribe((event) => {
@@ -84,6 +82,7 @@ export class AcceptedWork implements WorkWaits {
   /** Work that is not seen to get done without faults is not awaited after them either. */
   async calibrate(): Promise<void> {
     const { convergenceMs, backlogMs = 0 } = this.#parts;
+    if (!this.#isSeen) return;
     await this.#nextBatch();
     const begin = performance.now();
     let undone = await this.#await('all', convergenceMs);
@@ -91,10 +90,9 @@ export class AcceptedWork implements WorkWaits {
       undone = await this.#await('all', backlogMs);
       this.#slowMs = performance.now() - begin;
     }
-    if (undone !== undefined)
-      this.#giveUp(
-        `even without faults ${undone}; if it only takes longer, raise the workload's convergenceMs`,
-      );
+    if (undone === undefined) return;
+    [this.#isSeen, this.#open] = [false, []];
+    this.#parts.onUnseen(`even without faults ${undone}`);
   }
 
   async awaitNew(timeoutMs: number): Promise<string | undefined> {
@@ -114,8 +112,6 @@ export class AcceptedWork implements WorkWaits {
     // A built-in workload repeats its final reads by itself.
     if (backlogMs === undefined && view.run?.options === undefined) await this.#await('all', 0);
     else await this.awaitAll();
-    if (this.#isSeen && this.#mayBeBlind)
-      this.#giveUp('its checker does not tell that from the history; give the workload `done`');
   }
 
   async #await(wanted: 'new' | 'all', timeoutMs: number): Promise<string | undefined> {
@@ -125,9 +121,6 @@ export class AcceptedWork implements WorkWaits {
       // The next fault must find the services at work.
       if (undone === undefined && this.#hasClients) await this.#nextBatch();
       return this.#parts.signal.aborted ? undefined : undone;
-    } catch (error) {
-      if (!(error instanceof UnfitChecker)) throw error;
-      return this.#giveUp(`${error.message}; give the workload \`done\``);
     } finally {
       this.#parts.onWaiting(undefined);
     }
@@ -159,7 +152,7 @@ export class AcceptedWork implements WorkWaits {
     for (let holdMs = wanted === 'all' ? Infinity : FIRST_HOLD_MS; !isOver(); holdMs *= 2) {
       const batch = wanted === 'new' ? await this.#nextBatch() : [];
       if (batch.length > 0) batches.push(batch);
-      // Whether the application accepts work is the matter of another wait.
+      // Whether the system accepts work is the matter of another wait.
       if (wanted === 'new' && batches.length === 0) return undefined;
       onWaiting('accepted work to get done');
       if (await alone((read) => isDone(read, holdMs))) return undefined;
@@ -170,19 +163,15 @@ export class AcceptedWork implements WorkWaits {
   async #look(read: Read, batches: readonly Job[][]): Promise<Sight> {
     try {
       const open = [...this.#open];
-      const countUndone = await this.#parts.probe(open, read);
-      const all = await countUndone(open);
-      this.#mayBeBlind = all.mayBeBlind ?? false;
+      const countUndone = await (this.#parts.probe as WorkProbe)(open, read);
+      const all = countUndone(open);
       if (all.count === 0) this.#open = this.#open.slice(open.length);
       const fresh = new Set(batches.flat());
       if (all.count === 0 || fresh.size === 0) return { all, earlier: all.count, hasResumed: false };
-      const { count: earlier } = await countUndone(open.filter((job) => !fresh.has(job)));
-      // Each count may be a whole check of the history, so the batches are counted only once some of their jobs may be done.
-      for (const batch of all.count - earlier === fresh.size ? [] : batches)
-        if ((await countUndone(batch)).count === 0) return { all, earlier, hasResumed: true };
-      return { all, earlier, hasResumed: false };
+      const { count: earlier } = countUndone(open.filter((job) => !fresh.has(job)));
+      return { all, earlier, hasResumed: batches.some((batch) => countUndone(batch).count === 0) };
     } catch (error) {
-      if (error instanceof UnfitChecker || error instanceof ChaosError) throw error;
+      if (error instanceof ChaosError) throw error;
       return { error: messageOf(error) };
     }
   }
@@ -194,12 +183,6 @@ export class AcceptedWork implements WorkWaits {
     const batch = (): Job[] => this.#open.slice(from).filter(({ time }) => time >= since);
     await untilView(() => batch().length >= BATCH.jobs, BATCH.mostMs, signal);
     return batch();
-  }
-
-  #giveUp(why: string): undefined {
-    [this.#isSeen, this.#open] = [false, []];
-    this.#parts.onUnseen(why);
-    return undefined;
   }
 }
 

@@ -5,6 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { checkersOf } from '../../checkers/checkers-of.ts';
 import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
+import type { Assumption } from '../../history/assumption.ts';
 import type { ReasonCode } from '../../history/reason.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { HistoryCheck } from '../../verdict/history-check.ts';
@@ -12,6 +13,7 @@ import { canonical } from '../../view/comparison.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { Workload } from '../../workloads/workload.ts';
+import { Confirmation } from '../../workloads/confirmation.ts';
 import type { AcceptedWork } from './accepted-work.ts';
 import { askCheckers, type CheckerAnswer } from './checker-answer.ts';
 import { Patience } from './patience.ts';
@@ -35,6 +37,7 @@ interface SettleParts {
   readonly onWaiting: () => void;
   readonly print: (line: string) => void;
   readonly remark: (sentence: string) => void;
+  readonly assume: (assumption: Assumption) => void;
   readonly report: (code: ReasonCode, message: string) => void;
   readonly signal: AbortSignal;
 }
@@ -55,7 +58,8 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   const { convergenceMs = CONVERGENCE_MS } = workload;
   // Waiting makes no history linearizable.
   const mayHelp = builtInOptions(workload) === undefined && check.withoutModel().length > 0;
-  const finals = mayHelp ? clients.listedFinals : 'none';
+  const isSettled = workload.done === 'acknowledged' && workload.convergenceMs === undefined;
+  const finals = mayHelp && !isSettled ? clients.listedFinals : 'none';
   if (finals === 'none') return await performFinals(parts);
   const expectsWork = workload.convergenceMs !== undefined || check.view.application !== undefined;
   const mayWait =
@@ -71,21 +75,34 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   const before = [...recorder.events];
   let unread = 0;
   await recorder.revise(async (held) => {
-    if (work?.isSeen !== true) await wait(parts, expectsWork ? convergenceMs : 2 * PAUSE_MS);
+    // `done` may cover only a part of what a cluster does late, such as copying its data.
+    const isCaughtUp =
+      work?.isSeen === true && check.view.application !== undefined && check.view.faults.all.length > 0;
+    if (!isCaughtUp) await wait(parts, expectsWork ? convergenceMs : 2 * PAUSE_MS);
     const rounds = new Rounds(parts, before, held);
     const patienceMs = Math.max(convergenceMs, work?.unseenBacklogMs ?? 0);
     const first = await rounds.performFirst(finals === 'reads' ? patienceMs : 0);
-    const [objection] = rounds.answer?.sentences ?? [];
+    const objection = rounds.isOpen ? (rounds.answer?.sentences[0] ?? 'the history is invalid.') : undefined;
     if (rounds.isOpen)
       await (finals === 'reads' ? repeatReads : repeatWrites)(parts, rounds, first, patienceMs);
-    if (objection !== undefined && rounds.answer?.count === 0)
-      parts.remark(
-        `The system needed time to settle. The checker had said of earlier final operations: ${objection}`,
-      );
+    if (objection !== undefined && rounds.isAccepted) noteLateWork(parts, objection);
     unread = rounds.unread;
     return rounds.revision;
   });
   return unread;
+}
+
+/** Work that is late looks like work that is lost, and a violation may expire. Only the test can say which it was. */
+function noteLateWork({ workload, remark, assume }: SettleParts, objection: string): void {
+  const said = `The checker had said of earlier final operations: ${objection}`;
+  if (workload.done !== undefined || workload.convergenceMs !== undefined)
+    return remark(`The system needed time to settle. ${said}`);
+  assume({
+    code: 'late_work',
+    message: `The runner assumed that the system only needed time to settle. ${said}`,
+    remedy:
+      "If the system may be late, give the workload `done` or `convergenceMs`. If it may not, write `done: 'acknowledged'`.",
+  });
 }
 
 /** The rounds of final operations. The one that the checkers have judged last stays final in the history. */
@@ -110,6 +127,10 @@ class Rounds {
     return (this.answer?.count ?? 0) > 0 && !this.#parts.signal.aborted;
   }
 
+  get isAccepted(): boolean {
+    return this.answer?.count === 0;
+  }
+
   /** Performs and judges a round. One that does not succeed is repeated for `retryMs`. */
   async performFirst(retryMs: number): Promise<Events> {
     const { check, signal, print } = this.#parts;
@@ -130,21 +151,24 @@ class Rounds {
     return round;
   }
 
-  /** Undefined if the round does not succeed. */
+  /** Undefined if the round does not succeed. One that only confirms another is not compared on the nodes. */
   async perform(): Promise<Events | undefined> {
     const from = this.#held.length;
-    const unread = await performFinals(this.#parts);
-    return unread > 0 || this.#parts.signal.aborted ? undefined : this.#held.slice(from);
+    const parts = this.#parts;
+    const unread = await performFinals(this.isAccepted ? { ...parts, compared: undefined } : parts);
+    if (this.isAccepted) this.unread = unread;
+    return unread > 0 || parts.signal.aborted ? undefined : this.#held.slice(from);
   }
 
-  /** Checkers that do not repeat their answer keep state, and could have forgotten a violation. That answer then stands. */
+  /** Checkers that do not repeat their answer keep state, or look beyond their operations. Neither of their answers can be trusted. */
   async judge(round: Events, taken: readonly OperationEvent[] = []): Promise<void> {
-    const { check, remark } = this.#parts;
+    const { check, report } = this.#parts;
     const start = () => check.withoutModel().map((one) => one.another());
     if (!isDeepStrictEqual(await askCheckers(start(), [...this.#before, ...this.#judged]), this.answer)) {
       this.answer = undefined;
-      return remark(
-        "The final operations gave other results later, but the checker did not repeat its answer, so that stands. If the system needs that time, raise the workload's convergenceMs.",
+      return report(
+        'unsettled',
+        "the final operations gave other results later, but the checker did not repeat its answer, so it could not judge them; if the system needs that time, raise the workload's convergenceMs",
       );
     }
     this.#keep(round, taken);
@@ -159,7 +183,7 @@ class Rounds {
   }
 }
 
-/** Ends once the checkers accept the final reads, or after `patienceMs` without progress. Equal results are judged once. */
+/** Ends once the checkers have accepted the final reads many times in a row, or reject them after `patienceMs` without progress. Equal results are judged once. */
 async function repeatReads(
   parts: SettleParts,
   rounds: Rounds,
@@ -170,9 +194,15 @@ async function repeatReads(
   let best = rounds.answer as CheckerAnswer;
   const patience = new Patience(patienceMs, best.count);
   let results = resultsOf(first);
-  while (rounds.isOpen && !patience.isOver) {
-    await wait(parts, PAUSE_MS);
+  let confirmation = new Confirmation();
+  while (rounds.isOpen ? !patience.isOver : rounds.isAccepted && !confirmation.isComplete) {
+    if (rounds.isOpen) {
+      await wait(parts, PAUSE_MS);
+      confirmation = new Confirmation();
+    }
     const round = await rounds.perform();
+    if (round === undefined && rounds.isAccepted) return;
+    confirmation.add(performance.now());
     if (round === undefined || resultsOf(round) === results) continue;
     results = resultsOf(round);
     await rounds.judge(round);
@@ -202,11 +232,28 @@ async function repeatWrites(
   const counted = chooseRounds(first, second, last);
   if (counted === 'first') return;
   await rounds.judge(last, counted === 'joined' ? [...first, ...second].filter(isAnswer) : []);
+  if (counted === 'last' && rounds.isAccepted) await confirmWrites(rounds, first, last);
   if (counted === 'none' && rounds.isOpen && !isDeepStrictEqual(rounds.answer, answer))
     parts.report(
       'unsettled',
       "the final operations took data away while the system was still at work; set the workload's convergenceMs",
     );
+}
+
+/** The rejected results stand if they alternate with the accepted ones. That they return once may only show that this is a drain. */
+async function confirmWrites(rounds: Rounds, rejected: Events, accepted: Events): Promise<void> {
+  let relapse: Events | undefined;
+  for (
+    const confirmation = new Confirmation();
+    !confirmation.isComplete;
+    confirmation.add(performance.now())
+  ) {
+    const round = await rounds.perform();
+    if (round === undefined) return;
+    if (resultsOf(round) === resultsOf(rejected)) relapse = round;
+    else if (relapse !== undefined && resultsOf(round) === resultsOf(accepted))
+      return await rounds.judge(relapse);
+  }
 }
 
 function performFinals({ clients, compared, signal }: SettleParts): Promise<number> {

@@ -279,7 +279,16 @@ export class WorkloadRunner implements ClientControl {
       if (type !== 'ok') throw new Error(error);
       return value;
     };
-    return await this.holdDuring(() => Promise.allSettled(this.#performing).then(() => step(read)));
+    // The node of the first process may serve no reads, as a standby does.
+    const readAnywhere: Read = (operation) =>
+      read(operation).catch((error: unknown) => {
+        this.#clients.moveOn(0);
+        throw error;
+      });
+    return await this.holdDuring(async () => {
+      await Promise.allSettled(this.#performing);
+      return await step(readAnywhere).finally(() => this.#clients.moveBack());
+    });
   }
 
   #changeFaults(change: Partial<GeneratorContext['faults']>): void {

@@ -27,6 +27,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     '',
     `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
     ...reasons(results),
+    ...listAssumptions(results),
     ...(results.remarks ?? []).map((remark) => `  ! ${remark}`),
     ...crashes(results),
     ...exits(results),
@@ -50,6 +51,11 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     '',
   ];
   return printable(lines.join('\n'));
+}
+
+/** Two lines for each assumption: what was assumed, and the declaration that removes it. */
+export function listAssumptions({ assumptions = [] }: Results): string[] {
+  return assumptions.flatMap(({ message, remedy }) => labelled('Assumed', [message, remedy]));
 }
 
 /** The group `single` needs neither aid. */

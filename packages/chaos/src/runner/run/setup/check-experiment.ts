@@ -25,6 +25,7 @@ const KNOWN: Record<keyof Experiment, true> = {
   operationTimeoutMs: true,
   minOperations: true,
   waive: true,
+  strict: true,
   tolerates: true,
   availability: true,
   stricterThan: true,
@@ -67,7 +68,8 @@ export function checkExperiment(experiment: Experiment): void {
   for (const [what, value] of Object.entries({ timeLimitSeconds, concurrency, ratePerSecond }))
     if (!(value > 0)) throw wrong(what, 'a number above 0', value);
   if (keys !== undefined && keys < 1) throw wrong('keys', 'at least 1', keys);
-  const { waive = [], tolerates = 0, availability = 0 } = experiment;
+  const { waive = [], tolerates = 0, availability = 0, strict = false } = experiment;
+  if (typeof strict !== 'boolean') throw wrong('strict', 'true or false', inspect(strict));
   if (!(availability >= 0 && availability <= 1))
     throw wrong('availability', 'a share from 0 to 1', availability);
   if (!Number.isInteger(tolerates) || tolerates < 0) throw wrong('tolerates', 'a number of nodes', tolerates);

@@ -57,6 +57,8 @@ export interface Experiment extends OlderExperimentFields {
   readonly minOperations?: number;
   /** The rules that the system does not promise to keep. The verdict names them. Default: none. */
   readonly waive?: readonly Rule[];
+  /** Makes a run inconclusive if the runner had to assume what the test does not declare. Default false. */
+  readonly strict?: boolean;
   /** How many keys are in use at a time. Default 8. */
   readonly keys?: number;
   /** Whether the nodes log Raft events; if so, a run without any is inconclusive. Default true. */

@@ -95,6 +95,7 @@ export const SETTINGS = {
   interval: seconds(2),
   overlap: whole(1, 9),
   thorough: z.boolean('expected true or false'),
+  strict: z.boolean('expected true or false'),
   concurrency: whole(1, 1000),
   rate: z.coerce
     .number('expected operations per second')

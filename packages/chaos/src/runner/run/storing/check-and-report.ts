@@ -57,7 +57,11 @@ export async function finishCheck(
     requirements: { nemeses: requiredKinds(experiment, view), minOperations },
     history,
     runCheckers: [invariantsChecker({ logs, hasRaftLogs, ending }), ...runCheckers],
-    caveats: [experiment.afterOutage ?? [], experiment.caveats ?? []].flat(),
+    // Since 0.6.0, the history has the outage of an earlier run as an assumption.
+    caveats: [
+      (view.end?.assumptions ? undefined : experiment.afterOutage) ?? [],
+      experiment.caveats ?? [],
+    ].flat(),
     wasStopped: stoppedAtSeconds !== undefined,
   });
   const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;

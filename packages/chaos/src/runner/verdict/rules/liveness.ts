@@ -2,6 +2,8 @@
 // node serves reads.
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
+import type { Assumption } from '../../history/assumption.ts';
+import { show } from '../../history/schema.ts';
 import { ENOUGH_FAILURES } from '../../view/outages.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { Streak } from '../../view/service.ts';
@@ -26,7 +28,7 @@ export function hasRecovered(view: RunView): boolean {
   );
 }
 
-/** Undefined for a run that ended early, and so has not waited for the recovery. A guessed stall needs a history that `isRejected`. */
+/** Undefined for a run that ended early, and so has not waited for the recovery. A stall that a run of 0.5.0 guessed needs a history that `isRejected`. */
 export function judgeLiveness(view: RunView, isRejected: boolean): CheckerResult | undefined {
   const { service, phases, comparison } = view;
   const stall = view.notes.find(({ kind }) => kind === 'stall');
@@ -99,11 +101,22 @@ export function unlessGuessed(view: RunView, result: CheckerResult | undefined):
     : result;
 }
 
-export function remarkOnRefusals(view: RunView): string[] {
-  const { f, value, isGuess = false } = onlyRefusal(view) ?? {};
-  if (!isGuess) return [];
+/** Without `refusals`, a shop that is sold out looks like one that is broken. */
+export function assumptionOfRefusals(view: RunView): Assumption[] {
+  const { refusals, faults, run, phases } = view;
+  const guessed = onlyRefusal(view);
+  const answer = guessed?.isGuess === true ? guessed : refusals.onlyNewAnswerSince(faults.healedAt);
+  if (answer === undefined || !phases.has('final reads') || run?.waived.includes('liveness') === true)
+    return [];
+  const { f, value } = answer;
+  const how =
+    typeof value === 'object' && value !== null ? ', after `results` has made it a plain value' : '';
   return [
-    `After the last fault, ${f} answered only ${JSON.stringify(value)}, which may mean that it changed nothing. Name the result that does in the workload's \`refusals\`.`,
+    {
+      code: 'undeclared_refusals',
+      message: `After the last fault, ${f} answered only ${show(value)}, which may mean that it changed nothing. The run assumed that the system had recovered.`,
+      remedy: `Name the result with which ${f} refuses in the workload's \`refusals\`${how}.`,
+    },
   ];
 }
 

@@ -113,7 +113,9 @@ export class NativeClocks {
       }
       const obstacle = `${node} ${failure} with libfaketime, and was started again without it`;
       this.#obstacle ??= obstacle;
-      this.caveats = [{ text: `${obstacle}, so clock faults are untested`, doubts: 'nothing' }];
+      this.caveats = [
+        { text: `${obstacle}, so clock faults are untested`, doubts: 'nothing', without: 'clock' },
+      ];
       await this.#access.relaunch(node);
     };
     await Promise.all([...this.#clocks].map(verifyNode));

@@ -1,17 +1,18 @@
 import { pauseFor } from '../../../util/pause-for.ts';
 import type { Environment } from '../../environment/environment.ts';
 import { describeApplication } from '../../history/application.ts';
+import type { Assumption } from '../../history/assumption.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
 import { findApplication, servicesOf } from '../../nemesis/planning/services-of.ts';
 import type { HistoryCheck } from '../../verdict/history-check.ts';
+import { builtInOptions, declaresDone } from '../../workloads/built-in.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import type { Progress } from '../output/progress.ts';
 import { AcceptedWork } from './accepted-work.ts';
-import type { SecondInstance } from './second-instance.ts';
-import { needsChecker, probeOf } from './work-probes.ts';
+import { hasJobs, probeOf } from './work-probes.ts';
 import type { WorkloadRunner } from './workload-runner.ts';
 
 /** Services connect to each other only once they have work. */
@@ -19,57 +20,67 @@ const WARM_UP_MS = 1000;
 /** In times for a recovery. Queues take up to a minute and a half to repeat a job that its worker has lost. */
 const BACKLOG_FACTOR = 3;
 
+const NO_DONE = {
+  why: 'the workload has no `done`',
+  remedy: "Give the workload `done`, or `done: 'acknowledged'` if the system does no work in the background.",
+};
+
 interface WatchParts {
   readonly environment: Environment;
   readonly workload: Workload;
   readonly clients: WorkloadRunner;
   readonly recorder: Recorder;
   readonly check: HistoryCheck;
-  readonly second: SecondInstance | undefined;
   readonly progress: Progress;
   readonly nemesis: Nemesis | undefined;
   readonly policy: Policy;
+  readonly assume: (assumption: Assumption) => void;
   readonly signal: AbortSignal;
 }
 
-/** Notes what the services of an application need, while its clients work and before its first fault. Returns the waits for its work. */
-export async function watchApplication(parts: WatchParts): Promise<AcceptedWork | undefined> {
-  const { environment, recorder, check, progress, signal, nemesis } = parts;
-  if (servicesOf(environment) === undefined) return undefined;
+/**
+ * Called while the clients work, before the first fault. Notes what the services of an application need. Returns the waits for the
+ * jobs of an application, or of any system whose workload declares `done`.
+ */
+export async function watchWork(parts: WatchParts): Promise<AcceptedWork | undefined> {
+  const { environment, workload, recorder, check, progress, signal, nemesis } = parts;
+  const isApplication = servicesOf(environment) !== undefined;
   const hasFaults = nemesis !== undefined && nemesis.names?.length !== 0;
-  const isAwaited = hasFaults && check.view.run?.waived.includes('liveness') !== true;
-  const work = isAwaited ? followWork(parts) : undefined;
-  await Promise.all([work?.calibrate(), hasFaults && pauseFor(WARM_UP_MS, signal)]);
+  const isWanted = hasJobs(workload) && (declaresDone(workload) || (isApplication && hasFaults));
+  const work =
+    isWanted && check.view.run?.waived.includes('liveness') !== true ? followWork(parts) : undefined;
+  const isUndeclared = builtInOptions(workload) === undefined && workload.done === undefined;
+  if (work === undefined ? isApplication && isUndeclared : !work.isSeen) noteUnseen(parts, NO_DONE);
+  if (hasFaults) await Promise.all([work?.calibrate(), isApplication && pauseFor(WARM_UP_MS, signal)]);
   const application = await findApplication(environment);
-  if (application === undefined) return undefined;
+  if (application === undefined) return work;
   const description = describeApplication(application);
   recorder.note({ kind: 'services', description, application });
   progress.print(`Services: ${description}.`);
   return work;
 }
 
-function followWork(parts: WatchParts): AcceptedWork | undefined {
+function followWork(parts: WatchParts): AcceptedWork {
   const { workload, clients, recorder, check, progress, signal } = parts;
-  const probe = probeOf(workload, recorder, parts.second);
-  if (probe === undefined) return undefined;
   const { waived = [], recoveryMs = 0 } = check.view.run ?? {};
   // A run with a time limit has no time for the backlog, and lost work is never done.
   const awaitsBacklog = parts.policy.extendsTime && !waived.includes('durability');
+  const remedy = "If it only takes longer, raise the workload's `convergenceMs`. Otherwise correct `done`.";
   return new AcceptedWork({
     backlogMs: awaitsBacklog ? BACKLOG_FACTOR * recoveryMs : undefined,
-    probe,
-    isInferred: needsChecker(workload),
+    probe: probeOf(workload),
     recorder,
     view: check.view,
     signal,
     convergenceMs: workload.convergenceMs ?? CONVERGENCE_MS,
     alone: (step) => clients.readAlone(step, signal),
     onWaiting: (what) => progress.holdsFaultsFor(what),
-    onUnseen: (why) => {
-      recorder.note({
-        kind: 'unseen-work',
-        description: `whether accepted work gets done after each fault, as ${why}`,
-      });
-    },
+    onUnseen: (why) => noteUnseen(parts, { why, remedy }),
   });
+}
+
+function noteUnseen({ recorder, assume }: WatchParts, { why, remedy }: typeof NO_DONE): void {
+  recorder.note({ kind: 'unseen-work', description: 'whether accepted work gets done after each fault' });
+  const message = `The runner could not see which jobs are done, as ${why}. It assumed that no worker had stopped until a restart repaired it.`;
+  assume({ code: 'unseen_work', message, remedy });
 }
