@@ -161,7 +161,7 @@ it.each([
 it('says what it went without, and keeps the first run but no start that failed', async () => {
   const { experiment, results, folder } = await run((server) => (server.has('clock') ? REFUSED : undefined));
   expect(summarize(experiment, results, '')).toMatch(
-    /VALID.*\n {2}! The system does not work with the runner's clock.*clock faults are untested.*first run/,
+    /VALID.*\nAssumed: +The system does not work with the runner's clock.*clock faults are untested.*first run.*\n.*except: \['clock'\]/,
   );
   const parent = dirname(folder.path);
   expect(await readdir(parent)).toHaveLength(['first', 'second', 'latest'].length);
@@ -179,7 +179,10 @@ it('goes without an aid that prevents the start, and reports a start that fails 
   };
   const withDisk = failsIf((server) => server.has('disk'));
   const { results } = await run(() => undefined, {}, withDisk);
-  expect([results.verdict, results.remarks?.[0]]).toEqual(['valid', expect.stringMatching(/disk.*no start/)]);
+  expect([results.verdict, results.assumptions?.[0]?.message]).toEqual([
+    'valid',
+    expect.stringMatching(/disk.*no start/),
+  ]);
   const always = failsIf(() => true);
   await expect(run(() => undefined, {}, always)).rejects.toThrow('no start');
 });
@@ -196,7 +199,7 @@ it('finds that bug also in a system that does not work with the disk', async () 
     server.has('disk') ? REFUSED : losesInAJump(server, ...rest),
   );
   expect(results.verdict).toBe('invalid');
-  expect(results.remarks?.[0]).toContain("runner's disk");
+  expect(results.assumptions?.[0]?.message).toContain("runner's disk");
   expect(servers.length).toBe(2);
 });
 

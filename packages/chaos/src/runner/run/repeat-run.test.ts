@@ -25,6 +25,7 @@ async function runWithLateSetUp(
     client: clientOf((_, operation) => current().store.apply(operation)),
     nemesis: faultAfter(50, () => void (wipes(current().isAwaited) && current().store.forget())),
   });
+  expect(results.assumptions?.map(({ code }) => code)).toEqual(runs.length > 1 ? ['late_set_up'] : []);
   return [results.verdict, runs.length];
 }
 

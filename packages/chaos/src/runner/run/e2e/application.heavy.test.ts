@@ -20,7 +20,7 @@ import { nemesis } from '../../nemesis/make-nemesis.ts';
 import { addressOf, ScriptedEnvironment } from '../../nemesis/testing/scripted-environment.test.support.ts';
 import type { TestDefinition } from '../../test-file/test-definition.ts';
 import { toExperiment } from '../../test-file/to-experiment.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import type { Done, Workload } from '../../workloads/workload.ts';
 import { summarize } from '../output/summary.ts';
 import { executeExperiment } from '../run-experiment.ts';
 
@@ -174,14 +174,15 @@ const orders: Workload = {
 /** Its final operation is not known to be a read, so the runner cannot call it early. */
 const audited: Workload = { ...orders, final: { f: 'audit' }, convergenceMs: 1000 };
 
-const done: Workload['done'] = {
+const done: Done = {
   ask: { f: 'read' },
   when: (charged, { value }) => (charged as Json[]).includes(value),
 };
 
-/** `other`: the workload of the test's second instance, or null if there is none. */
-async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}, other: Workload | null = orders) {
-  const shop = new Shop(flaws);
+const declared: Workload = { ...orders, done };
+
+async function runShop(flaws: Flaws | Shop, fields: Partial<TestDefinition> = {}) {
+  const shop = flaws instanceof Shop ? flaws : new Shop(flaws);
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-application-'));
   onTestFinished(() => rm(store, { recursive: true }));
   const test: TestDefinition = {
@@ -189,12 +190,12 @@ async function runShop(flaws: Flaws, fields: Partial<TestDefinition> = {}, other
     nodes: { api: ['api'], worker: ['worker'], queue: ['queue'] },
     clientRoles: ['api'],
     client: () => ({ invoke: (operation) => shop.answer(operation) }),
-    workload: orders,
+    workload: declared,
     rate: 5,
     ...fields,
   };
   const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
-  const outcome = await executeExperiment(experiment, { store }, other ? {} : {});
+  const outcome = await executeExperiment(experiment, { store });
   return { ...outcome, summary: summarize(outcome.experiment, outcome.results, 'report') };
 }
 
@@ -230,7 +231,7 @@ it.each([
 );
 
 describe('the thorough run of an application', () => {
-  const fields = { thorough: true, workload: { ...orders, done }, rate: 2 };
+  const fields = { thorough: true, workload: declared, rate: 2 };
 
   it.each([
     [
@@ -255,7 +256,7 @@ describe('the thorough run of an application', () => {
 describe('the default run of an application', () => {
   it('breaks each dependency, and only then restarts the services that need it', async () => {
     const { results, summary } = await runShop({});
-    expect(results.reasons).toEqual([]);
+    expect(results).toMatchObject({ reasons: [], assumptions: [] });
     expect(results.faults.windows.map(({ description }) => description)).toEqual([
       'queue killed',
       'queue killed',
@@ -275,7 +276,6 @@ describe('the default run of an application', () => {
   });
 
   it.each([
-    ['its checker', orders],
     ['`done`', { ...audited, done }],
     ['the workload set', 'set' as const],
   ])('finds by %s a worker that a later restart would repair', async (_, workload) => {
@@ -289,7 +289,7 @@ describe('the default run of an application', () => {
 
   it.each<[string, Flaws, Partial<TestDefinition>, RegExp]>([
     ['adds to a counter', { sums: true }, { workload: 'counter' }, /^liveness: worker did not resume/],
-    ['needs 20 s for a job', { momentMs: 20_000 }, { workload: { ...orders, done } }, /is not charged/],
+    ['needs 20 s for a job', { momentMs: 20_000 }, { workload: declared }, /is not charged/],
   ])('finds a stuck worker that %s', async (_, flaws, fields, reason) => {
     const { results } = await runShop({ ...flaws, stuck: ['worker', 'after an outage'] }, fields);
     expect(results.reasons[0]).toMatch(reason);
@@ -303,7 +303,7 @@ describe('the default run of an application', () => {
   it('finds that worker within a time limit too, and again in the stored run', async () => {
     const { results, folder } = await runShop({ stuck: ['worker', 'after an outage'] }, { timeLimit: 60 });
     expect(results.reasons[0]).toContain('worker did not resume after queue was restarted');
-    expect((await analyzeRun(folder, { workload: orders })).results.reasons).toEqual(results.reasons);
+    expect((await analyzeRun(folder, { workload: declared })).results.reasons).toEqual(results.reasons);
   });
 
   it('names a service that fails its clients, and the fault', async () => {
@@ -324,7 +324,7 @@ describe('the default run of an application', () => {
     ['is slower than the clients', { jobsPerSecond: 1 }],
     ['needs 45 s for a job', { momentMs: 45_000 }],
   ])('accepts a worker that %s', async (_, flaws) => {
-    expect((await runShop(flaws, { workload: { ...orders, done } })).results.reasons).toEqual([]);
+    expect((await runShop(flaws, { workload: declared })).results.reasons).toEqual([]);
   });
 
   it('accepts a worker that adds to a counter, and retries a lost job late', async () => {
@@ -337,62 +337,18 @@ describe('the default run of an application', () => {
     expect(results.reasons).toEqual([]);
   });
 
-  it('says so if it cannot see which work is done', async () => {
-    const { results } = await runShop({}, { workload: audited });
-    expect(results.reasons).toEqual([]);
-    expect(results.exposure?.notExercised).toContain(
-      'whether accepted work gets done after each fault, as its final operations are no list of reads; give the workload `done`',
+  it('records an assumption if `done` sees no job done even without faults', async () => {
+    const { results } = await runShop({}, { workload: { ...orders, done: { ...done, when: () => false } } });
+    expect(results).toMatchObject({ verdict: 'valid', assumptions: [{ code: 'unseen_work' }] });
+    expect(results.faults.windows.at(-1)?.nodes).toEqual(['queue']);
+  });
+
+  it('assumes nothing of an application that declares that it has no background work', async () => {
+    const { results } = await runShop(
+      { momentMs: 0 },
+      { strict: true, workload: { ...orders, done: 'acknowledged' } },
     );
-  });
-
-  it.each([
-    [true, 'its checker keeps state between calls'],
-    [false, 'there is no second instance of the test to ask'],
-  ])('calls a checker with state once if a second instance is %s', async (hasSecond, why) => {
-    const load = () => {
-      const found: string[] = [];
-      return {
-        ...orders,
-        checker: vi.fn((all: readonly CompletedOperation[]) => (found.push(...uncharged(all)), found)),
-      };
-    };
-    const workload = load();
-    const { results } = await runShop({}, { workload }, hasSecond ? load() : null);
-    expect(results.reasons).toEqual([]);
-    expect(workload.checker).toHaveBeenCalledOnce();
-    expect(results.exposure?.notExercised.join()).toContain(why);
-  });
-
-  it.each<[string, Flaws]>([
-    ['retries a lost job after 80 s', { retryMs: 80_000 }],
-    ['is slower than the clients', { jobsPerSecond: 1 }],
-  ])('accepts without a second instance a worker that %s', async (_, flaws) => {
-    const checker = (all: readonly CompletedOperation[]): string[] =>
-      [uncharged(all).length].filter(Boolean).map((count) => `${count} orders are not charged.`);
-    expect((await runShop(flaws, { workload: { ...orders, checker } }, null)).results.reasons).toEqual([]);
-  });
-
-  it.each<[string, () => string[]]>([
-    ['accepts', () => []],
-    ['rejects', () => ['nobody has ordered that.']],
-  ])('says so if the second instance %s every history', async (_, checker) => {
-    const { results } = await runShop({}, { timeLimit: 20 }, { ...orders, checker });
-    expect([results.reasons, results.exposure?.notExercised.join()]).toEqual([
-      [],
-      expect.stringContaining('does not tell that'),
-    ]);
-  });
-
-  it('takes a stall for no violation if only the second instance sees it', async () => {
-    const misses = (all: readonly CompletedOperation[]): string[] =>
-      all
-        .filter(({ f, type, value }) => f === 'order' && type === 'ok' && Number(value) > 30)
-        .map(() => 'missed.');
-    const { results } = await runShop({}, {}, { ...orders, checker: misses });
-    expect([results.verdict, results.reasons[0]]).toEqual([
-      'unknown',
-      expect.stringContaining('give the workload `done`'),
-    ]);
+    expect(results).toMatchObject({ verdict: 'valid', assumptions: [] });
   });
 
   it.each<[Json | object, string]>([
@@ -402,5 +358,84 @@ describe('the default run of an application', () => {
     [{ ...done, when: async () => false }, 'when() must not be asynchronous'],
   ])('refuses %j as `done`', async (given, message) => {
     await expect(runShop({}, { workload: { ...orders, done: given } as Workload })).rejects.toThrow(message);
+  });
+});
+
+describe('an application without `done`', () => {
+  const plans: [string, Partial<TestDefinition>][] = [
+    ['default', {}],
+    ['time-limited', { timeLimit: 60 }],
+    ['listed', { nemesis: ['kill'], timeLimit: 60 }],
+    ['role-by-role', { nemesis: ['kill:queue', 'kill:worker'], timeLimit: 40 }],
+    ['thorough', { thorough: true, rate: 1 }],
+    ['time-limited thorough', { thorough: true, timeLimit: 120, rate: 2 }],
+  ];
+
+  it.each(plans)('shows a stuck worker in the final reads of a %s run', async (_, fields) => {
+    const { results } = await runShop(
+      { stuck: ['worker', 'after an outage'] },
+      { ...fields, workload: orders },
+    );
+    expect([results.verdict, results.reasons[0]]).toEqual([
+      'invalid',
+      expect.stringContaining('is not charged'),
+    ]);
+  });
+
+  it.each(plans)('passes a %s run if it is correct, on an assumption', async (_, fields) => {
+    const { results } = await runShop({}, { ...fields, workload: orders });
+    expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
+  });
+
+  it('names the assumption directly under the verdict, and is inconclusive if the test is strict', async () => {
+    const { results, summary } = await runShop({}, { workload: orders, strict: true });
+    expect(results.causes?.map(({ code }) => code)).toEqual(['assumption']);
+    expect(summary).toMatch(
+      /^UNKNOWN: .*\n {2}- the test is strict.*\nAssumed: .*no worker had stopped.*\n +Give the workload `done`/m,
+    );
+  });
+
+  it('loses its backend once more if a repeated fault has restarted a worker', async () => {
+    const shop = new Shop({ stuck: ['worker', 'after an outage'] });
+    const shutDown = vi.spyOn(shop, 'shutDown');
+    shutDown.mockRejectedValueOnce(new Error('not now'));
+    const { results } = await runShop(shop, { workload: orders });
+    const later = results.faults.windows
+      .filter(({ id }) => id.includes('.'))
+      .map(({ nodes }) => nodes.join());
+    expect([later[0], later.at(-1), results.verdict]).toEqual(['api', 'queue', 'invalid']);
+  });
+
+  it('has its checker called once, so that it may keep state', async () => {
+    const checker = vi.fn(uncharged);
+    expect((await runShop({}, { workload: { ...audited, checker } })).results.reasons).toEqual([]);
+    expect(checker).toHaveBeenCalledOnce();
+  });
+
+  it.each<[string, Flaws]>([
+    ['retries a lost job after 80 s', { retryMs: 80_000 }],
+    ['is slower than the clients', { jobsPerSecond: 1 }],
+  ])('may have a worker that %s', async (_, flaws) => {
+    const checker = (all: readonly CompletedOperation[]): string[] =>
+      [uncharged(all).length].filter(Boolean).map((count) => `${count} orders are not charged.`);
+    expect((await runShop(flaws, { workload: { ...orders, checker } })).results.reasons).toEqual([]);
+  });
+});
+
+describe('a system that is no application, and declares `done`', () => {
+  const runAsCluster = (flaws: Flaws, fields: Partial<TestDefinition> = {}) => {
+    const shop = new Shop(flaws);
+    shop.nodes = shop.nodes.map(({ id }) => addressOf(id));
+    return runShop(shop, { nemesis: ['kill'], timeLimit: 60, ...fields });
+  };
+
+  it('is invalid if its work stops until a later restart', async () => {
+    const { results } = await runAsCluster({ stuck: ['worker', 'after an outage'] });
+    expect(results.reasons[0]).toMatch(/^liveness: the work did not resume after queue was restarted/);
+  });
+
+  it('is valid if its jobs only take long, and keeps the time for its faults', async () => {
+    const { results } = await runAsCluster({ momentMs: 12_000 }, { strict: true });
+    expect(results).toMatchObject({ reasons: [], faults: { skipped: 0 } });
   });
 });

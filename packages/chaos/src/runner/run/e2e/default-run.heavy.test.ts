@@ -46,7 +46,7 @@ it('does not take a stop during the wait for a write for a system that needs an 
 
 it('meets its goals, and says what the system survived', async () => {
   const { results } = await run({});
-  expect(results).toMatchObject({ reasons: [], remarks: [], faults: { skipped: 0 } });
+  expect(results).toMatchObject({ reasons: [], remarks: [], assumptions: [], faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual([
     'not tried: power loss, slow or lossy link, disk fault',
     'only with --thorough: crash after a long lag, election by a bare majority, slow election, restart with a wrong clock',
@@ -316,7 +316,10 @@ it('judges a system that waits for an operator by the milder faults, unless the 
   const waits: Traits = { refuses: ({ outages }) => outages > 0 };
   const { results } = await run(waits);
   expect(results.reasons).toEqual([]);
-  expect(results.remarks?.join()).toContain('all nodes killed at once');
+  expect(results.assumptions).toMatchObject([
+    { code: 'without_outages', message: expect.stringContaining('all nodes killed at once') },
+  ]);
+  expect((await run(waits, { strict: true })).results.verdict).toBe('unknown');
   const pastOvertime = { isOpenEnded: false, startTimeoutMs: 300_000 };
   expect((await run(waits, pastOvertime)).results.reasons).toEqual([]);
   expect(results.exposure?.notExercised).toContain('no kill hit all nodes, a majority');

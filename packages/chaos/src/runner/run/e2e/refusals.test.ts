@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
-import type { Outcome } from '../../history/operation.ts';
+import type { Json, Outcome } from '../../history/operation.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import { clientOf, faultAfter, runInMemory } from '../testing/memory-store.test.support.ts';
 
@@ -9,6 +9,27 @@ useVirtualTime();
 
 type Fails = (count: number, node: string, hadFault: boolean) => boolean;
 const declared = { refusals: { book: false } };
+
+it.each<[string, (count: number) => Json, Partial<Workload>, string[]]>([
+  ['false after true', (count) => count < 20, {}, ['undeclared_refusals']],
+  ['a word of its own', (count) => (count < 20 ? 'booked' : 'sold out'), {}, ['undeclared_refusals']],
+  ['an object of its own', (count) => ({ ok: count < 20 }), {}, ['undeclared_refusals']],
+  ['a word that is declared to be no refusal', (count) => (count < 20 ? 'created' : 'updated'), declared, []],
+  ['the same as ever', () => 'booked', {}, []],
+  ['a new number each time', (count) => count, {}, []],
+  ['true and false in turn', (count) => count % 2 === 0, {}, []],
+])('a strict test whose writes end by answering %s', async (_, answerTo, fields, codes) => {
+  let count = 0;
+  const { results } = await runInMemory({
+    workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },
+    client: clientOf(() => ({ type: 'ok', value: answerTo(++count) })),
+    nemesis: faultAfter(60),
+    ratePerSecond: 50,
+    strict: true,
+  });
+  expect(results.assumptions?.map(({ code }) => code)).toEqual(codes);
+  expect(results.verdict).toBe(codes.length > 0 ? 'unknown' : 'valid');
+});
 
 it.each<[string, string, Fails, Partial<Workload>]>([
   ['alone', 'valid', () => false, {}],

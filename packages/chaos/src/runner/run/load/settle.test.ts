@@ -29,6 +29,7 @@ async function runShop(
   f = 'read',
   checker: Checkers = [(all) => allAreCharged(all)],
   fields: Partial<Workload> = {},
+  { strict = false, isStale = (): boolean => false, isCompared = true } = {},
 ) {
   const orders = new Map<number, number>();
   const client = clientOf((_, operation) => {
@@ -37,6 +38,7 @@ async function runShop(
       return { type: 'ok' };
     }
     const charged = [...orders].filter(([, at]) => at <= performance.now()).map(([order]) => order);
+    if (isStale()) return { type: 'ok', value: charged.filter((order) => order !== 7) };
     if (f === 'drain' || f === 'export') for (const order of charged) orders.delete(order);
     return { type: 'ok', value: f === 'export' ? { isComplete: true, orders: charged } : charged };
   });
@@ -52,6 +54,8 @@ async function runShop(
     client,
     ratePerSecond: 20,
     quietMs: 1000,
+    strict,
+    ...(!isCompared && { waive: ['convergence'] }),
     nemesis: faultAfter(20),
   });
   return { ...outcome, workload };
@@ -67,8 +71,56 @@ it.each(['read', 'audit', 'drain'])('waits for the last jobs if the final operat
   expect(await reasonsOf(() => 10_000, f)).toEqual([]);
   const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
   expect(results.reasons).toEqual([]);
-  expect(results.remarks?.join()).toContain('needed time to settle');
+  expect(results.assumptions).toMatchObject([
+    { code: 'late_work', message: expect.stringContaining('is not charged') },
+  ]);
   expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
+});
+
+const done: Workload['done'] = { ask: { f: 'read' }, when: () => true };
+
+it.each<[string, string, Partial<Workload>]>([
+  ['nothing', 'unknown', {}],
+  ['convergenceMs', 'valid', { convergenceMs: 6000 }],
+  ['`done`', 'valid', { done }],
+  ['that it has no background work', 'invalid', { done: 'acknowledged' }],
+])(
+  'judges a late system whose strict test declares %s as %s, also when it is stored',
+  async (_, verdict, fields) => {
+    const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
+      strict: true,
+    });
+    expect(results.verdict).toBe(verdict);
+    expect(results.causes?.some(({ code }) => code === 'assumption')).toBe(verdict === 'unknown');
+    const { reasons, assumptions } = results;
+    expect((await analyzeRun(folder, { workload })).results).toMatchObject({ reasons, assumptions });
+  },
+);
+
+it.each([2, 4, 5])(
+  'does not accept reads of which one in %i goes to a replica that lacks a write',
+  async (every) => {
+    let reads = 0;
+    const fields = { done: { ...done, ask: () => undefined }, reads: ['read'] };
+    const isStale = (): boolean => reads++ % every === 0;
+    const { results } = await runShop(() => 0, 'read', undefined, fields, { isStale, isCompared: false });
+    expect(results.reasons).toEqual(['orders: 7 is not charged.']);
+  },
+);
+
+it('does not accept them either if they are not known to be reads', async () => {
+  let reads = 0;
+  const { results } = await runShop(() => 0, 'audit', undefined, {}, { isStale: () => ++reads % 3 > 0 });
+  expect(results.reasons).toEqual(['orders: 7 is not charged.']);
+});
+
+it('accepts reads once the replica that lacked a write has caught up', async () => {
+  let [reads, caughtUpAt] = [0, Infinity];
+  const isStale = (): boolean => {
+    caughtUpAt = Math.min(caughtUpAt, performance.now() + 10_000);
+    return reads++ % 2 === 0 && performance.now() < caughtUpAt;
+  };
+  expect(await reasonsOf(() => 0, 'read', undefined, {}, { isStale, isCompared: false })).toEqual([]);
 });
 
 it('needs convergenceMs for a drain whose results cannot be joined', async () => {
@@ -84,11 +136,13 @@ it.each(['read', 'audit', 'drain'])('calls a checker once if a further %s shows 
   expect(checker).toHaveBeenCalledOnce();
 });
 
-it('keeps the reads that a checker with state has judged as the final ones', async () => {
+it('is inconclusive if the reads change and the checker does not repeat its answer', async () => {
   const answers = [['1 was charged twice.'], ['2 is not charged.']];
   const { results, history } = await runShop(() => 5000, 'read', [() => answers.shift() ?? []]);
-  expect(results.reasons).toEqual(['orders: 1 was charged twice.']);
-  expect(results.remarks?.join()).toContain('convergenceMs');
+  expect([results.verdict, results.reasons]).toEqual([
+    'unknown',
+    [expect.stringContaining("raise the workload's convergenceMs"), 'orders: 1 was charged twice.'],
+  ]);
   const finals = history.filter((event) => event.type === 'ok' && event.final === true);
   expect(finals.map(({ value }) => value)).toEqual([[]]);
 });
