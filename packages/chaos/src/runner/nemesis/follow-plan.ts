@@ -44,7 +44,7 @@ export function followPlan(source: PlanSource): Nemesis {
   const isThorough = mode?.isThorough === true;
   const overtimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'limited'];
   const openEndedOvertimeMs = OVERTIME_MS[isThorough ? 'thorough' : 'openEnded'];
-  const traits = { planningMode: mode, isDefault: mode?.faults === 'default' && mode.isStrict !== true };
+  const traits = { planningMode: mode, isDefault: mode?.faults === 'default' && mode.mustRecover !== true };
   const runs = new WeakMap<Environment, PlannedRun>();
   const planFor = (environment: Environment, run?: RunParameters): PlannedRun => {
     if (run !== undefined || !runs.has(environment)) {

@@ -307,3 +307,8 @@ describe('nemesis()', () => {
     expect(() => nemesis(options as NemesisOptions)).toThrow(text);
   });
 });
+
+it.each(['disk', 'clock'])('sets up no %s of its own for default faults without that group', (group) => {
+  const without = nemesis({ except: [group] });
+  expect([...(without.facilities ?? []), ...(without.thorough?.().facilities ?? [])]).not.toContain(group);
+});

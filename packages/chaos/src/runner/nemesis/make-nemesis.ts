@@ -75,7 +75,7 @@ function notThorough(): ChaosError {
 
 export function makeNemesis(
   options: NemesisOptions,
-  traits: Pick<NemesisMode, 'isStrict' | 'isThorough'> = {},
+  traits: Pick<NemesisMode, 'mustRecover' | 'isThorough'> = {},
 ): Nemesis {
   const { except, overlap, ...given } = parseDefinition('nemesis', schema, options);
   const selection = selectFaults(options.faults, except, traits);
@@ -92,8 +92,10 @@ export function makeNemesis(
       hasTimeLimit: given.timeLimitSeconds !== undefined,
     },
     names: faults.map(({ name }) => name),
-    // The group `single` must not change how the nodes store data or read clocks.
-    facilities: facilitiesOf(listsFaults ? [...named, ...groups.flat()] : faults),
+    // The group `single` must not change how the nodes store data or read clocks. Nor must a sequence that can do without the disk.
+    facilities: listsFaults
+      ? facilitiesOf([...named, ...groups.flat()])
+      : facilitiesOf(faults).filter((facility) => facility !== 'disk' || !except.includes('disk')),
     faults,
     faultsIn,
     repeats: REPEATS,
@@ -210,7 +212,7 @@ function replay({ faults: planned, isThorough }: FaultPlan, given: readonly Faul
   const own = given.filter(({ name }) => names.includes(name));
   const faults = [...own, ...faultsNamed(names.filter((kind) => !own.some(({ name }) => name === kind)))];
   return followPlan({
-    planningMode: { faults: 'stored', isStrict: true, isThorough },
+    planningMode: { faults: 'stored', mustRecover: true, isThorough },
     names,
     facilities: facilitiesOf(faults),
     faults,

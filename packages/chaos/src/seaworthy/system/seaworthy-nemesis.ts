@@ -11,6 +11,6 @@ export function seaworthyNemesis(options: NemesisOptions = {}): Nemesis {
       overlap:
         options.overlap ?? ((options.faults ?? [SINGLE]).includes(SINGLE) ? DEFAULTS.seaworthy.overlap : 1),
     },
-    { isStrict: true },
+    { mustRecover: true },
   );
 }

@@ -66,7 +66,7 @@ interface Listing {
   /** Set for the faults that a thorough run adds. */
   readonly isOfThoroughRuns?: boolean;
   /** Set for the faults that Seaworthy's own runs add. A correct system need not promise to survive them. */
-  readonly isOfStrictRuns?: boolean;
+  readonly isOfOwnRuns?: boolean;
   /** Of a sequence: its faults of links and clocks, whose effects do not tell them from others. It is left out with any of them. */
   readonly steps?: readonly Fault[];
   /** Such a run has it only if it cannot have this harsher fault. */
@@ -104,7 +104,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: powerLossAll, group: 'disk', isHarsh: true },
   { fault: diskFull, group: 'disk' },
   { fault: diskSlow, group: 'disk', isOfThoroughRuns: true },
-  { fault: diskFreeze, group: 'disk', isOfStrictRuns: true },
+  { fault: diskFreeze, group: 'disk', isOfOwnRuns: true },
   { fault: bitFlip(), group: 'disk' },
   { fault: truncate(), group: 'disk' },
   { fault: cpuStarve },
@@ -141,7 +141,7 @@ export const FAULTS: readonly Listing[] = [
   },
   { fault: sequenceClockRestarts, isOfThoroughRuns: true, steps: [clockJump] },
   { fault: vanish, isOfThoroughRuns: true, isOfApplications: true },
-  { fault: sequenceSlowClock, isOfStrictRuns: true, steps: [partitionLeader, clockDrift] },
+  { fault: sequenceSlowClock, isOfOwnRuns: true, steps: [partitionLeader, clockDrift] },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

@@ -7,7 +7,7 @@ export interface NemesisMode {
   readonly faults: 'default' | 'listed' | 'stored';
   readonly isThorough?: boolean | undefined;
   /** The system is known to feel every default fault that fits, and to recover from each by itself. */
-  readonly isStrict?: boolean;
+  readonly mustRecover?: boolean;
   readonly hasInterval?: boolean;
   readonly hasTimeLimit?: boolean;
 }
@@ -49,7 +49,7 @@ export function policyOf(
   run: { readonly isOpenEnded?: boolean | undefined; readonly keepsMajority?: string | undefined } = {},
 ): Policy {
   const mode = nemesis?.planningMode ?? { faults: 'listed' };
-  const { isThorough = false, isStrict = false, hasInterval = false, hasTimeLimit = false } = mode;
+  const { isThorough = false, mustRecover = false, hasInterval = false, hasTimeLimit = false } = mode;
   const { isOpenEnded = false, keepsMajority } = run;
   const [isDefault, isStored] = [mode.faults === 'default', mode.faults === 'stored'];
   const choosesDuration = isOpenEnded && !hasTimeLimit;
@@ -62,15 +62,15 @@ export function policyOf(
     schedule,
     choosesDuration,
     hasEveryGoal: isDefault,
-    hasEveryKind: isStrict || !isDefault,
-    hasRepetitions: !(isStrict && schedule === 'paced'),
-    requiredHarshFaults: !isStrict ? 'none' : isOpenEnded ? 'all' : 'quick',
+    hasEveryKind: mustRecover || !isDefault,
+    hasRepetitions: !(mustRecover && schedule === 'paced'),
+    requiredHarshFaults: !mustRecover ? 'none' : isOpenEnded ? 'all' : 'quick',
     gaps: isStored || schedule === 'spread' ? 'usual' : needsGaps ? 'interval' : 'short',
     awaitsRecovery: isOpenEnded || isThorough,
-    mayNeedOperator: !isStrict,
+    mayNeedOperator: !mustRecover,
     extendsTime: isOpenEnded,
     endsAtLimit: isThorough && !isOpenEnded && !isStored,
-    stopsAtFirstViolation: isStrict && isDefault && choosesDuration && !isThorough && !hasInterval,
+    stopsAtFirstViolation: mustRecover && isDefault && choosesDuration && !isThorough && !hasInterval,
     adaptsToSystem: nemesis?.isDefault === true,
     keepsMajority,
   };

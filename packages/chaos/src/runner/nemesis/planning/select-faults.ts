@@ -24,16 +24,16 @@ export interface FaultSelection {
 export function selectFaults(
   given: readonly (string | ListedFault)[] | undefined,
   except: readonly string[],
-  { isThorough = false, isStrict = false } = {},
+  { isThorough = false, mustRecover = false } = {},
 ): FaultSelection {
   const excepted = faultsNamed(except);
   const isAllowed = (fault: Fault): boolean => !excepted.some((one) => one === fault || isPartOf(one, fault));
   if (given === undefined) {
     const listed = FAULTS.filter(
-      ({ fault, isSingle, isHarsh, isOfThoroughRuns = false, isOfStrictRuns = false }) =>
+      ({ fault, isSingle, isHarsh, isOfThoroughRuns = false, isOfOwnRuns = false }) =>
         isAllowed(fault) &&
         !isSwitchedOff(fault.name) &&
-        (isSingle ?? isHarsh ?? ((isThorough && isOfThoroughRuns) || (isStrict && isOfStrictRuns))),
+        (isSingle ?? isHarsh ?? ((isThorough && isOfThoroughRuns) || (mustRecover && isOfOwnRuns))),
     );
     const harsh = listed.filter(
       ({ fault, isSingle }) => isSingle !== true || fault.effects?.includes('moves-clocks'),
