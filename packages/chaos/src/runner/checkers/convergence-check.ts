@@ -6,8 +6,15 @@ import { KeyStates } from './key-states.ts';
 import { OperationCheck } from './operation-check.ts';
 
 /**
+ * What the final reads have shown of a key. `open`: nothing yet, or the latest one lacked something. `caught up`: the latest one
+ * was right, after one that was not. `settled`: the first one was right, or a loss is proved.
+ */
+export type Standing = 'open' | 'caught up' | 'settled';
+
+/**
  * A check that nothing acknowledged or observed is lost in the end. A replica may lag, so a final read that lacks something
- * proves a loss only if it began `convergenceMs` after the first final read; until then its key stays unsettled.
+ * proves a loss only if it began `convergenceMs` after the first final read; until then its key stays open. That also
+ * holds for a key that has caught up, since its reads may go to several replicas. How often it is read is left to the workload.
  */
 export abstract class ConvergenceCheck<State> extends OperationCheck {
   protected readonly states: KeyStates<State>;
@@ -16,7 +23,9 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
   /** Set if it knows only completed operations. It must then settle no key earlier than a check of all events would. */
   protected isReplay = false;
   readonly #convergenceNs: number;
-  readonly #settled = new Set<string>();
+  readonly #standings = new Map<string, Standing>();
+  /** The keys that have had a right final read, or a proved loss. */
+  readonly #judged = new Set<string>();
   #deadline: number | undefined;
 
   constructor(create: () => State, convergenceMs: number, ...counts: readonly string[]) {
@@ -30,7 +39,7 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
     super.observe(event);
   }
 
-  /** Takes an operation whose invocation was not observed. That suffices for {@link isSettled}. */
+  /** Takes an operation whose invocation was not observed. That suffices for {@link standingOf}. */
   replay(operation: CompletedOperation): void {
     this.isReplay = true;
     this.invoked?.(operation);
@@ -41,26 +50,30 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
     return this.states.keys();
   }
 
-  /** Whether the key needs no further final read. */
-  isSettled(key: string): boolean {
-    return this.#settled.has(key);
+  standingOf(key: string): Standing {
+    return this.#standings.get(key) ?? 'open';
   }
 
   /**
-   * Judges a final read by what it lacks; returns whether that settles its key. `count`: how many writes it lacks, if
-   * not one for each violation.
+   * Judges a final read by what it lacks; returns whether it is the first conclusive one of its key. `count`: how many
+   * writes it lacks, if not one for each violation.
    */
   protected settle(
     read: CompletedOperation,
     losses: readonly CheckerViolation[],
     count = losses.length,
   ): boolean {
+    const { key } = read;
     const isEarly = this.isEarly(read);
-    if (this.#settled.has(read.key) || (losses.length > 0 && isEarly)) return false;
-    this.#settled.add(read.key);
+    if (this.standingOf(key) === 'settled') return false;
+    if (losses.length > 0 && isEarly) {
+      this.#standings.set(key, 'open');
+      return false;
+    }
+    this.#standings.set(key, losses.length === 0 && this.#standings.has(key) ? 'caught up' : 'settled');
     for (const loss of losses) this.findings[this.mayLose ? 'allow' : 'violation']('lost', loss);
     this.findings.count('lost', count - losses.length);
-    return true;
+    return this.#judged.size < this.#judged.add(key).size;
   }
 
   /** Whether a replica may still lag at the time of this final read. */
@@ -70,7 +83,7 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
   }
 
   protected unknownReason(): string | undefined {
-    const unread = this.keys().filter((key) => !this.#settled.has(key));
+    const unread = this.keys().filter((key) => !this.#judged.has(key));
     if (unread.length > 0)
       return `${unread.length} of the keys, such as ${unread[0]}, had no conclusive final read`;
     return this.findings.count('acknowledged', 0) === 0 ? 'no write was acknowledged' : undefined;

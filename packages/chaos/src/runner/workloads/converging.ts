@@ -2,12 +2,9 @@ import type { Checker } from '../checkers/checker.ts';
 import type { ConvergenceCheck } from '../checkers/convergence-check.ts';
 import type { StatefulGenerator } from '../generators/generator.ts';
 import { phases } from '../generators/phases.ts';
-import type { Operation } from '../history/operation.ts';
 import { CONVERGENCE_MS, type ConsistencyOptions } from './options.ts';
+import { untilSettled } from './until-settled.ts';
 import type { Done, Workload } from './workload.ts';
-
-/** The pause before a key that still lacks something is read again. */
-const REREAD_MS = 250;
 
 interface Converging {
   readonly name: string;
@@ -41,41 +38,6 @@ export function doneWhenListed(write: string): Done {
   return {
     ask: ({ f, key }) => (f === write ? { f: 'read', key } : undefined),
     when: (elements, { value }) => Array.isArray(elements) && elements.includes(value),
-  };
-}
-
-/**
- * Reads each key until a check of its own is content, `keysPerRead` keys at a time. A process stays with its keys, so one
- * node must catch up.
- */
-export function untilSettled(
-  start: () => ConvergenceCheck<unknown>,
-  readOf: (keys: readonly string[]) => Operation,
-  keysPerRead = 1,
-): StatefulGenerator {
-  return {
-    start() {
-      const check = start();
-      const current = new Map<number, readonly string[]>();
-      const mustPause = new Set<number>();
-      let unread: string[] | undefined;
-      return {
-        next({ process }) {
-          // The oldest first, so that a run that stops at a violation finds the earliest loss.
-          unread ??= check.keys().toReversed();
-          const unsettled = current.get(process)?.filter((key) => !check.isSettled(key)) ?? [];
-          if (mustPause.delete(process) && unsettled.length > 0) return { waitMs: REREAD_MS };
-          const keys = unsettled.length > 0 ? unsettled : unread.splice(-keysPerRead);
-          current.set(process, keys);
-          return keys.length === 0 ? null : readOf(keys);
-        },
-        observe(operation) {
-          check.replay(operation);
-          const isDraining = operation.f === 'dequeue' && operation.result !== null;
-          if (operation.final && !isDraining) mustPause.add(operation.process);
-        },
-      };
-    },
   };
 }
 

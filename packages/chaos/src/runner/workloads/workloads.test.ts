@@ -213,9 +213,13 @@ describe('a built-in workload', () => {
     };
     const generator = [{ f: 'add', key: 's', value: 1 }];
     const { events } = await runWorkload({ ...workload, generator }, () => ({ invoke }), 1);
-    expect(events.filter(({ type }) => type === 'ok').map(({ value }) => value)).toEqual([1, [], [1]]);
+    expect(events.filter(({ type }) => type === 'ok').map(({ value }) => value)).toEqual([
+      1,
+      [],
+      ...Array.from({ length: 51 }, () => [1]),
+    ]);
     expect(await judge(workload, events)).toMatchObject([{ verdict: 'valid' }]);
-    expect(await judge(workload, events.slice(0, -2))).toMatchObject([{ verdict: 'unknown' }]);
+    expect(await judge(workload, events.slice(0, 4))).toMatchObject([{ verdict: 'unknown' }]);
   });
 
   it('lets a lock expire only with leaseMs', async () => {

@@ -63,3 +63,46 @@ it.each([
   expect(answered).toHaveLength(8);
   expect(performance.now() - begin).toBeLessThanOrEqual(1000 * rounds);
 });
+
+/** Compares `keys` reads on two nodes, the second of which may lack something. Returns its answers, and how each was marked. */
+async function compareSpread(lacks: (read: number, elapsedMs: number) => boolean, keys = 1) {
+  const [begin, { signal }] = [performance.now(), new AbortController()];
+  const answers: string[] = [];
+  const comparer = new NodeComparer({
+    processes: new Map([
+      ['n1', [0]],
+      ['n2', [1]],
+    ]),
+    required: ['n1', 'n2'],
+    convergenceMs: 2000,
+    signal,
+    read: async (process, _, comparison) => {
+      const result = process === 1 && lacks(read, performance.now() - begin) ? 'wrong' : 'right';
+      if (process === 1) answers.push(`${comparison} ${result}`);
+      read += process;
+      await pauseFor(20, signal);
+      return { type: 'ok', result } as CompletedOperation;
+    },
+  });
+  let read = 0;
+  for (let key = 0; key < keys; key++, read = 0) await comparer.compare({ f: 'read', key: `k${key}` });
+  return { answers, seconds: (performance.now() - begin) / 1000 };
+}
+
+it.each([2, 20])('records a difference that returns in one of %i comparisons', async (period) => {
+  expect((await compareSpread((read) => read % period === 0)).answers.at(-1)).toBe('last wrong');
+});
+
+it('records no difference of nodes that agree from just before the deadline on', async () => {
+  const { answers } = await compareSpread((read, ms) => read % 2 === 0 && ms < 1990);
+  expect(answers).not.toContain('last wrong');
+  expect(answers.slice(-50)).not.toContain('early wrong');
+});
+
+it('compares once if the nodes agree at once', async () => {
+  expect((await compareSpread(() => false)).answers).toEqual(['early right']);
+});
+
+it('confirms more briefly once many differences have passed for good', async () => {
+  expect((await compareSpread((read) => read === 0, 150)).seconds).toBeLessThan(90);
+});

@@ -4,6 +4,7 @@ import { pauseFor } from '../../../util/pause-for.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Operation } from '../../history/operation.ts';
 import { canonical } from '../../view/comparison.ts';
+import { DoubtedReads } from '../../workloads/doubted-reads.ts';
 
 export interface NodeComparerOptions {
   /** By node: the client processes that read from it alone. */
@@ -42,13 +43,15 @@ const PAUSE_MS = 250;
 const PATIENCE = { attempts: 3, milliseconds: 400 };
 
 /**
- * Performs a read on every node until all give the same answer, or the time for convergence is over. A final read that
- * follows then holds for every node. The history has these reads, and the rule `convergence` judges them.
+ * Performs a read on every node until all give the same answer, or the time for convergence is over. Nodes that have differed
+ * must agree many times in a row. A final read that follows then holds for every node. The history has these reads, and the rule
+ * `convergence` judges them.
  */
 export class NodeComparer {
   readonly #options: NodeComparerOptions;
   readonly #readers: readonly Reader[];
   readonly #pending = new Map<string, Promise<void>>();
+  readonly #doubts = new DoubtedReads();
   /** Set once the nodes have failed to agree on a read. More patience would not change the verdict. */
   #hasDiverged = false;
 
@@ -66,12 +69,13 @@ export class NodeComparer {
   /** Processes that ask for the same read at once share its comparison. */
   compare(operation: Operation): Promise<void> {
     const id = JSON.stringify(operation);
-    const pending = this.#pending.get(id) ?? this.#repeat(operation).finally(() => this.#pending.delete(id));
+    const pending =
+      this.#pending.get(id) ?? this.#repeat(operation, id).finally(() => this.#pending.delete(id));
     this.#pending.set(id, pending);
     return pending;
   }
 
-  async #repeat(operation: Operation): Promise<void> {
+  async #repeat(operation: Operation, id: string): Promise<void> {
     const { convergenceMs, signal } = this.#options;
     const deadline = performance.now() + convergenceMs;
     for (let round = 1; !signal.aborted; round++) {
@@ -84,8 +88,11 @@ export class NodeComparer {
       );
       const differ = new Set(answers.filter((one) => one !== undefined)).size > 1;
       this.#hasDiverged ||= isLast && differ;
-      if (isLast || (!lacksOne && !differ)) return;
-      await pauseFor(PAUSE_MS, signal);
+      if (differ) this.#doubts.wasWrong(id);
+      else if (!lacksOne) this.#doubts.wasRight(id, performance.now());
+      const agree = !lacksOne && !differ;
+      if (agree ? this.#hasDiverged || !this.#doubts.has(id) : isLast) return;
+      if (!agree) await pauseFor(PAUSE_MS, signal);
     }
   }
 

@@ -5,7 +5,7 @@ import { BankCheck, type Balances } from './bank-check.ts';
 import { BankDurabilityCheck } from './bank-durability.ts';
 import { gen } from '../../generators/gen.ts';
 import type { Json } from '../../history/operation.ts';
-import { untilSettled } from '../converging.ts';
+import { untilSettled } from '../until-settled.ts';
 import {
   CONVERGENCE_MS,
   CONVERGENCE_OPTIONS,

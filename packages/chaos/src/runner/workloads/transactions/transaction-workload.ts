@@ -13,7 +13,7 @@ import { TransactionGenerator, type TransactionShape } from '../../generators/tr
 import type { Json, Operation } from '../../history/operation.ts';
 import { definedOf } from '../../../util/defined-of.ts';
 import { isSwitchedOff } from '../../../util/heuristics.ts';
-import { untilSettled } from '../converging.ts';
+import { untilSettled } from '../until-settled.ts';
 import {
   CONVERGENCE_MS,
   CONVERGENCE_OPTIONS,

@@ -1,0 +1,77 @@
+import type { ConvergenceCheck } from '../checkers/convergence-check.ts';
+import type { OperationSource, StatefulGenerator } from '../generators/generator.ts';
+import type { Operation } from '../history/operation.ts';
+import { DoubtedReads } from './doubted-reads.ts';
+
+/** The pause before a key that still lacks something is read again. */
+const REREAD_MS = 250;
+
+/** What one process reads. It stays with its keys, so one node must catch up. */
+interface Reader {
+  /** The keys of its latest read. */
+  keys: readonly string[];
+  isConfirming: boolean;
+  mustPause: boolean;
+  /** The keys that have lacked something. The one that was read last comes last. */
+  readonly doubted: Set<string>;
+}
+
+/**
+ * Reads each key until a check of its own is content, `keysPerRead` keys at a time. A key that has lacked something is then read
+ * until it has been right many times in a row. That comes last, so that it takes none of the time that other keys have to catch up.
+ */
+export function untilSettled(
+  start: () => ConvergenceCheck<unknown>,
+  readOf: (keys: readonly string[]) => Operation,
+  keysPerRead = 1,
+): StatefulGenerator {
+  return { start: () => readAll(start(), readOf, keysPerRead) };
+}
+
+function readAll(
+  check: ConvergenceCheck<unknown>,
+  readOf: (keys: readonly string[]) => Operation,
+  keysPerRead: number,
+): OperationSource {
+  const readers = new Map<number, Reader>();
+  const doubts = new DoubtedReads();
+  const isOpen = (key: string): boolean => check.standingOf(key) === 'open';
+  const isUnconfirmed = (key: string): boolean => check.standingOf(key) === 'caught up' && doubts.has(key);
+  let unread: string[] | undefined;
+  return {
+    next({ process }) {
+      // The oldest first, so that a run that stops at a violation finds the earliest loss.
+      unread ??= check.keys().toReversed();
+      const reader = readers.get(process) ?? {
+        keys: [],
+        isConfirming: false,
+        mustPause: false,
+        doubted: new Set(),
+      };
+      readers.set(process, reader);
+      const { mustPause } = reader;
+      reader.mustPause = false;
+      reader.keys = reader.keys.filter(isOpen);
+      if (mustPause && reader.keys.length > 0) return { waitMs: REREAD_MS };
+      if (reader.keys.length === 0) reader.keys = unread.splice(-keysPerRead);
+      reader.isConfirming = reader.keys.length === 0;
+      if (reader.isConfirming) reader.keys = [...reader.doubted].filter(isUnconfirmed).slice(0, keysPerRead);
+      return reader.keys.length === 0 ? null : readOf(reader.keys);
+    },
+    observe(operation) {
+      const { f, type, final, process, result, endTime } = operation;
+      check.replay(operation);
+      const reader = final ? readers.get(process) : undefined;
+      if (reader === undefined) return;
+      reader.mustPause = f !== 'dequeue' || result === null;
+      // An element that has come out of a queue needs no confirmation.
+      if (type !== 'ok' || f === 'dequeue') return;
+      for (const key of reader.keys) {
+        if (isOpen(key)) doubts.wasWrong(key);
+        else if (reader.isConfirming) doubts.wasRight(key, endTime / 1e6);
+        reader.doubted.delete(key);
+        if (doubts.has(key)) reader.doubted.add(key);
+      }
+    },
+  };
+}
