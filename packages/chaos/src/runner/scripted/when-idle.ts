@@ -1,6 +1,7 @@
 import { constants } from 'node:os';
 
 import { keepAlive } from '../../util/keep-alive.ts';
+import { warn } from '../../util/unknown-names.ts';
 import { isHandledByProgram } from '../environment/process/cleanup/process-end.ts';
 
 /** Node.js itself listens for SIGWINCH when the output is a terminal. */
@@ -8,33 +9,49 @@ const SIGNALS = (Object.keys(constants.signals) as NodeJS.Signals[]).filter((nam
 
 const tasks = new Set<() => void>();
 let allowExit: (() => void) | undefined;
+let hasExplained = false;
 
 /**
- * Calls `task` when the program has nothing left to do, and listens for no signal. Node.js alone would exit in spite of such a
- * listener. Returns the function that cancels this.
+ * Calls `task` when the program has nothing left to do. A script that listens for a signal may be waiting for it, so that is kept
+ * alive instead, although Node.js alone would exit. Returns the function that cancels this.
  */
 export function whenIdle(task: () => void): () => void {
-  if (tasks.size === 0)
-    process.on('beforeExit', runAll).on('newListener', updateSoon).on('removeListener', updateSoon);
+  if (tasks.size === 0) process.on('beforeExit', onIdle).on('removeListener', releaseUnlessAwaited);
   tasks.add(task);
-  update();
   return () => {
     if (tasks.delete(task) && tasks.size === 0)
-      process.off('removeListener', updateSoon).off('newListener', updateSoon).off('beforeExit', runAll);
-    update();
+      process.off('removeListener', releaseUnlessAwaited).off('beforeExit', onIdle);
+    releaseUnlessAwaited();
   };
 }
 
-function runAll(): void {
-  for (const task of tasks) task();
+function onIdle(): void {
+  const [signal] = awaitedSignals();
+  if (signal === undefined) return [...tasks].forEach((task) => task());
+  allowExit ??= keepAlive();
+  if (hasExplained) return;
+  hasExplained = true;
+  warn(
+    `the process stays alive, because a system is running and the program listens for ${signal}; call stop() or send that signal to end it`,
+  );
 }
 
-/** `newListener` is emitted before the listener is added. */
-function updateSoon(): void {
-  queueMicrotask(update);
+function releaseUnlessAwaited(): void {
+  if (allowExit === undefined || (tasks.size > 0 && awaitedSignals().length > 0)) return;
+  allowExit();
+  allowExit = undefined;
 }
 
-function update(): void {
-  allowExit?.();
-  allowExit = tasks.size > 0 && SIGNALS.some(isHandledByProgram) ? keepAlive() : undefined;
+/** In a test, a listener is that of the code under test, and nobody will send its signal. */
+function awaitedSignals(): NodeJS.Signals[] {
+  return runsNodeTest() ? [] : SIGNALS.filter(isHandledByProgram);
+}
+
+/**
+ * Only Node's list of its loaded modules shows a test file that was run directly. The variable is a worse sign, since a script
+ * that a test has started inherits it.
+ */
+function runsNodeTest(): boolean {
+  const loaded = Reflect.get(process, 'moduleLoadList') as readonly string[] | undefined;
+  return loaded?.includes('NativeModule internal/test_runner/harness') ?? 'NODE_TEST_CONTEXT' in process.env;
 }
