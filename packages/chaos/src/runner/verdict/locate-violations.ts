@@ -5,6 +5,7 @@ import type { HistoryEvent, OperationEvent } from '../history/event.ts';
 import { startOfInjection } from '../history/start-of-injection.ts';
 import type { FaultWindow } from '../view/fault-windows.ts';
 import type { RunView } from '../view/run-view.ts';
+import { byHarshness } from './harshness.ts';
 
 type Windows = readonly FaultWindow[];
 
@@ -25,9 +26,12 @@ export interface Location {
   readonly node: string | undefined;
   /** The faults between those two moments, or else the last ones before that had not ended when its first operation began. */
   readonly faults: Windows;
+  /** Every fault that may have caused it. */
+  readonly suspects: Windows;
 }
 
 const NEAREST_FAULTS = 2;
+const NAMED_FAULTS = 3;
 
 /** Locates those of the violations that name operations. */
 export function locateViolations(
@@ -43,28 +47,29 @@ export function locateViolations(
     const all = operations.flatMap((index) => events.get(index) ?? []).sort((a, b) => a.time - b.time);
     const last = all.at(-1);
     if (last === undefined) continue;
-    const { time } =
-      events.get(at) ??
-      all.findLast(({ final, comparison }) => final !== true && comparison === undefined) ??
-      last;
+    const { time } = events.get(at) ?? all.findLast((answer) => !isFinal(answer)) ?? last;
     // A wrong answer by itself may be due to anything before it.
     const isAlone = all.length === 1 && !view.isWrite(last.invocation);
     const first = events.get(at) ?? all.reduce((a, b) => (b.invocation.time < a.invocation.time ? b : a));
     const since = isAlone ? 0 : first.invocation.time;
     const before = injected.filter((fault) => hasBegun(fault, last.time) && (fault.to ?? Infinity) >= since);
-    const between = before.filter(({ to }) => (to ?? Infinity) >= time);
+    // A final read does not tell when the data went wrong.
+    const isUndated = all.every(isFinal) && !events.has(at);
+    const between = isUndated ? before : before.filter(({ to }) => (to ?? Infinity) >= time);
     const faults = between.length >= NEAREST_FAULTS ? between : before.slice(-NEAREST_FAULTS);
-    locations.set(violation, { time, since, seenAt: last.time, node: last.node, faults });
+    locations.set(violation, { time, since, seenAt: last.time, node: last.node, faults, suspects: before });
   }
   return locations;
 }
 
 /** For a violation without operations, such as a crash. */
 export function locateMoment(time: number, windows: Windows): Location {
-  const faults = windows
-    .filter((fault) => fault.status !== 'skipped' && hasBegun(fault, time))
-    .slice(-NEAREST_FAULTS);
-  return { time, since: 0, seenAt: time, node: undefined, faults };
+  const suspects = windows.filter((fault) => fault.status !== 'skipped' && hasBegun(fault, time));
+  return { time, since: 0, seenAt: time, node: undefined, faults: suspects.slice(-NEAREST_FAULTS), suspects };
+}
+
+function isFinal({ final, comparison }: Answer): boolean {
+  return final === true || comparison !== undefined;
 }
 
 function hasBegun(fault: FaultWindow, time: number): boolean {
@@ -86,13 +91,13 @@ function findEvents(history: Iterable<HistoryEvent>, named: ReadonlySet<number>)
   return events;
 }
 
-/** What follows the sentence of a violation; empty if no fault came before it. */
+/** What follows the sentence of a violation; empty if no fault came before it. The harshest faults come first. */
 export function describeLocation(location: Location | undefined): string {
   if (location === undefined || location.faults.length === 0) return '';
-  const faults = location.faults.map(
-    (fault) => `${displayText(fault.description)} at ${formatDuration(startOfInjection(fault) / 1e6)}`,
-  );
-  if (faults.length > NEAREST_FAULTS + 1)
-    faults.splice(1, faults.length - 2, `${faults.length - 2} more faults`);
+  const faults = location.faults
+    .toSorted(byHarshness)
+    .map((fault) => `${displayText(fault.description)} at ${formatDuration(startOfInjection(fault) / 1e6)}`);
+  if (faults.length > NAMED_FAULTS)
+    faults.push(`${faults.splice(NAMED_FAULTS - 1).length} more faults; none of them was harsher`);
   return ` Seen${location.node === undefined ? '' : ` on ${location.node}`} after: ${faults.join('; ')}.`;
 }

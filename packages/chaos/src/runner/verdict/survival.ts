@@ -50,19 +50,37 @@ export function remarkOnCrashes({ application }: RunView, reports: readonly Chec
     : [];
 }
 
+/**
+ * The class of faults that is known to have violated the data. A loss that a later read reveals may be due to any fault in
+ * between, and one fault may go on causing violations under the next. So a class must be the only suspect of the first violation,
+ * which came after it had begun; or the only suspect of some violation, and a suspect of all.
+ */
+function findCulprit(view: RunView, locations: readonly Location[]): string | undefined {
+  const cases = locations
+    .toSorted((a, b) => a.time - b.time)
+    .map(({ time, suspects }) => {
+      const faults = suspects.filter((fault) => !onlyPrepares(view, fault));
+      const classes = [...new Set(faults.map((fault) => classIn(view, fault)))];
+      return { classes, isUnderFault: faults.some(({ from }) => from <= time) };
+    });
+  const proof = cases.find(({ classes }) => classes.length === 1);
+  const [name] = proof?.classes ?? [];
+  if (proof === undefined || name === undefined) return undefined;
+  const isFirst = proof === cases[0] && proof.isUnderFault;
+  return isFirst || cases.every(({ classes }) => classes.includes(name)) ? name : undefined;
+}
+
 /** In the order in which the classes first came. `locations`: of the violations of data. */
 export function describeSurvival(view: RunView, isSafe: boolean, locations: readonly Location[]): Survival[] {
   const { impacts } = view.faults;
   const installed = view.faults.installed.filter((fault) => !onlyPrepares(view, fault));
   const classOf = (fault: FaultRecord): string => classIn(view, fault);
-  // A loss that only a much later read reveals may be due to any fault in between.
-  const suspects = locations.map(({ faults }) => new Set(faults.map(classOf)));
-  const violated = new Set(suspects.flatMap((classes) => (classes.size <= 2 ? [...classes] : [])));
+  const violated = findCulprit(view, locations);
   return [...new Set(installed.map(classOf))].map((name) => {
     const services = installed.flatMap((fault) => (classOf(fault) === name && impacts.get(fault.id)) || []);
     const total = (field: 'operations' | 'ok'): number =>
       services.reduce((all, service) => all + service[field], 0);
-    const data = isSafe ? 'safe' : violated.has(name) ? 'violated' : 'undecided';
+    const data = isSafe ? 'safe' : name === violated ? 'violated' : 'undecided';
     return { name, faults: services.length, data, operations: total('operations'), ok: total('ok') };
   });
 }
@@ -80,7 +98,7 @@ export function remarkOnDurability({ run, faults }: RunView, locations: readonly
   if (outage === undefined || locations.length === 0 || run?.waived.includes('durability') === true)
     return [];
   return [
-    `The violation was proved only after faults that a system without durable storage need not survive, the last being: ${displayText(outage.description)}. Its cause may still be an earlier fault. If the system keeps its data across restarts, this is a bug. Only if it promises no durability, give the test \`waive: ['durability']\`, which leaves out such faults and the bugs that they find. If it must only survive single faults, \`nemesis: ['single']\`.`,
+    `The violation was proved only after faults that a system without durable storage need not survive, the last being: ${displayText(outage.description)}. Its cause may still be an earlier fault. Check what your system promises. Only if it promises no durability, give the test \`waive: ['durability']\`, or \`nemesis: ['single']\` if it must only survive single faults. Either leaves such faults untested, and so hides this loss.`,
   ];
 }
 
