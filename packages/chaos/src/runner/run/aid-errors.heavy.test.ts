@@ -121,19 +121,30 @@ it.each<[string, Flaw]>([
 
 it.each<[string, Flaw]>([
   ['loses writes', (_, { f }) => (f === 'add' ? LOST : undefined)],
-  ['stops serving after a restart', ({ restarts }) => (restarts > 0 ? REFUSED : undefined)],
   ['loses its data in a restart', ({ restarts, store }) => void (restarts > 0 && store.forget())],
   [
     'loses writes, and later fails with EXDEV',
     (_, { f, value }) => (f === 'add' ? (Number(value) < 50 ? LOST : CROSS_DEVICE) : undefined),
   ],
-])('keeps the verdict on a system that %s with the disk, and says how to run without it', async (_, flaw) => {
+])('keeps the verdict on a system that %s with the disk, and calls no aid its cause', async (_, flaw) => {
   const { experiment, results, servers } = await run((server, ...rest) =>
     server.has('disk') ? flaw(server, ...rest) : undefined,
   );
   expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
-  expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toContain(
-    'seaworthy-chaos run a.mjs --nemesis single',
+  expect(summarize(experiment, results, '')).not.toMatch(/^Aids:|is a bug/m);
+});
+
+it.each<[string, Flaw]>([
+  ['stops serving after a restart', ({ restarts }) => (restarts > 0 ? REFUSED : undefined)],
+  [
+    'answers wrongly before any fault',
+    ({ store }, { f }) => (store.count < 5 && f === 'read' ? { type: 'ok', value: [-1] } : undefined),
+  ],
+])('says how to run a system that %s without the aids, and what that leaves untested', async (_, flaw) => {
+  const { experiment, results, servers } = await run(flaw);
+  expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
+  expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toMatch(
+    /seaworthy-chaos run a.mjs --nemesis single\n +that leaves power losses .* untested/,
   );
 });
 

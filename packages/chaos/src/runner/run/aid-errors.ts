@@ -2,7 +2,11 @@
 // has ended a process, a thread or the operations.
 import type { Aid } from '../environment/environment.ts';
 import { readEnd, withError } from '../environment/process/exits/log-tail.ts';
+import type { Effect } from '../history/effects.ts';
+import { hasEffect } from '../history/fault-record.ts';
 import { hasWrongAnswer } from '../verdict/all-checks.ts';
+import type { Crash } from '../verdict/results.ts';
+import { isFatalLine, isWarning, type ExitContext } from './fatal-line.ts';
 import type { RunOutcome } from './run-experiment.ts';
 
 const ERRORS: Readonly<Record<Aid, RegExp>> = {
@@ -11,9 +15,11 @@ const ERRORS: Readonly<Record<Aid, RegExp>> = {
   clock: /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]/,
 };
 
-/** How Python, Java, Ruby and Rust report the end of a thread, up to the first unindented line after its trace. */
+const RESTARTING: readonly Effect[] = ['stops', 'restarts', 'shuts-down'];
+
+/** How Python, Java, Ruby and Rust report the end of a thread. Python names the error after its trace, and Java before. */
 const THREAD_END =
-  /(?:^Exception in thread |terminated with exception|panicked at ).*\n(?:Traceback.*\n)?(?:[ \t].*\n)*.*/gm;
+  /(?:^Exception in thread |terminated with exception|panicked at ).*\n(?:Traceback.*\n(?:[ \t].*\n)*.*|(?:(?:[ \t]|Caused by: ).*\n?)+|.*)/gm;
 
 /** The line of the first of these texts that has an error of the aid. */
 export function quoteAidError(aid: Aid, texts: readonly string[]): string | undefined {
@@ -32,12 +38,36 @@ export function fatalErrorsOf(outcome: RunOutcome, hasWritten: boolean): string[
   if (!hasWritten) return [...lasting, ...logs];
   const ofThreads = logs.flatMap((log) => log.match(THREAD_END) ?? []);
   const crash = results.crashes?.find(({ isAtStart }) => !isAtStart);
-  if (crash !== undefined) return hasWrongAnswer(results) ? [] : [withError(crash.log, 2).join('\n')];
+  if (crash !== undefined) return hasWrongAnswer(results) ? [] : [fatalErrorOf(crash, outcome)];
   return hasWrongAnswer(results) ? ofThreads : [...ofThreads, ...lasting];
 }
 
+/** The logs of the nodes, without their warnings of an error of the disk. */
 export function logsOf({ folder, experiment }: RunOutcome): string[] {
-  return experiment.nodes.map((node) => readEnd(folder.logFile(node), 0));
+  const isKept = (line: string): boolean => !(ERRORS.disk.test(line) && isWarning(line));
+  return experiment.nodes.map((node) =>
+    readEnd(folder.logFile(node), 0).split('\n').filter(isKept).join('\n'),
+  );
+}
+
+function fatalErrorOf(crash: Crash, outcome: RunOutcome): string {
+  return withError(crash.log, 2)
+    .filter((line) => !ERRORS.disk.test(line) || isFatalLine(line, crash.log, contextOf(crash, outcome)))
+    .join('\n');
+}
+
+function contextOf({ node, time }: Crash, { folder, results }: RunOutcome): ExitContext {
+  const { crashes = [], exits = [], faults } = results;
+  const before = faults.windows.filter(({ status, from }) => status !== 'skipped' && from <= time);
+  const all = [...crashes, ...exits].filter((exit) => exit.node === node);
+  const isComplete = !all.some(({ description }) => description.endsWith('are not recorded'));
+  const hasRestarted = before.some((fault) => RESTARTING.some((effect) => hasEffect(fault, effect)));
+  return {
+    log: readEnd(folder.logFile(node), 0),
+    quotes: isComplete && hasRestarted ? all.map(({ log }) => log) : undefined,
+    // A run without the disk has no power loss, so it would pass whichever was the cause.
+    hasOtherCause: before.slice(-1).some((fault) => hasEffect(fault, 'loses-unsynced-data')),
+  };
 }
 
 /** The errors of the functions that never succeeded again through some node. */

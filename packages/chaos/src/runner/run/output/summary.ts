@@ -4,6 +4,8 @@ import { printable } from '../../../errors.ts';
 import { ownCommand } from '../../../util/own-command.ts';
 import { quoteForShell } from '../../../util/shell-words.ts';
 import { formatDuration } from '../../../util/temporal.ts';
+import { hasEffect } from '../../history/fault-record.ts';
+import { startOfInjection } from '../../history/start-of-injection.ts';
 import { firstFew } from '../../report/finished-run.ts';
 import { describeCounts, hasWrongAnswer, workloadChecks } from '../../verdict/all-checks.ts';
 import { describeIsolation, explainReasons } from '../../verdict/describe-findings.ts';
@@ -59,16 +61,27 @@ export function listAssumptions({ assumptions = [] }: Results): string[] {
 }
 
 /** The group `single` needs neither aid. */
-function withoutAids({ aids, command }: ExperimentRecord, { causes = [] }: Results): string[] {
-  const mayBeCause = causes.some(({ code }) =>
-    ['violation', 'too_few_operations', 'not_recovered'].includes(code),
-  );
-  if (aids === undefined || !mayBeCause) return [];
+function withoutAids({ aids, command }: ExperimentRecord, results: Results): string[] {
+  if (aids === undefined || !mayBeDueToAids(results)) return [];
   const isOurs = command?.startsWith('seaworthy-chaos run') === true;
+  const untested = aids.map((aid) => (aid === 'disk' ? 'power losses' : 'clock faults')).join(', ');
   return labelled('Aids', [
-    `the nodes had the runner's ${aids.join(' and ')}; to run without that, and without the harsher faults:`,
+    `the nodes had the runner's ${aids.join(' and ')}; to see whether the system also fails without that:`,
     isOurs ? ownCommand(`${command} --nemesis single`) : "give the test `nemesis: ['single']`",
+    `that leaves ${untested} and the other harsh faults untested, so it also passes a system that fails under those`,
   ]);
+}
+
+/** Where a fault explains the failure as well, a run with fewer faults would only hide it. */
+function mayBeDueToAids(results: Results): boolean {
+  const { causes = [], faults, firstViolationSeconds = Infinity, faultsBeforeViolation = [] } = results;
+  if (!causes.some(({ code }) => ['violation', 'too_few_operations', 'not_recovered'].includes(code)))
+    return false;
+  const last = faults.windows.findLast(
+    (fault) => fault.status !== 'skipped' && startOfInjection(fault) <= firstViolationSeconds * 1e9,
+  );
+  if (hasWrongAnswer(results)) return last === undefined && faultsBeforeViolation.length === 0;
+  return last === undefined || !(hasEffect(last, 'loses-unsynced-data') || hasEffect(last, 'moves-clocks'));
 }
 
 /** A run that a program has started does not know its test file. */

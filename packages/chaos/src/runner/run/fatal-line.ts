@@ -1,0 +1,62 @@
+// A program may log an error and go on. This file tells such a line from the one with which its process ended.
+import { stripVTControlCharacters } from 'node:util';
+
+import { unfoldRecord } from '../environment/process/exits/json-record.ts';
+import { isTrace } from '../environment/process/exits/stack-frames.ts';
+
+/** What is known of an exit, besides the lines that were quoted for it. */
+export interface ExitContext {
+  /** The output of all starts of the node. */
+  readonly log: string;
+  /** The quotes of all its exits. Missing if some may have none, or if the runner has ended no earlier start. */
+  readonly quotes: readonly (readonly string[])[] | undefined;
+  /** Whether the fault before the exit explains it too. */
+  readonly hasOtherCause: boolean;
+}
+
+/** The first level that a line names. A part of a path is none. */
+const LEVEL =
+  /(?<![\w/.-])(?:(?<mild>[Ww]arn(?:ing)?|WARN(?:ING)?|WRN|INFO|NOTICE|DEBUG|(?<=\[|level=|": ?")(?:info|notice|debug)|"level": ?[234]0)|(?<fatal>[Ff]atal|FATAL|FTL|panic|PANIC|CRITICAL|crit|emerg)|[Ee]rror|ERROR|ERR|SEVERE)(?![\w/.-])/;
+const GOES_ON = /\b(?:instead|fall(?:s|ing)? ?back|ignor(?:ed|ing)|continuing)\b/i;
+/** Node.js ends its report of an uncaught exception with this line. */
+const UNCAUGHT = /^Node\.js v\d/;
+/** The lines that belong to the error before them, besides its trace. */
+const SEQUEL = /^(?:$|[\s}\]]|Caused by: |note: |exit status \d)/;
+
+/** Whether a line of a log says by itself that the program goes on. */
+export function isWarning(line: string): boolean {
+  const { mild, fatal } = LEVEL.exec(stripVTControlCharacters(line))?.groups ?? {};
+  return mild !== undefined || (fatal === undefined && GOES_ON.test(line));
+}
+
+/** Whether the process ended because of the error in `line`, which is one of the lines of `quote`. */
+export function isFatalLine(line: string, quote: readonly string[], context: ExitContext): boolean {
+  const { quotes, hasOtherCause } = context;
+  const wording = wordingOf(line);
+  const placesIn = (lines: readonly string[]): number[] =>
+    lines.flatMap((one, at) => (wordingOf(one) === wording ? [at] : []));
+  const log = stripVTControlCharacters(context.log).split(/\r?\n/).flatMap(unfoldRecord);
+  const logged = placesIn(log);
+  if (LEVEL.exec(line)?.groups?.['fatal'] !== undefined) return true;
+  if (logged.some((at) => UNCAUGHT.test(lineAfter(log, at) ?? ''))) return true;
+  // A program that tries again before it gives up repeats the line within one start.
+  const wasSurvived =
+    quotes !== undefined && placesIn(quote).length === 1 && logged.length > placesIn(quotes.flat()).length;
+  if (wasSurvived || isWarning(line)) return false;
+  return !hasOtherCause || lineAfter(quote, quote.lastIndexOf(line)) === undefined;
+}
+
+/** The next line that does not belong to the error at this place. */
+function lineAfter(lines: readonly string[], place: number): string | undefined {
+  for (let at = place + 1; at < lines.length; at++) {
+    const line = lines[at] as string;
+    if (UNCAUGHT.test(line) || !(SEQUEL.test(line) || isTrace(lines, at))) return line;
+  }
+  return undefined;
+}
+
+/** The first words of a line, without its times, numbers and paths. */
+function wordingOf(line: string): string {
+  const words = line.slice(0, 400).split(/[\s"]+/);
+  return words.filter((word) => !/[\d/]/.test(word)).join('');
+}
