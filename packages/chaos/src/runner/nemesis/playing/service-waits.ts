@@ -1,5 +1,5 @@
-// What the player waits for in an application, and in any system whose workload declares `done`. Its clients may be served while a worker has stopped for good, and the next restart
-// of that worker would hide it.
+// What the player waits for in an application, and in any system whose workload declares `done`. Its clients may be served while a
+// worker has stopped for good, and the next restart of that worker would hide it.
 import { formatDuration } from '../../../util/temporal.ts';
 import { pollRoles } from '../../environment/role-poller.ts';
 import { dependentsOf, serviceOf, type Application } from '../../history/application.ts';

@@ -4,16 +4,16 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { pauseFor } from '../../../util/pause-for.ts';
 import { checkersOf } from '../../checkers/checkers-of.ts';
-import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
 import type { Assumption } from '../../history/assumption.ts';
+import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
 import type { ReasonCode } from '../../history/reason.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { HistoryCheck } from '../../verdict/history-check.ts';
 import { canonical } from '../../view/comparison.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
+import { Confirmation } from '../../workloads/confirmation.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { Workload } from '../../workloads/workload.ts';
-import { Confirmation } from '../../workloads/confirmation.ts';
 import type { AcceptedWork } from './accepted-work.ts';
 import { askCheckers, type CheckerAnswer } from './checker-answer.ts';
 import { Patience } from './patience.ts';
@@ -183,7 +183,10 @@ class Rounds {
   }
 }
 
-/** Ends once the checkers have accepted the final reads many times in a row, or reject them after `patienceMs` without progress. Equal results are judged once. */
+/**
+ * Ends once the checkers have accepted the final reads many times in a row, or still reject them after `patienceMs` without progress.
+ * Equal results are judged once.
+ */
 async function repeatReads(
   parts: SettleParts,
   rounds: Rounds,
