@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { runCli } from './cli/program.ts';
-import { EXIT } from './runner/run/exit-codes.ts';
+import { EXIT, NO_VERDICT } from './runner/run/exit-codes.ts';
+import { columnsOf } from './util/printable-output.ts';
 
 // A closed output pipe does not end the run, unless the parent process has exited too.
 const parent = process.ppid;
@@ -12,9 +13,7 @@ process.stdout.on('error', () => {
 // Node.js exits with 1 after an uncaught error, and a test may call `process.exit`. Neither may pass for a verdict.
 function onEarlyExit(code: number): void {
   if (code === EXIT.crash) return;
-  process.stderr.write(
-    "crashed: an uncaught error or a call of process.exit() ended the command without a verdict. If the error is that of a driver, listen for its 'error' events.\n",
-  );
+  process.stderr.write(`crashed: ${NO_VERDICT}\n`);
   process.exitCode = EXIT.crash;
 }
 process.on('exit', onEarlyExit);
@@ -24,8 +23,7 @@ const exitCode = await runCli(process.argv.slice(2), {
   output: {
     isTerminal: Boolean(stdout.isTTY),
     get columns() {
-      // A pseudo-terminal without a window has no width.
-      return stdout.columns > 0 ? stdout.columns : 80;
+      return columnsOf(stdout);
     },
     write: (text) => {
       stdout.write(text);

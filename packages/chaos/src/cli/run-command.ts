@@ -1,8 +1,8 @@
 import { randomInt } from 'node:crypto';
 
+import { messageOf } from '../errors.ts';
 import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
 import { exitCodeOf } from '../runner/run/exit-codes.ts';
-import { listenForInterrupts } from '../runner/run/interrupt.ts';
 import type { Output } from '../runner/run/output/progress.ts';
 import { summarize } from '../runner/run/output/summary.ts';
 import { repeatTest } from '../runner/run/repeat-test.ts';
@@ -13,9 +13,10 @@ import { readFaultPlan } from '../runner/run/storing/read-fault-plan.ts';
 import { RunFolder } from '../runner/run/storing/run-folder.ts';
 import { isTestFile } from '../runner/test-file/load-test.ts';
 import { ownCommand } from '../util/own-command.ts';
-import { findPath, readJsonFile } from './files.ts';
+import { findPath, isFile, readJsonFile } from './files.ts';
 import { commandOf, FLAGS, omitSettings, readSettings, refuseSettings, type RunSettings } from './options.ts';
-import { experimentOf, OF_SERIES, SeriesRunner, type Series } from './series.ts';
+import { SeriesRunner } from './series-runner.ts';
+import { OF_SERIES, type Series, type TestFacts } from './series.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
 /** The command that repeats a shrunk plan shows its violation with this probability. */
@@ -32,31 +33,22 @@ export async function seriesOfRun(
     ...readSettings(flags, FLAGS),
   };
   const stored = await planOf(settings);
-  const test = await testOfSettings(testFile, settings);
+  // A missing file is refused here.
+  const test = testFile && isFile(findPath(testFile)) ? undefined : await testOfSettings(testFile, settings);
   return { test, file: testFile, settings, stored, commandFor: (given) => commandOf(given, testFile) };
 }
 
 /** Runs a test as often as the settings ask, prints each summary, and shrinks a failure; returns the exit code. */
 export async function runSeries(series: Series, output: Output): Promise<number> {
-  const { test, settings, stored: plan } = series;
-  const {
-    testCount: count = 1,
-    jobs = 1,
-    junit,
-    markdown,
-    seed: first = Number(test?.seed ?? randomInt(0, 2 ** 32)),
-  } = settings;
-  // Mistakes are reported before anything is printed or written.
-  await experimentOf(series, first, plan);
-  if (jobs > 1 && (test?.ssh ?? settings.ssh) !== undefined)
-    refuseSettings(settings, ['jobs'], 'two runs cannot share machines');
-
-  const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
-  const { signal } = interrupt;
-  const runner = new SeriesRunner(series, output, signal);
-  try {
+  const { settings, stored: plan } = series;
+  const { testCount: count = 1, jobs = 1, junit, markdown } = settings;
+  const runner = new SeriesRunner(series, output);
+  return await runner.use(async (test) => {
+    if (jobs > 1 && (test.ssh ?? settings.ssh) !== undefined)
+      refuseSettings(settings, ['jobs'], 'two runs cannot share machines');
+    const first = settings.seed ?? Number(test.seed ?? randomInt(0, 2 ** 32));
     const { verdict, runs } = await repeatTest(
-      { count, jobs, seed: first, signal, junit, markdown },
+      { count, jobs, seed: first, signal: runner.signal, junit, markdown },
       async (seed, number) => {
         output.write(`${count > 1 ? `Run ${number} of ${count}. ` : ''}Seed ${plan?.seed ?? seed}.\n`);
         // The progress lines of several runs would overwrite each other.
@@ -69,26 +61,31 @@ export async function runSeries(series: Series, output: Output): Promise<number>
       },
     );
     if (count > 1) output.write(`${verdict.toUpperCase()} after ${runs.length} of ${count} runs.\n`);
-    const failed = runs.find(({ results }) => results.verdict === 'invalid');
-    if (failed !== undefined) await new RunFolder(failed.folder.path).becomeLatest();
+    const invalid = runs.find(({ results }) => results.verdict === 'invalid');
+    const failed = invalid && new RunFolder(invalid.folder.path);
+    await failed?.becomeLatest();
     if (failed !== undefined && settings.shrink === true)
-      await shrinkSeries(runner, new RunFolder(failed.folder.path));
+      await shrinkSeries(runner, test, failed).catch(async (error: unknown) => {
+        output.write(`Shrinking has failed, and the violation stands: ${messageOf(error)}\n`);
+        await failed.becomeLatest();
+      });
     return exitCodeOf(verdict);
-  } finally {
-    await runner.close();
-    interrupt.dispose();
-  }
+  });
 }
 
 /** Shrinks a failed run of a test, and prints the command that repeats the result. False if the violation did not happen again. */
-export async function shrinkSeries(runner: SeriesRunner, failed: RunFolder): Promise<boolean> {
+export async function shrinkSeries(
+  runner: SeriesRunner,
+  test: TestFacts,
+  failed: RunFolder,
+): Promise<boolean> {
   const { series, signal, output } = runner;
-  const { test, settings, stored, commandFor } = series;
-  // The default number of clients depends on `--nemesis`, which a plan replaces.
-  const keepsClients = settings.nemesis !== undefined && typeof test?.client === 'function';
+  const { settings, commandFor } = series;
   const kept = {
     ...omitSettings(settings, [...OF_SERIES, ...OF_PLAN]),
-    ...(keepsClients && { concurrency: (await experimentOf(series, 0, stored)).concurrency }),
+    // The default number of clients depends on `--nemesis`, which a plan replaces.
+    ...(settings.nemesis !== undefined &&
+      test.concurrency !== undefined && { concurrency: test.concurrency }),
     stopAtFirstViolation: true,
   };
   const again = (plan: FaultPlan): Promise<RunOutcome> =>

@@ -1,25 +1,25 @@
 // The runs of one command. Each is described by data, so that another instance of the test can perform it.
 import { resolve } from 'node:path';
 
-import { ChaosError, messageOf } from '../errors.ts';
+import { ChaosError } from '../errors.ts';
 import type { Environment } from '../runner/environment/environment.ts';
 import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
 import type { Output } from '../runner/run/output/progress.ts';
-import { runAndRepeat, type Attempt, type Restrictions } from '../runner/run/repeat-run.ts';
-import { attemptExperiment, type RunExtensions, type RunOutcome } from '../runner/run/run-experiment.ts';
+import type { Attempt, Restrictions } from '../runner/run/repeat-run.ts';
+import { attemptExperiment, type RunExtensions } from '../runner/run/run-experiment.ts';
 import { checkExperiment } from '../runner/run/setup/check-experiment.ts';
 import type { Experiment } from '../runner/run/setup/experiment.ts';
+import { recoverRun } from '../runner/run/recover-run.ts';
 import { defaultStore } from '../runner/run/storing/run-folder.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
-import { toExperiment } from '../runner/test-file/to-experiment.ts';
+import { toExperiment, workloadOf } from '../runner/test-file/to-experiment.ts';
+import { definedOf } from '../util/defined-of.ts';
 import { startFolder } from './files.ts';
 import { omitSettings, type RunSettings } from './options.ts';
-import { startInstance, type RunInstance, type RunRequest } from './test-instance.ts';
 
 export interface Series {
-  /** Missing for a built-in system. */
+  /** Missing for a built-in system. The command itself never loads a `file`. */
   readonly test: TestDefinition | undefined;
-  /** The file that the test was loaded from. */
   readonly file?: string | undefined;
   readonly settings: RunSettings;
   readonly stored: FaultPlan | undefined;
@@ -30,74 +30,42 @@ export interface Series {
 /** The settings that concern a series of runs, not a single one. */
 export const OF_SERIES = ['testCount', 'jobs', 'junit', 'markdown', 'shrink', 'shrinkRuns'] as const;
 
-export class SeriesRunner {
-  readonly series: Series;
-  readonly output: Output;
-  readonly signal: AbortSignal;
-  /** Whether the test of this process has had its run. */
-  #isUsed = false;
-  #loadsAgain = true;
-  #batch: RunInstance[] = [];
-  /** Of the first instances of the batch. */
-  #attempts: Promise<Attempt>[] = [];
-  #turn: Promise<unknown> = Promise.resolve();
+export interface RunRequest {
+  readonly seed: number;
+  readonly plan: FaultPlan | undefined;
+  readonly showsProgress: boolean;
+  /** Set for a run of shrinking: the settings that repeat it, less its plan. */
+  readonly ofShrinking?: RunSettings;
+  /** Set if this run has only to be reported, because its process ended after it had found a violation. */
+  readonly abandoned?: { readonly directory: string; readonly why: string };
+}
 
-  constructor(series: Series, output: Output, signal: AbortSignal) {
-    this.series = series;
-    this.output = output;
-    this.signal = signal;
-  }
+/** What the command needs to know of a test. `concurrency` is set if its client is a function. */
+export type TestFacts = Partial<Pick<TestDefinition, 'name' | 'seed' | 'ssh' | 'concurrency'>>;
 
-  /** Performs a run and its repetitions, each with an instance of the test of its own if there can be one. `jobs` runs go on side by side. */
-  async run(request: RunRequest, jobs = 1): Promise<RunOutcome> {
-    const { series, output, signal } = this;
-    const attempt = async (restrictions: Restrictions): Promise<Attempt> => {
-      if (series.file === undefined) return await this.#attempt(request, restrictions);
-      const begun = this.#turn.then(async () => {
-        if (this.#attempts.length === this.#batch.length) await this.#loadBatch(jobs);
-        const running = (this.#batch[this.#attempts.length] as RunInstance).attempt(request, restrictions);
-        this.#attempts.push(running);
-        return { running };
-      });
-      this.#turn = begun;
-      return await (
-        await begun
-      ).running;
-    };
-    return await runAndRepeat(attempt, { signal, ...(request.showsProgress && { output }) });
-  }
+/** One load of a test. */
+export interface RunInstance {
+  /** Rejects if the test cannot be loaded, or has a mistake. */
+  readonly facts: Promise<TestFacts>;
+  attempt(request: RunRequest, restrictions: Restrictions): Promise<Attempt>;
+  /** It is killed after `timeoutMs`. */
+  close(timeoutMs?: number): Promise<void>;
+}
 
-  /** Ends the instances once their runs are over. */
-  async close(): Promise<void> {
-    await Promise.allSettled(this.#attempts);
-    await Promise.all(this.#batch.map((instance) => instance.close()));
-    [this.#batch, this.#attempts] = [[], []];
-  }
-
-  /** The test of this process. */
-  ownInstance(): RunInstance {
-    return {
-      attempt: (request, restrictions) => this.#attempt(request, restrictions),
-      close: () => Promise.resolve(),
-    };
-  }
-
-  /** A test may build or remove files as it is loaded and as it exits, so neither happens while nodes run. */
-  async #loadBatch(size: number): Promise<void> {
-    await this.close();
-    while (this.#batch.length < size) {
-      const other = this.#isUsed ? await this.#startInstance() : undefined;
-      this.#isUsed = true;
-      this.#batch.push(other ?? this.ownInstance());
-    }
-  }
-
-  async #attempt(
-    { seed, plan, showsProgress, ofShrinking }: RunRequest,
-    restrictions: Restrictions,
-  ): Promise<Attempt> {
-    const { series, output, signal } = this;
-    const { test, settings, commandFor } = series;
+/** The test that this process has loaded, or the built-in system. */
+export function ownInstance(
+  series: Series,
+  output: Output,
+  signal: AbortSignal,
+  hooks: RunExtensions = {},
+): RunInstance {
+  const { test, settings, stored, commandFor } = series;
+  const attempt: RunInstance['attempt'] = async (
+    { seed, plan, showsProgress, ofShrinking, abandoned },
+    restrictions,
+  ) => {
+    const extensions = { ...(await extensionsOf(test)), ...hooks };
+    if (abandoned !== undefined) return await recoverRun(abandoned, test && workloadOf(test), extensions);
     const plain = await experimentOf(series, seed, plan);
     const isExample = test !== undefined && settings.system !== undefined;
     const experiment = ofShrinking ? plain : announced(isExample ? needingFaults(plain) : plain, output);
@@ -113,27 +81,17 @@ export class SeriesRunner {
       signal,
       ...(showsProgress && { output }),
     };
-    return await attemptExperiment(experiment, options, restrictions, await extensionsOf(test));
-  }
-
-  async #startInstance(): Promise<RunInstance | undefined> {
-    const { series, output, signal } = this;
-    const { file, settings, stored } = series;
-    if (file === undefined || !this.#loadsAgain) return undefined;
-    try {
-      return await startInstance({ file, settings, stored }, output, signal);
-    } catch (error) {
-      this.#loadsAgain = false;
-      const [why] = messageOf(error).split('\n');
-      if (!signal.aborted)
-        output.write(`${file} cannot be loaded a second time, so all runs share its variables: ${why}\n`);
-      return undefined;
-    }
-  }
+    return await attemptExperiment(experiment, options, restrictions, extensions);
+  };
+  const facts = experimentOf(series, settings.seed ?? 0, stored).then(({ name, concurrency }) => ({
+    ...definedOf({ name: test && name, seed: test?.seed, ssh: test?.ssh }),
+    ...(typeof test?.client === 'function' && { concurrency }),
+  }));
+  return { facts, attempt, close: () => Promise.resolve() };
 }
 
 /** Starts nothing; throws `bad_arguments`. Without a test, the system is Seaworthy, whose modules are loaded only then. */
-export async function experimentOf(
+async function experimentOf(
   { test, settings }: Series,
   seed: number,
   plan: FaultPlan | undefined,

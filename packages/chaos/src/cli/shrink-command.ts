@@ -5,11 +5,9 @@ import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../errors.ts';
 import { EXIT } from '../runner/run/exit-codes.ts';
-import { listenForInterrupts } from '../runner/run/interrupt.ts';
 import type { Output } from '../runner/run/output/progress.ts';
 import { readFailedRun } from '../runner/run/shrink/failure.ts';
 import { RunFolder } from '../runner/run/storing/run-folder.ts';
-import { toExperiment } from '../runner/test-file/to-experiment.ts';
 import { definedOf } from '../util/defined-of.ts';
 import { splitWords } from '../util/shell-words.ts';
 import { findPath, readJsonFile } from './files.ts';
@@ -18,7 +16,8 @@ import { addMaelstromTest } from './maelstrom-flags.ts';
 import { FLAGS, readSettings } from './options.ts';
 import { seriesOfRun, shrinkSeries } from './run-command.ts';
 import { addRun } from './run-flags.ts';
-import { SeriesRunner, type Series } from './series.ts';
+import { SeriesRunner } from './series-runner.ts';
+import type { Series } from './series.ts';
 
 export interface ShrinkFlags {
   readonly test?: string;
@@ -56,47 +55,34 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
       `--test: required, since ${path} was not made by seaworthy-chaos run or test`,
     );
   if (test === undefined) output.write(`Shrinking the run of: ${line}\n`);
-  const series = await seriesOf(
-    stored ?? { name: 'run', args: [], flags: definedOf({ rate, concurrency }) },
-    flags,
-    name,
-    output,
-  );
-  const interrupt = listenForInterrupts((text) => output.write(`\n${text}\n`));
-  const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
-  const runner = new SeriesRunner({ ...series, settings }, output, interrupt.signal);
+  const command = stored ?? { name: 'run', args: [], flags: definedOf({ rate, concurrency }) };
+  let isLoaded = false;
   try {
-    return (await shrinkSeries(runner, folder)) ? EXIT.valid : EXIT.unknown;
-  } finally {
-    await runner.close();
-    interrupt.dispose();
+    const series = await seriesOf(command, flags, output);
+    const settings = { ...series.settings, ...definedOf({ shrinkRuns }) };
+    const runner = new SeriesRunner({ ...series, settings }, output);
+    return await runner.use(async (found) => {
+      if (test === undefined && name !== undefined && (found.name ?? name) !== name)
+        throw new ChaosError(
+          'bad_arguments',
+          `the run is of the test ${name}, but here its command runs ${found.name}; name the file with --test`,
+        );
+      isLoaded = true;
+      return (await shrinkSeries(runner, found, folder)) ? EXIT.valid : EXIT.unknown;
+    });
+  } catch (cause) {
+    if (isLoaded || test !== undefined || !(cause instanceof ChaosError)) throw cause;
+    throw new ChaosError(cause.code, `${messageOf(cause)} (${HINT})`, { cause });
   }
 }
 
-async function seriesOf(
-  stored: StoredCommand,
-  { test, variant }: ShrinkFlags,
-  testName: string | undefined,
-  output: Output,
-): Promise<Series> {
+function seriesOf(stored: StoredCommand, { test, variant }: ShrinkFlags, output: Output): Promise<Series> {
   const { name, args } = stored;
   // The run has a copy of the plan that it followed.
   const { plan: _, ...flags } = stored.flags;
   if (test !== undefined)
-    return await seriesOfRun(test, { ...(name === 'run' && flags), ...definedOf({ variant }) });
-  try {
-    const series =
-      name === 'run' ? await seriesOfRun(args[0], flags) : await seriesOfMaelstrom(args, flags, output);
-    const found = series.test && toExperiment(series.test, 0).name;
-    if (found === undefined || testName === undefined || found === testName) return series;
-    throw new ChaosError(
-      'bad_arguments',
-      `the run is of the test ${testName}, but here its command runs ${found}; name the file with --test`,
-    );
-  } catch (cause) {
-    if (!(cause instanceof ChaosError)) throw cause;
-    throw new ChaosError(cause.code, `${messageOf(cause)} (${HINT})`, { cause });
-  }
+    return seriesOfRun(test, { ...(name === 'run' && flags), ...definedOf({ variant }) });
+  return name === 'run' ? seriesOfRun(args[0], flags) : seriesOfMaelstrom(args, flags, output);
 }
 
 /** Undefined for the command of another program, which `runExperiment` stores if it is given one. */

@@ -1,39 +1,46 @@
 // The process of `test-instance.ts`. It ends with its channel to the command.
+import { setTimeout as delay } from 'node:timers/promises';
+import { inspect } from 'node:util';
+
 import { ChaosError, messageOf } from '../errors.ts';
-import { listenForInterrupts } from '../runner/run/interrupt.ts';
-import type { TestDefinition } from '../runner/test-file/test-definition.ts';
-import { pauseFor } from '../util/pause-for.ts';
-import { commandOf } from './options.ts';
-import { SeriesRunner } from './series.ts';
-import type { Calls, FromInstance, RunInstance, SentError, ToInstance } from './test-instance.ts';
+import { EXIT, NO_VERDICT } from '../runner/run/exit-codes.ts';
+import { SIGNALS } from '../runner/run/interrupt.ts';
+import { columnsOf } from '../util/printable-output.ts';
+import { commandOf, type RunSettings } from './options.ts';
+import { ownInstance, type RunInstance } from './series.ts';
+import type { Calls, FromInstance, SentError, ToInstance } from './test-instance.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
 /** An error of what the file has begun, such as `listen` on a port that is taken, comes a moment after its last line. */
 const LATE_ERROR_MS = 100;
 
-const interrupted = new AbortController();
-const interrupt = (): void => interrupted.abort(new ChaosError('interrupted', 'the run was interrupted'));
+const [interrupted, failed] = [new AbortController(), new AbortController()];
 let own: RunInstance | undefined;
+/** Apart from the reason of `failed`, whose stack `fetch` replaces. */
+let crash: Error | undefined;
 
 const calls: Calls = {
-  async load({ file, settings, stored }, terminal) {
-    const onError = (error: unknown): void => send(toSent(error));
-    process.on('uncaughtException', onError);
-    const test = (await testOfSettings(file, settings)) as TestDefinition;
-    await pauseFor(LATE_ERROR_MS, interrupted.signal);
-    process.off('uncaughtException', onError);
-    const runner = new SeriesRunner(
-      { test, file, settings, stored, commandFor: (given) => commandOf(given, file) },
-      { ...terminal, write: (text) => send({ text }) },
-      interrupted.signal,
-    );
-    own = runner.ownInstance();
+  async load(source, isTerminal) {
+    const test = await testOfSettings(source.file, source.settings);
+    await delay(LATE_ERROR_MS);
+    const commandFor = (given: RunSettings): string => commandOf(given, source.file);
+    const output = {
+      isTerminal,
+      get columns() {
+        return columnsOf(process.stdout);
+      },
+      write: (text: string) => send({ text }),
+    };
+    const hooks = { failure: failed.signal, onViolation: (violatedIn: string) => send({ violatedIn }) };
+    own = ownInstance({ ...source, test, commandFor }, output, interrupted.signal, hooks);
+    // A terminal signals this process too. The command decides what follows.
+    for (const signal of SIGNALS) process.on(signal, () => send({ signal }));
+    return await own.facts;
   },
   async attempt(request, restrictions) {
-    const { outcome, error, ...facts } = {
-      error: undefined,
-      ...(await (own as RunInstance).attempt(request, restrictions)),
-    };
+    const attempt = await (own as RunInstance).attempt(request, restrictions);
+    const { outcome, error, ...facts } = { error: undefined, ...attempt };
+    if (crash !== undefined && outcome?.results.verdict !== 'invalid') throw crash;
     return [facts, outcome ? { experiment: outcome.experiment, results: outcome.results } : toSent(error)];
   },
 };
@@ -51,15 +58,25 @@ function toSent(thrown: unknown): SentError {
   return { error, code: thrown instanceof ChaosError ? thrown.code : undefined };
 }
 
-// A terminal signals this process too.
-listenForInterrupts(interrupt);
+// The run is wound up, since it may have found a violation.
+process.on('uncaughtException', (error) => {
+  if (process.listenerCount('uncaughtException') > 1 || crash !== undefined) return;
+  const message = `an uncaught error: ${messageOf(error)}`;
+  crash = Object.assign(new Error(message), { stack: `${inspect(error)}\ncrashed: ${NO_VERDICT}` });
+  for (const controller of [failed, interrupted]) controller.abort(new Error(message));
+  if (own === undefined) send(toSent(crash));
+});
 // The command decides what a closed output pipe means.
 process.stdout.on('error', () => undefined);
-process.on('disconnect', () => process.exit());
+process.on('disconnect', () => process.exit(EXIT.crash));
 process.on('message', (message: ToInstance) => {
-  if (message === 'interrupt') return interrupt();
-  if (message === 'exit') return void Promise.resolve(own?.close()).finally(() => process.exit());
-  (calls[message.name] as (...args: readonly unknown[]) => Promise<unknown>)(...message.args)
+  if (message === 'interrupt')
+    return interrupted.abort(new ChaosError('interrupted', 'the run was interrupted'));
+  if (message === 'exit') return void process.stdout.write('', () => process.exit());
+  // A call that can never end, such as a load that awaits nothing, must end the process.
+  process.channel?.unref();
+  void (calls[message.name] as (...args: readonly unknown[]) => Promise<unknown>)(...message.args)
     .then((result) => send({ result }))
-    .catch((error: unknown) => send(toSent(error)));
+    .catch((error: unknown) => send(toSent(error)))
+    .finally(() => process.channel?.ref());
 });

@@ -3,87 +3,175 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { TestProcess } from '@seaworthy/test-support';
-import { expect, it, type TestContext } from 'vitest';
+import { TestProcess, until } from '@seaworthy/test-support';
+import { describe, expect, it, type TestContext } from 'vitest';
 
 const CLI = fileURLToPath(new URL('../../bin/seaworthy-chaos.js', import.meta.url));
 
-/** It begins at 1 again after a restart. */
+/** A broken server sells each ticket twice. */
 const SERVER = `let sold = 0;
-require('node:http').createServer((_, response) => response.end(String(++sold))).listen(process.argv[2], process.argv[1]);`;
+const [host, port, isBroken] = process.argv.slice(1);
+require('node:http').createServer((_, response) => response.end(JSON.stringify([isBroken ? sold++ >> 1 : sold++, process.pid]))).listen(port, host);`;
 
-/** The checker keeps its tickets in a global, and records whether its instance has had clients. */
-const testFile = (top: string, fields: string): string => `
+/** The checker keeps its tickets in a global. `top` may replace `isBroken`, `onTicket` and `closes`. */
+const testFile = (top: string): string => `
 import fs from 'node:fs';
+import net from 'node:net';
 import { defineTest } from '@seaworthy/chaos/runner';
+const note = (word) => fs.appendFileSync('calls', word + ' ');
+const isFirstLoad = !fs.existsSync('calls');
+note('load');
+process.on('exit', () => note('exit'));
+let [isBroken, onTicket, closes, isViolated] = [false, () => {}, true, false];
 ${top}
 const sold = (globalThis.sold ??= new Set());
-const role = { ports: { http: 8080 }, command: ({ host, ports }) => [process.execPath, '-e', ${JSON.stringify(SERVER)}, host, ports.http] };
-let hasClients = false;
+const check = () => ({
+  observe({ type, value }) {
+    if (type === 'ok') isViolated ||= sold.size === sold.add(value).size;
+  },
+  isViolated: () => isViolated,
+  finish: () => (note('verdict'), isViolated ? { verdict: 'invalid', violations: ['tickets were sold twice.'] } : { verdict: 'valid' }),
+});
 export default defineTest({
-  system: { name: 'tickets', ...role },
+  system: { name: 'tickets', ports: { http: 8080 }, command: ({ host, ports }) => [process.execPath, '-e', ${JSON.stringify(SERVER)}, host, ports.http, ...(isBroken ? ['yes'] : [])] },
   client: ({ url }) => ({
-    async invoke({ f }, signal) {
-      hasClients = true;
-      return { type: 'ok', value: f === 'read' ? 0 : await (await fetch(url, { signal })).json() };
+    close: () => closes || new Promise(() => {}),
+    async invoke(_, signal) {
+      const [value, pid] = await (await fetch(url, { signal })).json();
+      await onTicket(pid);
+      return { type: 'ok', value };
     },
   }),
-  workload: {
-    name: 'tickets', generator: { f: 'ticket' }, final: { f: 'read' }, convergenceMs: 0,
-    checker(all) {
-      fs.appendFileSync('calls', hasClients ? 'verdict ' : 'question ');
-      const twice = all.filter(({ f, type, result }) => f === 'ticket' && type === 'ok' && sold.size === sold.add(result).size);
-      return twice.length > 0 ? ['tickets were sold twice.'] : [];
-    },
-  },
-  env: 'local', nodes: 1, nemesis: [], timeLimit: 1, rate: 20, minOperations: 1, operationTimeoutMs: 30000, ${fields}
+  workload: { name: 'tickets', generator: { f: 'ticket' }, checker: { name: 'tickets', start: check } },
+  env: 'local', nodes: 1, nemesis: [], timeLimit: 1, rate: 20, minOperations: 1, operationTimeoutMs: 30000, seed: 41,
 });`;
 
-async function run({ onTestFinished }: TestContext, flags: string, top = '', fields = '') {
-  const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-instance-'));
-  onTestFinished(() => rm(cwd, { recursive: true }));
-  await writeFile(join(cwd, 'test.mjs'), testFile(top, fields));
-  const command = new TestProcess(
-    process.execPath,
-    [CLI, 'run', 'test.mjs', '--store', 'store', ...flags.split(' ')],
-    { cwd },
-  );
-  const code = await command.exited({ timeoutMs: 240_000 });
-  return { code, output: command.output, calls: await readFile(join(cwd, 'calls'), 'utf8') };
+interface Command {
+  readonly process: TestProcess;
+  readonly read: (name: string) => Promise<string>;
+  readonly ended: Promise<{ code: number | null; output: string; calls: string }>;
 }
 
-it.concurrent(
-  'gives each seed an instance of the test of its own, and loads none during a run',
-  async (context) => {
-    const { code, output, calls } = await run(
-      context,
-      '--test-count 3 --jobs 2',
-      "fs.appendFileSync('calls', 'load ');",
-    );
+async function start(context: TestContext, flags: string, top = '', ofNode: string[] = []): Promise<Command> {
+  const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-instance-'));
+  await writeFile(join(cwd, 'test.mjs'), testFile(top));
+  const args = [...ofNode, CLI, 'run', 'test.mjs', '--store', 'store', ...flags.split(' ').filter(Boolean)];
+  const command = new TestProcess(process.execPath, args, { cwd, stdio: 'pipe' });
+  context.onTestFinished(async () => {
+    command.child.kill('SIGKILL');
+    await rm(cwd, { recursive: true, maxRetries: 5 });
+  });
+  const read = (name: string): Promise<string> => readFile(join(cwd, name), 'utf8');
+  const ended = command
+    .exited({ timeoutMs: 240_000 })
+    .then(async (code) => ({ code, output: command.output, calls: (await read('calls')).trim() }));
+  return { process: command, read, ended };
+}
+
+async function run(...args: Parameters<typeof start>): Command['ended'] {
+  return await (
+    await start(...args)
+  ).ended;
+}
+
+/** The first load finds a free port, and the later ones demand the same. */
+const FIXED_PORT = `const mock = net.createServer().listen(isFirstLoad ? 0 : Number(fs.readFileSync('port')), '127.0.0.1');
+mock.on('listening', () => fs.writeFileSync('port', String(mock.address().port)));`;
+
+describe.concurrent('the loads of a test file', () => {
+  it('are one for a single run, which has the seed, the input and the debugger of the command', async (context) => {
+    const top = `note(fs.readFileSync(0, 'utf8')); note((await import('node:inspector')).url()?.slice(0, 2));`;
+    const command = await start(context, '', top, ['--inspect=127.0.0.1:0']);
+    command.process.child.stdin?.end('input');
+    const { code, output, calls } = await command.ended;
     expect(code, output).toBe(0);
-    expect(calls).toBe('load load verdict verdict load verdict ');
-  },
-);
+    expect(output).toContain('Seed 41.');
+    expect(calls).toBe('load input ws verdict exit');
+  });
 
-it.concurrent('asks another instance between faults, and that of the run once', async (context) => {
-  const application = `system: { name: 'shop', roles: { api: role, db: role } }, nodes: { api: 1, db: 1 }, clientRoles: ['api'], faultRoles: ['api']`;
-  const { code, output, calls } = await run(context, '--nemesis kill --time-limit 8', '', application);
+  it('end before the next begins', async (context) => {
+    const { code, output, calls } = await run(context, '--test-count 2', FIXED_PORT);
+    expect(code, output).toBe(0);
+    expect(calls).toBe('load verdict exit load verdict exit');
+  });
+
+  it('neither begin nor end during a run beside them', async (context) => {
+    const { code, output, calls } = await run(context, '--test-count 3 --jobs 2');
+    expect(code, output).toBe(0);
+    expect(calls).toBe('load load verdict verdict exit exit load verdict exit');
+  });
+
+  it('take turns if they cannot be side by side', async (context) => {
+    const { code, output, calls } = await run(context, '--test-count 2 --jobs 2', FIXED_PORT);
+    expect(code, output).toBe(0);
+    expect(output).toMatch(/runs take turns.*EADDRINUSE/);
+    expect(calls).toBe('load load verdict exit load verdict exit');
+  });
+
+  it('show a mistake before anything is printed', async (context) => {
+    const { code, output, calls } = await run(context, '', 'defineTest({});');
+    expect([code, calls]).toEqual([254, 'load exit']);
+    expect(output).toMatch(/^error: .*test\.mjs/);
+  });
+});
+
+describe.concurrent.each([
+  ['an uncaught error', "setImmediate(() => { throw new Error('oops'); })", /uncaught error: oops/],
+  ['an unhandled rejection', "void Promise.reject(new Error('oops'))", /uncaught error: oops/],
+  ['process.exit()', 'process.exit(0)', /ended with exit code 0/],
+])('%s', (_, code, message) => {
+  it('is a crash if the run has found no violation', async (context) => {
+    const ended = await run(context, '--time-limit 1h', `onTicket = () => { ${code}; };`);
+    expect(ended.code, ended.output).toBe(255);
+    expect(ended.output).toContain('crashed: an uncaught error or a call of process.exit()');
+  });
+
+  it('does not hide a violation', async (context) => {
+    const top = `isBroken = true; if (isFirstLoad) process.stdin.on('data', () => { ${code}; });`;
+    const command = await start(context, '--time-limit 1h', top);
+    await command.process.until('a violation', ({ stdout }) => stdout.includes('A violation was found'));
+    command.process.child.stdin?.write('now');
+    const ended = await command.ended;
+    expect(ended.code, ended.output).toBe(1);
+    expect(ended.output).toMatch(/^INVALID/m);
+    for (const text of [ended.output, await command.read('store/latest/results.json')])
+      expect(text).toMatch(message);
+  });
+});
+
+it.concurrent('exits with 1 if shrinking fails', async (context) => {
+  const top = "isBroken = true; if (!isFirstLoad) throw new Error('oops');";
+  const { code, output } = await run(context, '--shrink --nemesis pause --time-limit 8', top);
   expect(code, output).toBe(1);
-  expect(calls).toMatch(/^(question )+verdict $/);
+  expect(output).toMatch(/Shrinking has failed.*oops/);
 });
 
-it.concurrent('goes on in one instance if the file cannot be loaded again', async (context) => {
-  const { output, calls } = await run(
-    context,
-    '--test-count 2',
-    "process.on('exit', () => fs.appendFileSync('calls', 'exit')); fs.mkdirSync('lock');",
-  );
-  expect(output).toMatch(/test.mjs cannot be loaded a second time.*EEXIST/);
-  expect(calls).toBe('verdict verdict exit');
+it.concurrent.for([
+  ['a first', 2],
+  ['a second', 255],
+] as const)('ends its load and its node after %s Ctrl-C', async ([, expected], context) => {
+  // A client that does not close keeps the run from ending by itself.
+  const top = `onTicket = (pid) => console.log('node', pid, 'serves'); closes = ${expected === 2};`;
+  const { process: command, ended } = await start(context, '--time-limit 1h', top);
+  await command.until('a ticket', ({ stdout }) => stdout.includes(' serves'));
+  command.child.kill('SIGINT');
+  // A signal soon after the first is taken for its echo.
+  if (expected === 255)
+    await until(
+      'a signal to count',
+      () => command.stdout.includes('Exiting') || !command.child.kill('SIGINT'),
+    );
+  const { code, output, calls } = await ended;
+  expect(code, output).toBe(expected);
+  expect(calls).toMatch(/exit$/);
+  const pid = Number(/node (\d+) serves/.exec(output)?.[1]);
+  await until('the node to end', () => !isAlive(pid));
 });
 
-it.concurrent('has no verdict if an instance exits during its run', async (context) => {
-  const exits = "...(fs.existsSync('calls') && { client: () => process.exit(0) })";
-  const { code, output } = await run(context, '--test-count 2', '', exits);
-  expect(code, output).toBe(255);
-});
+function isAlive(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}

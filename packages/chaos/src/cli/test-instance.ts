@@ -1,38 +1,17 @@
-// A test may keep state in any module that it imports, or in a global. So each further instance of it is a process, which runs
-// `test-instance-program.ts` and answers one call at a time.
-import { setMaxListeners } from 'node:events';
+// A test may keep state in any module that it imports, or in a global, and may hold ports and timers. So each load of its file is a
+// process, which runs `test-instance-program.ts` and answers one call at a time.
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError, type ChaosErrorCode } from '../errors.ts';
 import { Child } from '../runner/environment/process/child.ts';
-import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
+import { atProcessEnd } from '../runner/environment/process/cleanup/process-end.ts';
+import { NO_VERDICT } from '../runner/run/exit-codes.ts';
 import type { Output } from '../runner/run/output/progress.ts';
-import type { Attempt, AttemptFacts, Restrictions } from '../runner/run/repeat-run.ts';
-import type { RunOutcome } from '../runner/run/run-experiment.ts';
-import { RunFolder } from '../runner/run/storing/run-folder.ts';
-import { withDeadline } from '../util/deadline.ts';
-import type { RunSettings } from './options.ts';
-
-export interface TestSource {
-  readonly file: string;
-  readonly settings: RunSettings;
-  readonly stored: FaultPlan | undefined;
-}
-
-export interface RunRequest {
-  readonly seed: number;
-  readonly plan: FaultPlan | undefined;
-  readonly showsProgress: boolean;
-  /** Set for a run of shrinking: the settings that repeat it, less its plan. */
-  readonly ofShrinking?: RunSettings;
-}
-
-export interface RunInstance {
-  /** Rejects if the process ends. */
-  attempt(request: RunRequest, restrictions: Restrictions): Promise<Attempt>;
-  readonly close: () => Promise<void>;
-}
+import type { AttemptFacts, Restrictions } from '../runner/run/repeat-run.ts';
+import { storedOutcome, type RunOutcome } from '../runner/run/run-experiment.ts';
+import { unlessAborted } from '../util/unless-aborted.ts';
+import type { RunInstance, RunRequest, Series, TestFacts } from './series.ts';
 
 /** Serialization keeps the message and the stack of an error, but not its class. */
 export interface SentError {
@@ -42,7 +21,7 @@ export interface SentError {
 
 /** The calls that the process answers. */
 export interface Calls {
-  load(source: TestSource, terminal: Omit<Output, 'write'>): Promise<void>;
+  load(source: Pick<Series, 'file' | 'settings' | 'stored'>, isTerminal: boolean): Promise<TestFacts>;
   attempt(
     request: RunRequest,
     restrictions: Restrictions,
@@ -51,78 +30,62 @@ export interface Calls {
 
 export type ToInstance =
   'interrupt' | 'exit' | { readonly name: keyof Calls; readonly args: readonly unknown[] };
-export type FromInstance = { readonly text: string } | { readonly result: unknown } | SentError;
+type Answer = { readonly result: unknown } | SentError;
+export type FromInstance =
+  Answer | { readonly text: string } | { readonly signal: NodeJS.Signals } | { readonly violatedIn: string };
 
-const PROGRAM = new URL(`test-instance-program${extname(import.meta.url)}`, import.meta.url);
-/** As they were before a test could change them. */
-const INITIAL = { cwd: process.cwd(), env: { ...process.env } };
-const LOAD_TIMEOUT_MS = 120_000;
+const PROGRAM = fileURLToPath(new URL(`test-instance-program${extname(import.meta.url)}`, import.meta.url));
 const EXIT_TIMEOUT_MS = 60_000;
 
-/** Rejects if the file cannot be loaded again, as when it listens on a fixed port. */
-export async function startInstance(
-  source: TestSource,
-  output: Output,
-  signal: AbortSignal,
-): Promise<RunInstance> {
-  const flags = process.execArgv.filter((flag) => !flag.startsWith('--inspect'));
-  const child = new Child([process.execPath, ...flags, fileURLToPath(PROGRAM), ...process.argv.slice(2)], {
-    ...INITIAL,
+/** Its calls reject if the process ends by itself. */
+export function startInstance(series: Series, output: Output, signal: AbortSignal): RunInstance {
+  const { file, settings, stored } = series;
+  const child = new Child([process.execPath, ...process.execArgv, PROGRAM, ...process.argv.slice(2)], {
     detached: false,
     serialization: 'advanced',
-    stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
   });
-  let answer: (message: Exclude<FromInstance, { text: string }>) => void = () => undefined;
-  child.process.on('message', ({ toRunner: message }: { readonly toRunner?: FromInstance }) => {
+  void child.ended.then(atProcessEnd(() => child.kill()));
+  let answer: (message: Answer) => void = () => undefined;
+  let violatedIn: string | undefined;
+  let isClosed = false;
+  child.process.on('message', (sent: { readonly toRunner?: FromInstance } | null) => {
     // The test may send messages too, as a program for a process manager does.
-    if (message !== undefined && 'text' in message) output.write(message.text);
-    else if (message !== undefined) answer(message);
+    const message = sent?.toRunner;
+    if (message === undefined) return;
+    if ('text' in message) output.write(message.text);
+    else if ('violatedIn' in message) violatedIn = message.violatedIn;
+    else if (!('signal' in message)) answer(message);
+    else if (!signal.aborted) process.emit(message.signal, message.signal);
   });
   // The exit reports a message that cannot be sent.
   const send = (message: ToInstance): void => void child.process.send(message, () => undefined);
   const interrupt = (): void => send('interrupt');
+  signal.addEventListener('abort', interrupt);
   const call = <Name extends keyof Calls>(name: Name, ...args: Parameters<Calls[Name]>) =>
     new Promise<unknown>((resolve, reject) => {
       answer = (message) => ('error' in message ? reject(toError(message)) : resolve(message.result));
-      void child.ended.then((end) =>
-        reject(
-          new Error(
-            `${child.explain(end, 'the process of the test')}. If an uncaught error of a driver did that, listen for its 'error' events`,
-          ),
-        ),
-      );
+      void child.ended.then((end) => {
+        const why = child.explain(end, 'the process of the test');
+        const stack = end.code === null ? why : NO_VERDICT;
+        if (!isClosed) reject(Object.assign(new Error(why), { stack, violatedIn }));
+      });
       send({ name, args });
     }) as ReturnType<Calls[Name]>;
-  const close = async (): Promise<void> => {
-    signal.removeEventListener('abort', interrupt);
-    send('exit');
-    await child.closeWithin(EXIT_TIMEOUT_MS);
-  };
-  setMaxListeners(0, signal);
-  signal.addEventListener('abort', interrupt);
-  try {
-    const { isTerminal, columns } = output;
-    await withDeadline(LOAD_TIMEOUT_MS, signal, () => call('load', source, { isTerminal, columns }));
-  } catch (error) {
-    // Its exit handlers could remove what the first instance needs.
-    child.kill();
-    await close();
-    throw error;
-  }
   return {
-    close,
+    facts: unlessAborted(call('load', { file, settings, stored }, output.isTerminal), signal),
     attempt: async (request, restrictions) => {
       const [facts, end] = await call('attempt', request, { ...restrictions, isReused: false });
       if ('error' in end) return { ...facts, error: toError(end) };
-      const folder = new RunFolder(facts.directory as string);
-      const outcome = {
-        ...end,
-        folder,
-        get history() {
-          return [...folder.history()];
-        },
-      };
-      return { ...facts, outcome };
+      return { ...facts, outcome: storedOutcome(facts.directory as string, end) };
+    },
+    close: async (timeoutMs = EXIT_TIMEOUT_MS) => {
+      isClosed = true;
+      signal.removeEventListener('abort', interrupt);
+      if (timeoutMs === 0) child.kill();
+      else send('exit');
+      await child.closeWithin(timeoutMs);
+      await child.ended;
     },
   };
 }

@@ -11,6 +11,11 @@ export interface Output {
   write(text: string): void;
 }
 
+/** A pseudo-terminal without a window has no width. */
+export function columnsOf({ columns }: { readonly columns: number }): number {
+  return columns > 0 ? columns : 80;
+}
+
 /** The same output, which gets only {@link printable} text and the redrawing of the progress line. */
 export function printableOutput(output: Output): Output {
   return {

@@ -127,6 +127,7 @@ export class ProgramConnection implements Connection {
     if (pending === undefined)
       return this.#refuse(
         `printed ${quote(line)} while no operation was open; it must print exactly one line for each operation, and anything else to standard error`,
+        true,
       );
     try {
       pending.settle(parseAnswer(line, pending.request));
@@ -136,9 +137,9 @@ export class ProgramConnection implements Connection {
     }
   }
 
-  #refuse(what: string): void {
+  #refuse(what: string, hasMixedUp = false): void {
     if (this.#isAbandoned) return;
-    this.#options.health.noteMistake(what, this.#program.stderr);
+    this.#options.health.noteMistake(what, this.#program.stderr, hasMixedUp);
     this.#abandon();
   }
 

@@ -1,4 +1,5 @@
 import { ChaosError } from '../../errors.ts';
+import { MixedUpAnswers } from './mixed-up-answers.ts';
 
 /** A cluster that is slow to start has this long, as it has to elect a leader. */
 const FIRST_ANSWER_MS = 30_000;
@@ -43,10 +44,10 @@ export class ProgramHealth {
   }
 
   /** `what` continues "the client …". Only the first mistake is kept: later ones may follow from it. */
-  noteMistake(what: string, stderr: string): void {
+  noteMistake(what: string, stderr: string, hasMixedUp = false): void {
     const quoted = stderr === '' ? '' : `\nIts standard error ends with:\n${stderr}`;
     const message = `the client ${this.#name} ${what}${quoted}`.replace(/[^\P{Cc}\n\t]/gu, '');
-    this.#mistake ??= new ChaosError('bad_client', message);
+    this.#mistake ??= hasMixedUp ? new MixedUpAnswers(message) : new ChaosError('bad_client', message);
   }
 
   /** After the last operation, a missing answer can no longer come. */

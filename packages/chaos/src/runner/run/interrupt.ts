@@ -1,6 +1,7 @@
 import { ChaosError } from '../../errors.ts';
 
-const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+/** The signals that ask a process to end. */
+export const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** A terminal signals the whole process group, and npm forwards the signal too. */
 const ECHO_MS = 1000;
@@ -12,15 +13,23 @@ export interface Interrupt {
   dispose(): void;
 }
 
-/** Listens to the signals that ask a process to end. One that comes a second after the first ends it at once, with exit code 255. */
-export function listenForInterrupts(log: (text: string) => void): Interrupt {
+/**
+ * Listens to the signals that ask a process to end. One that comes a second after the first ends it at once, with exit code 255.
+ * Only `endChildren` is awaited then.
+ */
+export function listenForInterrupts(
+  log: (text: string) => void,
+  endChildren?: () => Promise<unknown>,
+): Interrupt {
   const controller = new AbortController();
   let isEcho = true;
   const onSignal = (name: NodeJS.Signals): void => {
     if (controller.signal.aborted) {
       if (isEcho) return;
       log('Exiting immediately.');
-      process.exit(255);
+      if (endChildren === undefined) return process.exit(255);
+      isEcho = true;
+      return void endChildren().finally(() => process.exit(255));
     }
     log(`${name}: repairing all faults and stopping. Repeat to exit immediately.`);
     // After a stall, timers run before the signals that came meanwhile, and immediates after them.

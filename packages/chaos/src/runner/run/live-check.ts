@@ -11,7 +11,7 @@ export class LiveCheck {
     recorder.subscribe((event) => this.#attempt(() => check.observe(event)));
   }
 
-  /** Aborted, with a `bad_test` error as its reason, once a checker has failed. */
+  /** Aborted, with a `bad_test` error as its reason, once a checker has failed. The others still get the events. */
   get failure(): AbortSignal {
     return this.#failure.signal;
   }
@@ -25,9 +25,10 @@ export class LiveCheck {
   }
 
   #attempt<Result>(act: () => Result): Result | undefined {
-    if (this.failure.aborted) return undefined;
     try {
-      return act();
+      const result = act();
+      this.#check.throwIfFailed();
+      return result;
     } catch (error) {
       this.#failure.abort(error);
       return undefined;

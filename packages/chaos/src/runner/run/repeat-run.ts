@@ -57,8 +57,18 @@ export async function runAndRepeat(
     for (const next of repetitionsOf(last, { ...before, isReused, mustServe: false })) {
       if (signal?.aborted === true) break;
       output?.write(`${announce(next)}\n`);
-      const again = await attempt(next);
-      if (!refutes(again, next, before)) return await follow(again, next);
+      const again = await attempt(next).catch((error: unknown): Attempt => {
+        if (!isInvalid(last)) throw error;
+        return { aids: [], lateSetUps: [], hasServed: false, hasWritten: false, error };
+      });
+      if (!refutes(again, next, before) || showsMore(again, last)) {
+        const standing = await follow(again, next);
+        const failure = failureOf(standing);
+        if (failure === undefined || !isInvalid(last)) return standing;
+        output?.write(`The repetition has not finished, so the violation stands: ${failure}\n`);
+        await last.outcome?.folder.becomeLatest();
+        break;
+      }
       output?.write('That was not the cause.\n');
       if (again.outcome === undefined && again.directory !== undefined)
         await new RunFolder(again.directory).remove();
@@ -70,6 +80,28 @@ export async function runAndRepeat(
   const standing = await follow(await attempt(none), none);
   if (standing.outcome === undefined) throw standing.error;
   return standing.outcome;
+}
+
+function isInvalid({ outcome }: Attempt): boolean {
+  return outcome?.results.verdict === 'invalid';
+}
+
+/** Whether only the repetition has found a violation in what the system answered. */
+function showsMore(again: Attempt, last: Attempt): boolean {
+  return (
+    again.outcome !== undefined &&
+    isInvalid(again) &&
+    hasWrongAnswer(again.outcome.results) &&
+    !isInvalid(last)
+  );
+}
+
+/** What has kept a run from a verdict of its own, so that it cannot replace an earlier one. */
+function failureOf(attempt: Attempt): string | undefined {
+  if (attempt.outcome === undefined) return messageOf(attempt.error);
+  if (isInvalid(attempt)) return undefined;
+  return attempt.outcome.results.causes?.find(({ code }) => code === 'interrupted' || code === 'run_failed')
+    ?.message;
 }
 
 /** Whether a run without an aid shows that the aid was not the cause: the system still does not serve, or has the same error. */

@@ -7,7 +7,7 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import type { FinishedRun } from '../report/finished-run.ts';
 import { renderJunit } from '../report/junit.ts';
 import { renderMarkdown } from '../report/markdown.ts';
-import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
 
 export interface RepeatOptions {
   /** How many runs, at most. Default 1. */
@@ -32,7 +32,7 @@ export interface RepeatOutcome {
 
 /**
  * Runs a test with consecutive seeds until a run is invalid. `number` counts from 1. If a run rejects, so does this,
- * after the files have been written with the error.
+ * after the files have been written with the error. If another run is invalid, the error is only a warning.
  */
 export async function repeatTest(
   options: RepeatOptions,
@@ -68,11 +68,15 @@ export async function repeatTest(
       throw thrown;
     }
   };
+  const unlessInvalid = (thrown: unknown): void => {
+    if (!isInvalid()) throw thrown;
+    warn(`a run is invalid, and there was also an error: ${messageOf(thrown)}`);
+  };
   try {
-    await settleAll(Array.from({ length: Math.min(jobs, count) }, work));
+    await settleAll(Array.from({ length: Math.min(jobs, count) }, work)).catch(unlessInvalid);
   } finally {
-    await write(junit, renderJunit(runs, error ?? unfinished()));
-    await write(markdown, renderMarkdown(runs, error ?? unfinished()));
+    await write(junit, renderJunit(runs, error ?? unfinished())).catch(unlessInvalid);
+    await write(markdown, renderMarkdown(runs, error ?? unfinished())).catch(unlessInvalid);
   }
   const areValid = unfinished() === undefined && runs.every(({ results }) => results.verdict === 'valid');
   return { verdict: isInvalid() ? 'invalid' : areValid ? 'valid' : 'unknown', runs };

@@ -30,4 +30,8 @@ export interface RunDependencies {
   readonly callTimeoutMs: number;
   readonly output: Output | undefined;
   readonly signal: AbortSignal | undefined;
+  /** Ends the run with its reason as the error. */
+  readonly failure: AbortSignal | undefined;
+  /** Called once, when a violation is found while the nodes run. */
+  readonly onViolation: (() => void) | undefined;
 }

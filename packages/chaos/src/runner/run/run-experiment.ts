@@ -27,7 +27,7 @@ import { CallGuard } from './setup/call-guard.ts';
 import { checkEnvironment, checkExperiment, checkRunOptions } from './setup/check-experiment.ts';
 import type { Experiment } from './setup/experiment.ts';
 import { guardEnvironment } from './setup/guard-environment.ts';
-import { finishCheck, storeResults, type SystemChecks } from './storing/check-and-report.ts';
+import { concludeAndStore, reasonOfFailure, type SystemChecks } from './storing/check-and-report.ts';
 import { recordOfWorkload } from './storing/recorded-workload.ts';
 import { RunFolder } from './storing/run-folder.ts';
 import { stampLogs } from './storing/stamp-logs.ts';
@@ -63,6 +63,10 @@ export interface RunOutcome {
 export interface RunExtensions extends SystemChecks {
   readonly observer?: RunObserver;
   readonly planGroup?: (experiment: Experiment) => SystemGroup | undefined;
+  /** Ends the run with its reason as the error. */
+  readonly failure?: AbortSignal;
+  /** Called with the folder of the run, when a violation is found while the nodes run. */
+  readonly onViolation?: (directory: string) => void;
 }
 
 const CALL_TIMEOUT_MS = 60_000;
@@ -97,6 +101,21 @@ export async function executeExperiment(
   );
 }
 
+/** The outcome of a run of another process. */
+export function storedOutcome(
+  directory: string,
+  found: Pick<RunOutcome, 'experiment' | 'results'>,
+): RunOutcome {
+  const folder = new RunFolder(directory);
+  return {
+    ...found,
+    folder,
+    get history() {
+      return [...folder.history()];
+    },
+  };
+}
+
 /** One run on one cluster. Its error is part of the result. */
 export async function attemptExperiment(
   experiment: Experiment,
@@ -123,7 +142,7 @@ async function runOnce(
     isReused = false,
     unexplained,
   }: Restrictions,
-  { observer, planGroup, checkLogs, runCheckers }: RunExtensions,
+  { observer, planGroup, checkLogs, runCheckers, failure, onViolation }: RunExtensions,
   facts: AttemptFacts,
 ): Promise<RunOutcome> {
   const experiment = upgradeExperiment(given);
@@ -181,6 +200,8 @@ async function runOnce(
       callTimeoutMs,
       output,
       signal,
+      failure,
+      onViolation: onViolation && (() => onViolation(folder.path)),
       observer,
       mustServe,
       check,
@@ -195,7 +216,10 @@ async function runOnce(
   if (isReused && builtInOptions(groups[0].workload) === undefined) run.runErrors.push(REUSED_TEST);
   onWaiting = (what) => run.awaits(what);
   const stopStamping = stampLogs(made, run.recorder, folder);
-  let record: ExperimentRecord;
+  // None of these hides a violation. Without one, the run ends with the last.
+  const errors: unknown[] = [];
+  const note = (error: unknown): void => void errors.push(error);
+  let record: ExperimentRecord | undefined;
   try {
     await folder.becomeLatest();
     record = {
@@ -205,18 +229,29 @@ async function runOnce(
     };
     await folder.writeJson('experiment', record);
     await run.perform();
-  } finally {
-    // Some environments write their log files only as they stop, which says nothing about the times of the lines.
-    stopStamping();
-    facts.hasServed = run.hasServed;
-    facts.hasWritten = check.view.service.hasAnsweredWrite;
-    if (policy.adaptsToSystem) facts.aids = aidsOf(made).filter(isGiven);
-    await run.tearDown();
-    facts.lateSetUps = made.lateSetUps ?? [];
+  } catch (error) {
+    note(error);
   }
-  const { runErrors, finalState: ending, minOperations, stoppedAtSeconds } = run;
-  const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
+  // Some environments write their log files only as they stop, which says nothing about the times of the lines.
+  stopStamping();
+  facts.hasServed = run.hasServed;
+  facts.hasWritten = check.view.service.hasAnsweredWrite;
+  if (policy.adaptsToSystem) facts.aids = aidsOf(made).filter(isGiven);
+  const endedAtSeconds = Math.round(run.recorder.now() / 1e6) / 1e3;
+  await run.tearDown().then(() => (facts.lateSetUps = made.lateSetUps ?? []), note);
+  if (failure?.aborted === true) note(failure.reason);
+  if (record === undefined || (errors.length > 0 && !run.hasEvidence)) throw errors.at(-1);
   const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
+  for (const id of [...nodes, ...laterNodes])
+    await (async () => await folder.collectLog(id, environment.logFile(id)))().catch(note);
+  const { finalState: ending, minOperations } = run;
+  const isCutShort = errors.length > 0 && !check.view.phases.has('last look');
+  const stoppedAtSeconds = run.stoppedAtSeconds ?? (isCutShort ? endedAtSeconds : undefined);
+  const runErrors = [
+    ...[...new Set(errors)].map(reasonOfFailure),
+    ...run.runErrors.filter((reason) => reason !== INTERRUPTED || errors.length === 0),
+  ];
+  const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
   const logCheck = checkLogs ?? made.system.checkLogs;
   const caveats = [
     ...run.remarks,
@@ -239,16 +274,11 @@ async function runOnce(
     ...(aids.length === 0 ? {} : { aids }),
     memory: run.memory.use,
   };
-  await folder.writeJson('experiment', final);
-  await folder.writeClocks(run.monitor.clocks);
-  for (const id of [...nodes, ...laterNodes]) await folder.collectLog(id, environment.logFile(id));
   let events = run.recorder.isComplete ? run.recorder.events : undefined;
   const history = events ?? folder.history();
-  const { clocks } = run.monitor;
-  const records = { experiment: final, workload, check, history, clocks };
-  const results = await finishCheck(folder, records, { checkLogs: logCheck, runCheckers });
-  await storeResults(folder, records, results);
-  if (run.stopFailure !== undefined) {
+  const records = { experiment: final, workload, check, history, clocks: run.monitor.clocks };
+  const results = await concludeAndStore(folder, records, { checkLogs: logCheck, runCheckers }, errors);
+  if (run.stopFailure !== undefined && results.verdict !== 'invalid') {
     output?.write(`The clean-up failed. The report of the run is ${folder.file('report')}\n`);
     throw run.stopFailure.error;
   }

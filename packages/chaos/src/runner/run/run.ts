@@ -1,6 +1,8 @@
 import { setMaxListeners } from 'node:events';
 
 import { ChaosError, messageOf } from '../../errors.ts';
+import { attemptEach } from '../../util/attempt-each.ts';
+import { firstAbort } from '../../util/first-abort.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
@@ -64,7 +66,7 @@ export class Run {
   /** When the run was stopped at a violation, in seconds since its start. */
   stoppedAtSeconds: number | undefined;
   finalState: FinalState | undefined;
-  /** Set if the environment of a completed run failed to stop. The caller throws the error once it has stored the results. */
+  /** Set if the environment of a completed run failed to stop. Such a run has results even without a violation. */
   stopFailure: { readonly error: unknown } | undefined;
   readonly faults: NemesisDriver;
   readonly #experiment: Experiment;
@@ -77,7 +79,9 @@ export class Run {
   readonly #clients: WorkloadRunner;
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
-  /** Aborted by the caller, or by a mistake of a client or a checker. */
+  /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
+  readonly #failures: readonly AbortSignal[];
+  /** Aborted by the caller, or by one of those. */
   readonly #interrupted: AbortSignal;
   /** Aborted by an interruption, or when the rest of the run could not change its verdict. */
   readonly #decided = new AbortController();
@@ -141,17 +145,13 @@ export class Run {
       // The runner has waited for longer than the rest of the run would.
       if (noteOf(event)?.kind === 'stall') this.#stop();
     });
-    const stop = new AbortController();
-    for (const signal of [parts.signal, this.#clients.misuse, this.#liveCheck.failure]) {
-      if (signal?.aborted === true) stop.abort(signal.reason);
-      signal?.addEventListener('abort', () => stop.abort(signal.reason), { signal: this.#over.signal });
-    }
-    this.#interrupted = stop.signal;
+    this.#failures = [parts.failure ?? [], this.#clients.misuse, this.#liveCheck.failure].flat();
+    const stop = (this.#interrupted = firstAbort([parts.signal, ...this.#failures], this.#over.signal));
     // Every client listens to it.
     setMaxListeners(0, this.#interrupted, this.#decided.signal);
-    if (stop.signal.aborted) this.#decided.abort();
+    if (stop.aborted) this.#decided.abort();
     for (const next of [this.#decided, this.#abandoned])
-      stop.signal.addEventListener('abort', () => next.abort(stop.signal.reason));
+      stop.addEventListener('abort', () => next.abort(stop.reason));
   }
 
   /** How many operations must succeed. The rate does not tell that if the generator has ended or waited. */
@@ -165,6 +165,13 @@ export class Run {
   get hasServed(): boolean {
     const { service, succeeded } = this.#check.view;
     return this.#neverUp.size === 0 && (service.hasWrites ? service.hasAnsweredWrite : succeeded > 0);
+  }
+
+  /** Whether the history of a run that has failed can still prove a violation. */
+  get hasEvidence(): boolean {
+    const { phases, succeeded } = this.#check.view;
+    if (!phases.has('main') || (this.#parts.mustServe && !this.hasServed)) return false;
+    return this.#clients.isHistoryFaithful && (succeeded > 0 || this.#check.isViolated());
   }
 
   /** Shows what the run waits for. */
@@ -188,9 +195,7 @@ export class Run {
       clearInterval(checking);
     }
     this.memory.sample(this.recorder.now());
-    // The history of a faulty client is never checked, not even by `analyze`: its folder stays incomplete.
-    this.#clients.misuse.throwIfAborted();
-    this.#liveCheck.failure.throwIfAborted();
+    for (const failure of this.#failures) failure.throwIfAborted();
     this.#isPerformed = true;
   }
 
@@ -199,7 +204,7 @@ export class Run {
     if (this.#interrupted.aborted) this.runErrors.push(INTERRUPTED);
     this.#over.abort();
     this.recorder.abandonOpen('the run ended');
-    const steps = [
+    const failures = await attemptEach([
       () => this.#clients.close().catch((error: unknown) => this.#report('run_failed', messageOf(error))),
       () => this.monitor.stop(),
       () => this.#network.close(),
@@ -210,15 +215,7 @@ export class Run {
         this.#report('run_failed', ...(await callFinalChecks(this.#experiment, this.#parts.callTimeoutMs))),
       async () => this.#noteEnd(),
       () => this.recorder.end(),
-    ];
-    const failures: unknown[] = [];
-    for (const step of steps) {
-      try {
-        await step();
-      } catch (error) {
-        failures.push(error);
-      }
-    }
+    ]);
     this.#progress.stop();
     // A client program that never answered, or answered too often, may show that only as it is closed.
     if (failures.length === 0) this.#clients.misuse.throwIfAborted();
@@ -240,20 +237,22 @@ export class Run {
     this.runErrors.push(...environmentReasons(this.#environment));
     this.assumptions.push(...environmentAssumptions(this.#environment));
     this.#report('run_failed', ...this.#parts.guard.problems);
-    const { misuse, isLimitedByGenerator } = this.#clients;
-    const mistakes = [misuse, this.#liveCheck.failure]
-      .filter(({ aborted }) => aborted)
-      .map(({ reason }) => messageOf(reason));
+    const { isLimitedByGenerator } = this.#clients;
+    const mistakes = this.#failures.filter(({ aborted }) => aborted).map(({ reason }) => messageOf(reason));
     const { minOperations, finalState, assumptions } = this;
     const isComplete = this.#isPerformed || mistakes.length > 0;
-    this.#report('run_failed', ...mistakes, ...(isComplete ? [] : ['the run failed']));
+    const failed = [...mistakes, ...(isComplete ? [] : ['the run failed'])];
+    const troubles = [
+      ...this.runErrors,
+      ...failed.map((message): Reason => ({ code: 'run_failed', message })),
+    ];
     this.#phase('end', 'the nodes have stopped', {
       end: {
         events: this.#check.view.events.main,
         nemeses: this.faults.required,
         minOperations,
         succeeded: this.#check.view.succeeded,
-        ...storeTroubles(this.runErrors),
+        ...storeTroubles(troubles),
         ...(assumptions.length > 0 && { assumptions }),
         wasStopped: this.stoppedAtSeconds !== undefined,
         ...(finalState === undefined ? {} : { ending: finalState }),
@@ -385,10 +384,12 @@ export class Run {
   #checkSoFar(): void {
     const now = this.recorder.now();
     this.memory.sample(now);
-    const { stopAtFirstViolation: stops, output } = this.#parts;
-    if ((!stops && output === undefined) || this.#isViolated) return this.#liveCheck.flush();
+    const { stopAtFirstViolation: stops, output, onViolation } = this.#parts;
+    const isAwaited = stops || output !== undefined || onViolation !== undefined;
+    if (!isAwaited || this.#isViolated) return this.#liveCheck.flush();
     if (!this.#liveCheck.isViolated()) return;
     this.#isViolated = true;
+    onViolation?.();
     const isOver = stops || this.#decided.signal.aborted;
     this.#progress.print(
       `A violation was found; ${isOver ? 'repairing all faults and stopping' : 'the run goes on'}.`,

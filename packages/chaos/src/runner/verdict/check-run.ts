@@ -42,7 +42,7 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
     for (const event of history) check.observe(event);
     const { view } = check;
     const { ending = view.end?.ending } = recorded;
-    return concludeRun({
+    const results = concludeRun({
       ...recorded,
       view,
       checks: check.finishNow(),
@@ -52,6 +52,8 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
       runCheckers: [invariantsChecker({ ...recorded, ending }), ...recorded.runCheckers],
       wasStopped: view.end?.wasStopped ?? false,
     });
+    check.throwIfFailed();
+    return results;
   } catch (error) {
     // The checkers are built in, so the mistake is in the history, and their own error tells it best.
     throw error instanceof ChaosError && error.code === 'bad_test' ? (error.cause ?? error) : error;

@@ -40,7 +40,7 @@ const checkerResult = z
 const CALL = new Script('act()');
 const SANDBOX = createContext({ act: undefined });
 
-/** One check by a test's checker. Every method fails with `bad_test` if the checker throws, hangs or answers nonsense. */
+/** One check by a test's checker. A method fails with `bad_test` if the checker throws, hangs or answers nonsense, or has done so before. */
 export class GuardedCheck {
   readonly #checker: Checker<ReportedResult>;
   readonly #check: Check<ReportedResult>;
@@ -48,6 +48,8 @@ export class GuardedCheck {
   readonly #timeLimitMs: number;
   #milliseconds = 0;
   #wasViolated = false;
+  #hasRetracted = false;
+  #failure: ChaosError | undefined;
   #result: Promise<CheckReport> | undefined;
 
   constructor(
@@ -73,6 +75,7 @@ export class GuardedCheck {
   }
 
   observe(events: readonly HistoryEvent[]): void {
+    if (this.#failure !== undefined) throw this.#failure;
     if (this.#result !== undefined) return;
     const observe: (event: HistoryEvent) => unknown = this.#check.observe.bind(this.#check);
     this.#call('observe()', () => {
@@ -86,6 +89,7 @@ export class GuardedCheck {
   }
 
   isViolated(): boolean {
+    if (this.#failure !== undefined) throw this.#failure;
     if (this.#result !== undefined) return this.#wasViolated;
     const answer: unknown = this.#call('isViolated()', () => this.#check.isViolated?.() ?? false);
     if (answer instanceof Promise) answer.catch(() => undefined);
@@ -95,11 +99,37 @@ export class GuardedCheck {
   }
 
   /** The checker is asked once. Further calls give the same report, or the same error. */
-  finish(): Promise<CheckReport> {
-    return (this.#result ??= this.#finish());
+  async finish(): Promise<CheckReport> {
+    if (this.#failure !== undefined) throw this.#failure;
+    return await (this.#result ??= this.#ask());
   }
 
-  async #finish(): Promise<CheckReport> {
+  /** Whether the checker says that the events prove a violation, whatever follows. It is asked even if it has failed or finished. */
+  hasProof(): boolean {
+    try {
+      this.#wasViolated ||= this.#call('isViolated()', () => this.#check.isViolated?.()) === true;
+    } catch {
+      // It has no proof.
+    }
+    return this.#wasViolated && !this.#hasRetracted;
+  }
+
+  /** The report of a check that has failed. Only a violation that it had proved still counts. Never rejects. */
+  async finishFailed(): Promise<CheckReport> {
+    if (!this.hasProof()) return this.undecided('it has failed');
+    return await (this.#result ??= this.#ask()).catch((): CheckReport => ({
+      ...this.undecided('it found a violation, and failed before it could name it'),
+      verdict: 'invalid',
+    }));
+  }
+
+  /** A report in place of the checker's. */
+  undecided(reason: string): CheckReport {
+    const { name, model } = this.#checker;
+    return { name, ...(model === undefined ? {} : { model }), verdict: 'unknown', violations: [], reason };
+  }
+
+  async #ask(): Promise<CheckReport> {
     const timeoutMs = Math.min(this.#timeLimitMs + this.#callTimeoutMs, MAX_TIMER_MS);
     const pending = this.#call('finish()', () => this.#check.finish(), timeoutMs);
     const start = performance.now();
@@ -114,6 +144,7 @@ export class GuardedCheck {
 
   /** Like {@link finish}, for a checker that answers at once, as the built-in ones do. */
   finishNow(): CheckReport {
+    if (this.#failure !== undefined) throw this.#failure;
     return this.#report(this.#call('finish()', () => this.#check.finish(), MAX_TIMER_MS));
   }
 
@@ -147,7 +178,8 @@ export class GuardedCheck {
       const place = path.length === 0 ? '' : `${path.join('.')}: `;
       throw this.#mistake(`finish() returned ${show(returned)}; ${place}${message}`);
     }
-    if (this.#wasViolated && parsed.data.verdict !== 'invalid')
+    this.#hasRetracted = this.#wasViolated && parsed.data.verdict !== 'invalid';
+    if (this.#hasRetracted)
       throw this.#mistake(`finish() answered ${parsed.data.verdict} after isViolated() had answered true`);
     return parsed.data as CheckerResult;
   }
@@ -170,8 +202,10 @@ export class GuardedCheck {
   }
 
   #mistake(what: string, cause?: unknown): ChaosError {
-    if (cause instanceof ChaosError && cause.code === 'bad_test') return cause;
-    return new ChaosError('bad_test', `the checker ${this.#checker.name}: ${what}`, { cause });
+    return (this.#failure ??=
+      cause instanceof ChaosError && cause.code === 'bad_test'
+        ? cause
+        : new ChaosError('bad_test', `the checker ${this.#checker.name}: ${what}`, { cause }));
   }
 }
 

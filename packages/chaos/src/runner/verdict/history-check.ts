@@ -4,6 +4,7 @@ import { eventUpgrader } from '../compat/upgrade-event.ts';
 import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
 import { RunView } from '../view/run-view.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
+import { builtInOptions } from '../workloads/built-in.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
 import type { CheckReport } from './results.ts';
@@ -16,16 +17,20 @@ const ENOUGH_BESIDE = 500;
 
 /**
  * Passes the events of a run to the checkers of its workload, and folds them into its view. Every way to a verdict leads through it:
- * the live run, `analyze`, `check` and `checkRun`. Its methods throw `bad_test`.
+ * the live run, `analyze`, `check` and `checkRun`. A checker that fails does not stop the others, whose violations still count.
  */
 export class HistoryCheck {
   readonly view = new RunView();
+  /** The `bad_test` errors of the checkers that have failed. Unless a violation was found, the history then has no verdict. */
+  readonly failures: Set<unknown> = new Set();
   readonly #upgrade = eventUpgrader();
   #checks: readonly GuardedCheck[];
   readonly #besideChecks: readonly GuardedCheck[];
   readonly #ruleChecks: readonly (readonly [name: string, GuardedCheck])[];
   #batch: HistoryEvent[] = [];
   #besideTransactions = 0;
+  /** Set if the test's own checkers may count on final operations. */
+  #expectsFinals = false;
 
   /** `beside` get the transactions that run beside the workload, and `checkers` and `rules` do not. */
   constructor(
@@ -41,7 +46,9 @@ export class HistoryCheck {
 
   /** The check of a run. `besides`: the names of the workloads that ran beside its own. */
   static of(workload: Workload, limits: CheckLimits, besides?: readonly string[]): HistoryCheck {
-    return new HistoryCheck(checkersOf(workload), limits, besideCheckers(besides), workload.rules);
+    const check = new HistoryCheck(checkersOf(workload), limits, besideCheckers(besides), workload.rules);
+    check.#expectsFinals = workload.final !== undefined && builtInOptions(workload) === undefined;
+    return check;
   }
 
   observe(given: HistoryEvent): void {
@@ -57,8 +64,9 @@ export class HistoryCheck {
     this.#batch = [];
     const main = batch.filter((event) => !isCheckedApart(event));
     const beside = batch.filter((event) => event.process !== 'nemesis' && event.beside === true);
-    if (main.length > 0) for (const check of [...this.#checks, ...this.#rules()]) check.observe(main);
-    if (beside.length > 0) for (const check of this.#besideChecks) check.observe(beside);
+    if (main.length > 0)
+      for (const check of [...this.#checks, ...this.#rules()]) this.#attempt(() => check.observe(main));
+    if (beside.length > 0) for (const check of this.#besideChecks) this.#attempt(() => check.observe(beside));
   }
 
   /** The checks of the workload that are not of linearizability. They have seen all events so far. */
@@ -76,34 +84,77 @@ export class HistoryCheck {
   isViolated(): boolean {
     this.flush();
     return (
-      [...this.#checks, ...this.#besideChecks, ...this.#rules()].some((check) => check.isViolated()) ||
-      isRuleViolated(this.view)
+      [...this.#checks, ...this.#besideChecks, ...this.#rules()].some((check) =>
+        this.#attempt(() => check.isViolated()),
+      ) || isRuleViolated(this.view)
     );
   }
 
+  /** Throws the first of {@link failures}. */
+  throwIfFailed(): void {
+    for (const failure of this.failures) throw failure;
+  }
+
+  /** Rejects with `bad_test` if a checker has failed. */
   async finish(): Promise<CheckReport[]> {
+    const reports = await this.finishDespiteFailures();
+    this.throwIfFailed();
+    return reports;
+  }
+
+  async finishDespiteFailures(): Promise<CheckReport[]> {
     this.flush();
+    const { run, end, phases } = this.view;
+    const hasFailed =
+      end === undefined ? run !== undefined : end.troubleCodes?.includes('run_failed') === true;
+    // Without its final operations, a checker would take everything for lost.
+    const needsProof = this.#expectsFinals && hasFailed && !phases.has('last look');
     const reports: CheckReport[] = [];
-    for (const check of this.#checks) reports.push(await check.finish());
+    for (const check of this.#checks) {
+      try {
+        const mayJudge = !needsProof || check.hasModel || check.hasProof();
+        reports.push(
+          mayJudge ? await check.finish() : check.undecided('the final operations did not succeed'),
+        );
+      } catch (error) {
+        this.failures.add(error);
+        reports.push(await check.finishFailed());
+      }
+    }
     return [...reports, ...this.#finishBeside()];
   }
 
   /** Like {@link finish}, if all checkers are built in. */
   finishNow(): CheckReport[] {
     this.flush();
-    return [...this.#checks.map((check) => check.finishNow()), ...this.#finishBeside()];
+    const reports = [...this.#checks.map((check) => check.finishNow()), ...this.#finishBeside()];
+    this.throwIfFailed();
+    return reports;
   }
 
   /** The reports of the workload's part in the rules. */
   finishRules(): CheckReport[] {
     this.flush();
-    return this.#rules().map((check) => check.finishNow());
+    return this.#rules().map((check) => this.#finishNow(check));
   }
 
   #finishBeside(): CheckReport[] {
     return this.#besideChecks
-      .map((check) => check.finishNow())
+      .map((check) => this.#finishNow(check))
       .filter(({ verdict }) => verdict !== 'unknown' || this.#besideTransactions >= ENOUGH_BESIDE);
+  }
+
+  #finishNow(check: GuardedCheck): CheckReport {
+    return this.#attempt(() => check.finishNow()) ?? check.undecided('it has failed');
+  }
+
+  #attempt<Result>(act: () => Result): Result | undefined {
+    try {
+      return act();
+    } catch (error) {
+      this.failures.add(error);
+      return undefined;
+    }
   }
 
   /** A history of an older release does not describe its run, and lacks the operations that the rules need. */

@@ -10,6 +10,7 @@ import { EnvironmentWrapper } from '../../environment/environment-wrapper.ts';
 import type { Environment, NodeAddress, Route } from '../../environment/environment.ts';
 import type { Outcome } from '../../history/operation.ts';
 import type { Connection } from '../connection.ts';
+import { MixedUpAnswers } from '../mixed-up-answers.ts';
 import type { Connector } from '../connector.ts';
 import { LinkProxies } from './link-proxies.ts';
 import { ProgramNetwork } from './program-network.ts';
@@ -85,8 +86,7 @@ export class ClientNetwork {
     if (new Set(owners.map((network) => network.#routesTo(host)[0]?.published)).size < 2)
       return owners[0] ?? ClientNetwork.current;
     // `fetch` and other drivers share their connections by name, so operations could reach the nodes of another run.
-    const conflict = new ChaosError(
-      'bad_client',
+    const conflict = new MixedUpAnswers(
       `two runs in this process have a node named ${host}; run them one after the other, or in separate processes`,
     );
     const { current } = ClientNetwork;

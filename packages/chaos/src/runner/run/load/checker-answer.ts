@@ -8,25 +8,25 @@ export interface CheckerAnswer {
   readonly sentences: readonly string[];
 }
 
-/** Finishes the checks after `events`, which end with the final operations. Undefined if a checker fails. */
+/** Finishes the checks after `events`, which end with the final operations. A checker that fails has no say. */
 export async function askCheckers(
   checks: readonly GuardedCheck[],
   events: readonly HistoryEvent[],
-): Promise<CheckerAnswer | undefined> {
+): Promise<CheckerAnswer> {
   const { index = 0, time = 0 } = events.at(-1) ?? {};
   // A history that ends in the phase of the final reads would count as interrupted.
   const value = { kind: 'phase', phase: 'last look', description: 'last look' } as const;
   const end = { index: index + 1, time, process: 'nemesis', type: 'info', f: 'note', value } as const;
   const answer = { count: 0, sentences: [] as string[] };
-  try {
-    for (const check of checks) {
+  for (const check of checks) {
+    try {
       check.observe([...events.filter((event) => !isCheckedApart(event)), end]);
       const { verdict, counts, violations } = await check.finish();
       if (verdict === 'invalid') answer.count += Math.max(1, counts?.['violations'] ?? violations.length);
       answer.sentences.push(...violations.map(({ sentence }) => sentence));
+    } catch {
+      // The run reports that at its end. An objection of another checker still needs its time to settle.
     }
-    return answer;
-  } catch {
-    return undefined;
   }
+  return answer;
 }

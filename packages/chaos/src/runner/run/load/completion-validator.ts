@@ -94,6 +94,11 @@ export class CompletionValidator {
     return { ...common, value: convert(operation, given, conversion ?? ((json) => json)) };
   }
 
+  /** Whether {@link expectValues} would pass. */
+  get hasValues(): boolean {
+    return [...this.#hadValue.values()].every(Boolean);
+  }
+
   /**
    * A client may leave the value out for a missing key or a refused compare-and-set. One that always leaves it out has forgotten it:
    * taken at its word, it would show that the system loses every write.

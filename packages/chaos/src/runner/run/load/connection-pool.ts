@@ -4,6 +4,7 @@ import { retry } from '../../../util/retry.ts';
 import { showValue } from '../../../util/show-value.ts';
 import type { Connection } from '../../clients/connection.ts';
 import { CONNECT_MS, LIFECYCLE_MS, type ClientWorkload, type Connector } from '../../clients/connector.ts';
+import { MixedUpAnswers } from '../../clients/mixed-up-answers.ts';
 import type { NodeAddress } from '../../environment/environment.ts';
 import type { Operation } from '../../history/operation.ts';
 
@@ -27,6 +28,8 @@ export interface ConnectionPoolOptions {
  * at the start and kept. Process 0 performs `setup` and `teardown`.
  */
 export class ConnectionPool {
+  /** Set once a client has turned out to give answers to the wrong operations. */
+  hasMixedUp = false;
   readonly #options: ConnectionPoolOptions;
   readonly #connector: Connector;
   readonly #connections = new Map<number, Connection>();
@@ -230,6 +233,7 @@ export class ConnectionPool {
       } catch (error) {
         if (isMisuse(error)) {
           this.#isMisused = true;
+          this.hasMixedUp ||= error instanceof MixedUpAnswers;
           this.#options.onMisuse(error);
         }
         throw error;

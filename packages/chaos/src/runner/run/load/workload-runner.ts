@@ -148,6 +148,11 @@ export class WorkloadRunner implements ClientControl {
     return this.#misuse.signal;
   }
 
+  /** False if the history may not have what the system answered, because a client has mixed answers up or never returned a value. */
+  get isHistoryFaithful(): boolean {
+    return !this.#clients.hasMixedUp && this.#groups.every(({ validator }) => validator.hasValues);
+  }
+
   /** Whether the generator has ended or waited, so that the rate does not tell how many operations to expect. */
   get isLimitedByGenerator(): boolean {
     return this.#isLimited;

@@ -12,7 +12,8 @@ import { HistoryCheck } from '../../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../../verdict/results.ts';
 import { parseIsolation } from '../../workloads/options.ts';
 import type { Workload } from '../../workloads/workload.ts';
-import { finishCheck, storeResults, type SystemChecks } from './check-and-report.ts';
+import { finishCheck, storeResults, type RunRecords, type SystemChecks } from './check-and-report.ts';
+import { keepOtherResults, remarkOnOtherResults } from './earlier-results.ts';
 import { atIsolation, workloadOfRecord } from './recorded-workload.ts';
 import type { RunFolder } from './run-folder.ts';
 
@@ -82,6 +83,24 @@ export async function analyzeFolder(
   options: AnalyzeOptions,
   checks: SystemChecks,
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
+  const { records, results: found } = await checkFolder(folder, options, checks);
+  if (records.check.view.run === undefined && options.workload === undefined)
+    await refuseOtherCheckers(folder, found);
+  // The stored results may be all that is left of the missing events.
+  const isStored = !hasReason(found.causes, 'truncated');
+  if (isStored) await keepOtherResults(folder, found.verdict);
+  const changes = await remarkOnOtherResults(folder, found.verdict);
+  const results = { ...found, remarks: [...changes, ...(found.remarks ?? [])] };
+  if (isStored) await storeResults(folder, records, results);
+  return { experiment: records.experiment, results };
+}
+
+/** Judges a stored run, and writes nothing. */
+export async function checkFolder(
+  folder: RunFolder,
+  options: AnalyzeOptions,
+  checks: SystemChecks,
+): Promise<{ records: RunRecords; results: Results }> {
   const json = await folder.readText('experiment');
   const experiment = parse(folder, 'experiment', experimentRecord, json) as ExperimentRecord;
   // The clocks file is written after the run's problems (`troubles`), without which a verdict could be a
@@ -104,7 +123,7 @@ export async function analyzeFolder(
   for (const event of history) check.observe(event);
   if (Object.keys(check.view.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
     throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
-  const { events, last, run } = check.view;
+  const { events, last } = check.view;
   const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...readTroubles(experiment)];
   const records = { experiment, workload, check, history, clocks };
   const results = await finishCheck(
@@ -112,10 +131,7 @@ export async function analyzeFolder(
     { ...records, experiment: { ...experiment, ...storeTroubles(runErrors) } },
     experiment.areLogsUnchecked === true ? { ...checks, checkLogs: undefined } : checks,
   );
-  if (run === undefined && options.workload === undefined) await refuseOtherCheckers(folder, results);
-  // The stored results may be all that is left of the missing events.
-  if (!hasReason(results.causes, 'truncated')) await storeResults(folder, records, results);
-  return { experiment, results };
+  return { records, results };
 }
 
 const storedChecks = z.object({ checks: z.array(z.object({ name: text, verdict: text })) });

@@ -3,6 +3,7 @@ import { warn } from '../../../util/unknown-names.ts';
 import { readJournal } from '../../environment/stdio/journal.ts';
 import { completedOperation } from '../../history/completed-operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
+import type { Reason } from '../../history/reason.ts';
 import { readTroubles } from '../../history/troubles.ts';
 import { excerptOf } from '../../report/excerpt.ts';
 import { excerptMessages } from '../../report/message-excerpts.ts';
@@ -34,7 +35,12 @@ export interface SystemChecks {
   readonly runCheckers?: readonly RunChecker[] | undefined;
 }
 
-/** Finishes the check of a run. */
+/** The reason that names an error in the results of a run. */
+export function reasonOfFailure(error: unknown): Reason {
+  return { code: 'run_failed', message: `the run failed: ${messageOf(error)}` };
+}
+
+/** Finishes the check of a run. Rejects with the error of a checker that has failed, unless a violation was found. */
 export async function finishCheck(
   folder: RunFolder,
   records: RunRecords,
@@ -44,16 +50,21 @@ export async function finishCheck(
   const { nodes, laterNodes = [], minOperations = 0, hasRaftLogs = true } = experiment;
   const { ending, stoppedAtSeconds, memory } = experiment;
   const { view } = check;
-  const checks = await check.finish();
+  const checks = await check.finishDespiteFailures();
+  const rules = check.finishRules();
+  const failures = [...check.failures];
   const allNodes = [...nodes, ...laterNodes];
-  const logs = await checkLogs?.(allNodes.map((node) => ({ node, path: folder.logFile(node) })));
+  const logFiles = allNodes.map((node) => ({ node, path: folder.logFile(node) }));
+  const logs = await (async () => await checkLogs?.(logFiles))().catch(
+    (error: unknown) => void failures.push(error),
+  );
   const concluded = concludeRun({
     view,
     checks,
     clocks,
-    runErrors: readTroubles(experiment),
+    runErrors: [...failures.map(reasonOfFailure), ...readTroubles(experiment)],
     ending,
-    rules: check.finishRules(),
+    rules,
     requirements: { nemeses: requiredKinds(experiment, view), minOperations },
     history,
     runCheckers: [invariantsChecker({ logs, hasRaftLogs, ending }), ...runCheckers],
@@ -64,6 +75,7 @@ export async function finishCheck(
     ].flat(),
     wasStopped: stoppedAtSeconds !== undefined,
   });
+  if (concluded.verdict !== 'invalid' && failures.length > 0) throw failures[0];
   const isStopped = concluded.verdict === 'invalid' && stoppedAtSeconds !== undefined;
   const first = concluded.firstViolationSeconds ?? (isStopped ? stoppedAtSeconds : undefined);
   return {
@@ -72,6 +84,36 @@ export async function finishCheck(
     ...(first === undefined ? {} : { firstViolationSeconds: first }),
     ...(memory === undefined ? {} : { memory }),
   };
+}
+
+/**
+ * Completes the folder of a run that has just ended. If that had `errors`, only a violation is a result. Otherwise this rejects with
+ * the last of them, and the folder stays incomplete, so that not even `analyze` gives it a verdict.
+ */
+export async function concludeAndStore(
+  folder: RunFolder,
+  records: RunRecords,
+  checks: SystemChecks,
+  errors: readonly unknown[],
+): Promise<Results> {
+  const complete = async (): Promise<void> => {
+    await folder.writeJson('experiment', records.experiment);
+    await folder.writeClocks(records.clocks);
+  };
+  // Even if a checker fails or is killed, `analyze` can then check the run. A failure to write shows again below.
+  if (errors.length === 0) await complete().catch(() => undefined);
+  const results = await finishCheck(folder, records, checks).catch((error: unknown) => {
+    throw errors.at(-1) ?? error;
+  });
+  if (errors.length > 0 && results.verdict !== 'invalid') throw errors.at(-1);
+  try {
+    await complete();
+    await storeResults(folder, records, results);
+  } catch (error) {
+    if (results.verdict !== 'invalid') throw error;
+    warn(`the results of ${folder.path} are not completely stored: ${messageOf(error)}`);
+  }
+  return results;
 }
 
 /** Writes `results.json` and the report. */

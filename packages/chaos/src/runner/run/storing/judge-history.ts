@@ -36,8 +36,8 @@ export async function judgeHistory(
   for (const event of history) check.observe(event);
   const { view } = check;
   const { nemeses = [], minOperations = 0, ending, wasStopped = false } = view.end ?? {};
-  return concludeRun({
-    checks: await check.finish(),
+  const results = concludeRun({
+    checks: await check.finishDespiteFailures(),
     rules: check.finishRules(),
     view,
     clocks: [],
@@ -48,4 +48,6 @@ export async function judgeHistory(
     runCheckers: [invariantsChecker({ ending })],
     wasStopped,
   });
+  if (results.verdict !== 'invalid') check.throwIfFailed();
+  return results;
 }

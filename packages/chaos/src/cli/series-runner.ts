@@ -1,0 +1,103 @@
+import { setMaxListeners } from 'node:events';
+
+import { messageOf } from '../errors.ts';
+import { EXIT } from '../runner/run/exit-codes.ts';
+import { listenForInterrupts } from '../runner/run/interrupt.ts';
+import type { Output } from '../runner/run/output/progress.ts';
+import { runAndRepeat, type Attempt, type Restrictions } from '../runner/run/repeat-run.ts';
+import type { RunOutcome } from '../runner/run/run-experiment.ts';
+import { releaseInspector } from '../util/release-inspector.ts';
+import { ownInstance, type RunInstance, type RunRequest, type Series, type TestFacts } from './series.ts';
+import { startInstance } from './test-instance.ts';
+
+/** After a second Ctrl-C, an instance has this long to remove its nodes. Then its watchdog does that. */
+const LAST_EXIT_MS = 5000;
+
+/** Gives each run of a command, and each repetition, a new load of the test file. */
+export class SeriesRunner {
+  readonly series: Series;
+  readonly output: Output;
+  readonly signal: AbortSignal;
+  readonly #dispose: () => void;
+  #mostAtOnce = Infinity;
+  #batch: RunInstance[] = [];
+  /** Of the first instances of the batch. */
+  #attempts: Promise<Attempt>[] = [];
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(series: Series, output: Output) {
+    const interrupt = listenForInterrupts(
+      (text) => output.write(`\n${text}\n`),
+      () => Promise.all(this.#batch.map((instance) => instance.close(LAST_EXIT_MS))),
+    );
+    [this.series, this.output, this.signal] = [series, output, interrupt.signal];
+    this.#dispose = () => interrupt.dispose();
+    setMaxListeners(0, this.signal);
+  }
+
+  /** Loads the test for the first run, which shows its mistakes, and ends all loads after `act`. Returns the exit code. */
+  async use(act: (facts: TestFacts) => Promise<number>): Promise<number> {
+    try {
+      await this.#fillBatch(1);
+      return await act(await (this.#batch[0] as RunInstance).facts);
+    } catch (error) {
+      if (this.signal.aborted && error === this.signal.reason) return EXIT.unknown;
+      throw error;
+    } finally {
+      await this.#endBatch().finally(this.#dispose);
+    }
+  }
+
+  /** Performs a run and its repetitions. `jobs` runs go on side by side. */
+  async run(request: RunRequest, jobs = 1): Promise<RunOutcome> {
+    const attempt = (restrictions: Restrictions): Promise<Attempt> =>
+      this.#attempt(request, restrictions, jobs).catch(async (error: Error & { violatedIn?: string }) => {
+        if (error.violatedIn === undefined) throw error;
+        const abandoned = { directory: error.violatedIn, why: error.message };
+        return await this.#attempt({ ...request, abandoned }, restrictions, 1);
+      });
+    const { output, signal } = this;
+    return await runAndRepeat(attempt, { signal, ...(request.showsProgress && { output }) });
+  }
+
+  async #attempt(request: RunRequest, restrictions: Restrictions, jobs: number): Promise<Attempt> {
+    if (this.series.file === undefined)
+      return await (this.#batch[0] as RunInstance).attempt(request, restrictions);
+    const begun = this.#turn.then(async () => {
+      // A test may build or remove files as it is loaded and as it exits, so neither happens while nodes run.
+      if (this.#attempts.length === this.#batch.length) await this.#endBatch();
+      if (this.#attempts.length === 0) await this.#fillBatch(jobs);
+      const running = (this.#batch[this.#attempts.length] as RunInstance).attempt(request, restrictions);
+      this.#attempts.push(running);
+      return { running };
+    });
+    this.#turn = begun.catch(() => undefined);
+    const { running } = await begun;
+    return await running;
+  }
+
+  async #fillBatch(size: number): Promise<void> {
+    const { series, output, signal } = this;
+    if (series.file !== undefined) await releaseInspector();
+    while (this.#batch.length < Math.min(size, this.#mostAtOnce)) {
+      const instance = (series.file === undefined ? ownInstance : startInstance)(series, output, signal);
+      const isFirst = this.#batch.push(instance) === 1;
+      await instance.facts.catch(async (error: unknown) => {
+        // Its exit handlers could remove what the others need.
+        await instance.close(isFirst ? undefined : 0);
+        this.#batch.pop();
+        if (isFirst || signal.aborted) throw error;
+        this.#mostAtOnce = this.#batch.length;
+        output.write(
+          `${series.file} cannot be loaded again while in use, so runs take turns: ${messageOf(error).split('\n')[0]}\n`,
+        );
+      });
+    }
+  }
+
+  async #endBatch(): Promise<void> {
+    await Promise.allSettled(this.#attempts);
+    await Promise.all(this.#batch.map((instance) => instance.close()));
+    [this.#batch, this.#attempts] = [[], []];
+  }
+}

@@ -1,0 +1,36 @@
+import type { Reason } from '../history/reason.ts';
+import { storeTroubles } from '../history/troubles.ts';
+import type { ExperimentRecord, Results } from '../verdict/results.ts';
+import type { Workload } from '../workloads/workload.ts';
+import type { Attempt } from './repeat-run.ts';
+import { storedOutcome } from './run-experiment.ts';
+import { checkFolder } from './storing/analyze.ts';
+import { reasonOfFailure, storeResults, type SystemChecks } from './storing/check-and-report.ts';
+import { RunFolder } from './storing/run-folder.ts';
+
+const NOT_STORED: Reason = {
+  code: 'violation',
+  message: 'the run had found a violation, which the stored part of its history does not show',
+};
+
+/** Completes the folder of a run whose process ended after it had found a violation. `why` says how it ended. */
+export async function recoverRun(
+  { directory, why }: { readonly directory: string; readonly why: string },
+  workload: Workload | undefined,
+  checks: SystemChecks,
+): Promise<Attempt> {
+  const folder = new RunFolder(directory);
+  const record = JSON.parse(await folder.readText('experiment')) as ExperimentRecord;
+  const troubles = storeTroubles([reasonOfFailure(why)]);
+  await folder.writeJson('experiment', { ...record, ...troubles, areLogsUnchecked: true });
+  await folder.writeClocks([]);
+  const { records, results: found } = await checkFolder(folder, { workload }, checks);
+  const causes = [NOT_STORED, ...(found.causes ?? [])];
+  const results: Results =
+    found.verdict === 'invalid'
+      ? found
+      : { ...found, verdict: 'invalid', causes, reasons: causes.map(({ message }) => message) };
+  await storeResults(folder, records, results);
+  const outcome = storedOutcome(directory, { experiment: records.experiment, results });
+  return { directory, aids: [], lateSetUps: [], hasServed: true, hasWritten: true, outcome };
+}
