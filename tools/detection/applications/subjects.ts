@@ -82,9 +82,11 @@ export const APPLICATIONS: readonly Application[] = [
 
 /**
  * Applications under Docker Compose, on a library with a reported bug and on its mended release. Any violation counts as the bug,
- * since the twin differs in nothing else.
+ * since the twin differs in nothing else. `withoutDone` takes `done` from the workloads that are not built in.
  */
-export function applicationSubjects(seeds: number, store: string): Subject[] {
+export function applicationSubjects(seeds: number, store: string, withoutDone: boolean): Subject[] {
+  // Such a run always records an assumption, so it cannot be strict.
+  const flags = withoutDone ? [] : ['--strict'];
   return APPLICATIONS.flatMap(({ name, set = 'applications', correct, bug }) => {
     const file = fileURLToPath(new URL(`${name}/chaos.mjs`, import.meta.url));
     const subjectOf = (label: string, packages: string): Subject => ({
@@ -96,7 +98,8 @@ export function applicationSubjects(seeds: number, store: string): Subject[] {
       seeds,
       run: (seed) => {
         const folder = join(store, `${label.replace(' ', '-')}-${seed}`);
-        return runTestFile({ file, seed, folder, env: { PACKAGES: packages } });
+        const env = { PACKAGES: packages, WITHOUT_DONE: String(withoutDone) };
+        return runTestFile({ file, seed, folder, flags, env });
       },
     });
     return [subjectOf(name, bug.packages), subjectOf(`${name} twin`, correct)];

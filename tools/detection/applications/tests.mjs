@@ -12,11 +12,15 @@ export const client = ({ url }) => ({
   },
 });
 
+const whenShipped = { ask: { f: 'read' }, when: (shipped, order) => shipped.includes(order.value) };
+
 /** Each accepted order is shipped in the end. */
 export const orders = {
   name: 'orders',
   generator: ({ unique }) => ({ f: 'order', value: unique() }),
   final: { f: 'read' },
+  // `chaos:detect --without-done` measures what a test finds that does not declare this.
+  done: process.env.WITHOUT_DONE === 'true' ? undefined : whenShipped,
   checker(operations) {
     const shipped = new Set(operations.findLast(({ final, type }) => final && type === 'ok').result);
     return operations
