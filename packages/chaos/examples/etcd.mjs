@@ -61,6 +61,7 @@ const test = {
   nemesis: ['partition-leader', 'kill', 'pause'],
   timeLimit: 20,
   operationTimeoutMs: 500,
+  strict: true,
 };
 
 /** VALID: reads are linearizable by default. */

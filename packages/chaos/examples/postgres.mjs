@@ -79,6 +79,7 @@ const test = {
   workload: 'register',
   nemesis: ['partition-one', 'kill', 'pause'],
   timeLimit: 20,
+  strict: true,
 };
 
 /** VALID: all operations go to the primary. */

@@ -74,7 +74,14 @@ const client = (node, { nodes }) => ({
 });
 
 /** @type {TestDefinition} */
-const test = { client, workload: 'set', nemesis: ['partition-leader'], interval: 6, timeLimit: 25 };
+const test = {
+  client,
+  workload: 'set',
+  nemesis: ['partition-leader'],
+  interval: 6,
+  timeLimit: 25,
+  strict: true,
+};
 
 /** INVALID: a primary that is cut off acknowledges writes, and drops them when it becomes a replica. */
 export default defineTest({ ...test, system: system(500) });

@@ -1,5 +1,5 @@
 // "Jepsen: MongoDB" (2013), https://aphyr.com/posts/284-call-me-maybe-mongodb
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineTest, nemesis } from '@seaworthy/chaos/runner';
 import { MongoClient } from 'mongodb';
 
 /** @import { Connection, Endpoint, SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
@@ -54,7 +54,17 @@ function connect({ host, port }, w) {
 }
 
 /** @type {TestDefinition} */
-const test = { system, workload: 'set', rate: 40, concurrency: 6, timeLimit: 45, startTimeoutMs: 90_000 };
+const test = {
+  system,
+  workload: 'set',
+  rate: 40,
+  concurrency: 6,
+  timeLimit: 45,
+  startTimeoutMs: 90_000,
+  // MongoDB deadlocks with libfaketime, which clock faults need.
+  nemesis: nemesis({ except: ['clock'] }),
+  strict: true,
+};
 
 /** INVALID: a primary that is cut off acknowledges writes, and rolls them back when it rejoins. */
 export default defineTest({ ...test, client: (node) => connect(node, 1) });

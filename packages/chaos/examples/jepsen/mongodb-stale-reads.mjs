@@ -1,6 +1,6 @@
 // "Jepsen: MongoDB stale reads" (2015), https://aphyr.com/posts/322-call-me-maybe-mongodb-stale-reads
 // It reports stale and dirty reads. This test mostly finds a dirty one: a value that is later rolled back.
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineTest, nemesis } from '@seaworthy/chaos/runner';
 import { MongoClient } from 'mongodb';
 
 import { system } from './mongodb-rollback.mjs';
@@ -36,7 +36,17 @@ function connect({ host, port }, level) {
 const change = (value) => ({ $set: { value }, $inc: { version: 1 } });
 
 /** @type {TestDefinition} */
-const test = { system, workload: 'register', keys: 4, rate: 60, timeLimit: 60, startTimeoutMs: 90_000 };
+const test = {
+  system,
+  workload: 'register',
+  keys: 4,
+  rate: 60,
+  timeLimit: 60,
+  startTimeoutMs: 90_000,
+  // MongoDB deadlocks with libfaketime, which clock faults need.
+  nemesis: nemesis({ except: ['clock'] }),
+  strict: true,
+};
 
 /** INVALID: although writes wait for a majority, a primary that is cut off serves dirty and stale reads. */
 export default defineTest({ ...test, client: (node) => connect(node, 'local') });

@@ -59,7 +59,7 @@ const client = (type) => async (node) => {
 
 const workload = workloads.queue({ delivery: 'at-least-once', keys: 2 });
 /** @type {TestDefinition} */
-const test = { workload, nemesis: ['single'], rate: 30, timeLimit: 35, startTimeoutMs: 90_000 };
+const test = { workload, nemesis: ['single'], rate: 30, timeLimit: 35, startTimeoutMs: 90_000, strict: true };
 
 /** INVALID: both sides of a partition confirm messages to a mirrored queue, and one drops its own as it rejoins. */
 export default defineTest({ ...test, nodes: 2, system: system('autoheal'), client: client('classic') });

@@ -1,6 +1,6 @@
 // "Jepsen: Redis" (2013), https://aphyr.com/posts/283-jepsen-redis
 // That analysis tested Sentinel. Redis Cluster has the same design: a failover after asynchronous replication.
-import { defineTest } from '@seaworthy/chaos/runner';
+import { defineTest, nemesis } from '@seaworthy/chaos/runner';
 import { Cluster } from 'ioredis';
 
 /** @import { Client, SystemDescription, TestDefinition } from '@seaworthy/chaos/runner' */
@@ -39,7 +39,17 @@ function client({ host, port }) {
 }
 
 /** @type {TestDefinition} */
-const test = { client, nodes: 6, workload: 'set', rate: 60, concurrency: 6, timeLimit: 60 };
+const test = {
+  client,
+  nodes: 6,
+  workload: 'set',
+  rate: 60,
+  concurrency: 6,
+  timeLimit: 60,
+  // Redis deadlocks with libfaketime, which clock faults need.
+  nemesis: nemesis({ except: ['clock'] }),
+  strict: true,
+};
 
 /** INVALID: a primary that is cut off acknowledges writes, and drops them once its replica has taken over. */
 export default defineTest({ ...test, system: system() });

@@ -39,4 +39,5 @@ export default defineTest({
   workload,
   client,
   rate: 20,
+  strict: true,
 });
