@@ -20,10 +20,15 @@ export function impactOn(
   { action }: Pick<ScheduledFault, 'action'>,
   { effects = [], reach }: Pick<Fault, 'effects' | 'reach'> = {},
 ): Impact {
-  const service = aimedService(application, action);
+  // The planner gives a target even to the faults that hit every node.
+  const hitsAll = reach === 'all' || effects.includes('restarts-in-turn');
+  const aimed = hitsAll ? undefined : aimedService(application, action);
+  // One or two nodes have no minority, so such a fault hits a larger service in their place.
+  const isDiverted = (reach === 'minority' || reach === 'majority') && (aimed?.nodes.length ?? 0) < 3;
+  const service = isDiverted ? undefined : aimed;
   if (service !== undefined && isBackend(application, service)) return 'hits a backend';
   if (!effects.some((effect) => RESTARTING.includes(effect))) return 'restarts none';
-  return service !== undefined || reach === 'all' ? 'restarts a worker' : 'may restart a worker';
+  return service !== undefined || hitsAll ? 'restarts a worker' : 'may restart a worker';
 }
 
 export function mayRestartWorker(impact: Impact): boolean {

@@ -1,0 +1,50 @@
+import { describe, expect, it } from 'vitest';
+
+import type { Application } from '../../history/application.ts';
+import { FAULTS } from '../faults/index.ts';
+import type { ScheduledFault } from '../interface/fault-plan.ts';
+import type { Target } from '../interface/fault.ts';
+import { withDependenciesLast } from './dependencies-last.ts';
+
+function shopOn(nodes: readonly string[]): Application {
+  return {
+    services: [
+      { name: 'worker', nodes: ['worker1', 'worker2', 'worker3'], hasClients: true },
+      { name: 'db', nodes, hasClients: false, hasLeader: nodes.length > 1 },
+    ],
+    dependencies: [{ from: 'worker', to: 'db', isDeclared: true, isSeen: true }],
+  };
+}
+
+/** The order in which a kill of the database, and then a fault of this kind with the same target, are played. */
+function orderWith(kind: string, application: Application, target: Target): string[] {
+  const planned = ['kill', kind].map((name, at): ScheduledFault => {
+    const action = { kind: name, target };
+    return { id: `f${at + 1}`, startMs: 2000 * at, stopMs: 2000 * at + 1000, action };
+  });
+  const faults = FAULTS.map(({ fault }) => fault);
+  return withDependenciesLast(planned, application, faults).map(({ action }) => action.kind);
+}
+
+describe('with a single database', () => {
+  it.each(['kill-all', 'power-loss-all', 'rolling-restart', 'kill-majority', 'kill-minority'])(
+    '%s comes before its faults, since it restarts workers whatever its target is',
+    (kind) => {
+      const target: Target = { prefer: 'anybody', draw: 0, node: 'db' };
+      expect(orderWith(kind, shopOn(['db']), target)).toEqual([kind, 'kill']);
+    },
+  );
+});
+
+describe('with a cluster of databases', () => {
+  const shop = shopOn(['db1', 'db2', 'db3']);
+  const leader: Target = { prefer: 'leader', draw: 0 };
+
+  it.each(['kill-all', 'power-loss-all', 'rolling-restart'])('%s comes before its faults', (kind) => {
+    expect(orderWith(kind, shop, leader)).toEqual([kind, 'kill']);
+  });
+
+  it('a kill of its majority keeps its place among them', () => {
+    expect(orderWith('kill-majority', shop, leader)).toEqual(['kill', 'kill-majority']);
+  });
+});
