@@ -13,7 +13,6 @@ import type { NodeAddress } from '../../environment/environment.ts';
 import type { SystemUnderTest } from '../../environment/system.ts';
 import { isWait, type GeneratorContext } from '../../generators/generator.ts';
 import { completedOperation, type CompletedOperation } from '../../history/completed-operation.ts';
-import { displayText } from '../../history/display-text.ts';
 import type { FaultRecord, NoteRecord, OperationEvent } from '../../history/event.ts';
 import { hasEffect } from '../../history/fault-record.ts';
 import type { Operation } from '../../history/operation.ts';
@@ -26,6 +25,7 @@ import { Stagger } from '../../workloads/stagger.ts';
 import type { ClientActivity } from '../../workloads/workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
+import { locateMisuse } from './locate-misuse.ts';
 import { NodeComparer } from './node-comparer.ts';
 import { Standby } from './standby.ts';
 import type { Read } from './work-probes.ts';
@@ -110,6 +110,11 @@ export class WorkloadRunner implements ClientControl {
   #isLimited = false;
   #hasSucceeded = false;
   #hasReadFinals = false;
+  /**
+   * How much longer a final operation is retried. If the runner cannot see an application's work, no restart follows the faults of
+   * its dependencies. Its pools may then be full of dead connections, and an attempt uses up only one.
+   */
+  #extraFinalMs = 0;
 
   constructor(options: WorkloadRunnerOptions) {
     const { connector, readyTimeoutMs = 30_000, seed, system } = options;
@@ -193,9 +198,9 @@ export class WorkloadRunner implements ClientControl {
    */
   async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
     const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
-    const end = performance.now() + this.#main.running.timeMs + FINAL_MS;
+    const end = performance.now() + this.#main.running.timeMs + FINAL_MS + this.#extraFinalMs;
     // A client that never worked will not begin to.
-    const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs : 0;
+    const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs + this.#extraFinalMs : 0;
     let unread = 0;
     if (this.#hasReadFinals) this.#main.running.rewindFinal();
     this.#hasReadFinals = true;
@@ -308,6 +313,7 @@ export class WorkloadRunner implements ClientControl {
       if (event.process !== 'nemesis') return;
       if (event.f === 'note') {
         const { kind, node } = event.value as NoteRecord;
+        if (kind === 'unseen-work') this.#extraFinalMs = 3 * this.#readyTimeoutMs;
         return kind === 'leader' && node !== undefined ? this.#noteLeader(node) : undefined;
       }
       const { id, status, description } = event.value as FaultRecord;
@@ -417,10 +423,12 @@ export class WorkloadRunner implements ClientControl {
   ): Promise<CompletedOperation> {
     const end = performance.now() + patienceMs;
     for (let attempt = 1; ; attempt++) {
+      const nextAt = performance.now() + RETRY_MS * Math.ceil(attempt / (this.#nodes + 1));
       const outcome = await this.#perform(process, operation, phase, signal);
       if (outcome.type === 'ok' || (attempt > this.#nodes && performance.now() > end)) return outcome;
       this.#clients.moveOn(process);
-      await pauseFor(RETRY_MS * Math.ceil(attempt / (this.#nodes + 1)), signal);
+      // An attempt that has timed out has waited already.
+      await pauseFor(Math.max(RETRY_MS, nextAt - performance.now()), signal);
       if (signal.aborted || this.misuse.aborted) return outcome;
     }
   }
@@ -472,17 +480,8 @@ export class WorkloadRunner implements ClientControl {
     try {
       return validate();
     } catch (error) {
-      this.#misuse.abort(this.#locate(error, node));
+      this.#misuse.abort(locateMisuse(error, node, this.#hasSucceeded ? this.#latestFault : undefined));
       return undefined;
     }
-  }
-
-  /** A client that has worked until a fault came may only be passing on a wrong answer of the system. */
-  #locate(error: unknown, node: string | undefined): unknown {
-    const fault = this.#hasSucceeded ? this.#latestFault : undefined;
-    if (!(error instanceof ChaosError) || node === undefined || fault === undefined) return error;
-    const where = `It came through ${node} after: ${displayText(fault)}`;
-    const message = `${error.message}. ${where}. If the client only passed it on, the system is at fault`;
-    return new ChaosError(error.code, message, { cause: error });
   }
 }
