@@ -78,7 +78,9 @@ it('says through which node and after which fault an answer came that cannot be 
   let isGarbled = false;
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (isGarbled = true));
   const client = clientOf((node, operation) =>
-    isGarbled && node === 'n2' ? { type: 'ok', value: { cached: true } } : store.apply(operation),
+    isGarbled && node === 'n2' && operation.f === 'read'
+      ? { type: 'ok', value: { cached: true } }
+      : store.apply(operation),
   );
   await expect(run({ setUp }, { client, nemesis: nemesis({ faults: ['kill-all'] }) })).rejects.toMatchObject({
     code: 'bad_client',
