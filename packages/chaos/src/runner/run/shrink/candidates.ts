@@ -77,7 +77,8 @@ export function planOf({ faults: played, times }: Candidate, original: FaultPlan
 
 /** Such as `kill, pause, twice`. */
 export function describePlan({ faults }: FaultPlan): string {
-  const once = faults.filter(({ id }) => !id.includes('#'));
+  // Shrinking may have kept only a repetition of a fault, such as `f1#2`.
+  const once = [...new Map(faults.map((fault) => [fault.id.split('#')[0], fault])).values()];
   const times = faults.length / once.length;
   const names = once.length > FEW_FAULTS + 1 ? `${once.length} faults` : once.map(describeFault).join(', ');
   if (names === '') return 'no fault';

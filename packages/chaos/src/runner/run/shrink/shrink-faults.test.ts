@@ -10,6 +10,7 @@ import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
 import { keepFaults } from '../../nemesis/planning/keep-faults.ts';
 import { readFaultPlan } from '../storing/read-fault-plan.ts';
 import { RunFolder } from '../storing/run-folder.ts';
+import { describePlan } from './candidates.ts';
 import { shrinkFaults, type RunAgain } from './shrink-faults.ts';
 
 /** Twelve faults of 3 s, 2 s apart. */
@@ -236,4 +237,9 @@ describe('shrinking a failed run', () => {
     const kept = plan.faults.filter(({ id }) => ['f3', 'inner'].includes(id));
     expect(keepFaults(plan, kept).faults).toMatchObject([{ startMs: 2000 }, { startMs: 3000, stopMs: 4000 }]);
   });
+});
+
+it('names a fault of which only a repetition is left', () => {
+  const faults = [{ id: 'f1#2', startMs: 0, stopMs: 1, action: { kind: 'kill' } }];
+  expect(describePlan({ ...PLAN, faults })).toBe('kill');
 });
