@@ -48,3 +48,20 @@ describe('with a cluster of databases', () => {
     expect(orderWith('kill-majority', shop, leader)).toEqual(['kill', 'kill-majority']);
   });
 });
+
+it('restarts each service after those that need it, and one without known traffic after the workers', () => {
+  const names = ['db', 'pool', 'queue', 'mail', 'worker'];
+  const needs = (from: string, to: string) => ({ from, to, isDeclared: true, isSeen: true });
+  const application = {
+    services: names.map((name) => ({ name, nodes: [name], hasClients: name === 'worker' })),
+    dependencies: [needs('worker', 'queue'), needs('queue', 'pool'), needs('pool', 'db')],
+  };
+  const planned = names.map((node, at): ScheduledFault => {
+    const action = { kind: 'kill', target: { prefer: 'anybody', draw: 0, node } };
+    return { id: node, startMs: 2000 * at, stopMs: 2000 * at + 1000, action, goal: node };
+  });
+  const faults = FAULTS.map(({ fault }) => fault);
+  expect(withDependenciesLast(planned, application, faults).map(({ goal }) => goal)).toEqual(
+    names.toReversed(),
+  );
+});

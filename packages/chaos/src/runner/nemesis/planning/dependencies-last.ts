@@ -1,6 +1,13 @@
 // A restart repairs a worker that has stopped for good. If the runner cannot see which jobs are done, only the final reads show
 // such a worker, so no restart may come between the faults of its dependencies and those reads.
-import { isBackend, serviceOf, type Application, type Service } from '../../history/application.ts';
+import {
+  dependentsOf,
+  isBackend,
+  isConnected,
+  serviceOf,
+  type Application,
+  type Service,
+} from '../../history/application.ts';
 import type { Effect } from '../../history/effects.ts';
 import { roleOfFault } from '../faults/index.ts';
 import type { ScheduledFault } from '../interface/fault-plan.ts';
@@ -8,31 +15,53 @@ import type { Fault, Target } from '../interface/fault.ts';
 
 const RESTARTING: readonly Effect[] = ['stops', 'shuts-down', 'restarts', 'restarts-in-turn'];
 
-/** What a fault does to an application, in the order of such a plan. A worker is any service but a backend. */
-const IMPACTS = ['restarts a worker', 'may restart a worker', 'restarts none', 'hits a backend'] as const;
-type Impact = (typeof IMPACTS)[number];
+/** The places of faults in such a plan. The restart of a service that others need comes as many places later as it lies behind them. */
+const PLACES = {
+  worker: 0,
+  anyService: 1,
+  unconnected: 2,
+  dependency: 3,
+  noRestart: 100,
+  backend: 101,
+} as const;
 
 /** A plan that is cut off at a time limit spends at most this share of that time on restarts, so that it reaches the rest. */
 const RESTART_SHARE = 1 / 4;
 
-export function impactOn(
+/** Where a fault belongs in such a plan: after the restarts of all services that it may leave stuck. */
+export function placeOf(
   application: Application,
   { action }: Pick<ScheduledFault, 'action'>,
   { effects = [], reach }: Pick<Fault, 'effects' | 'reach'> = {},
-): Impact {
+): number {
   // The planner gives a target even to the faults that hit every node.
   const hitsAll = reach === 'all' || effects.includes('restarts-in-turn');
   const aimed = hitsAll ? undefined : aimedService(application, action);
   // One or two nodes have no minority, so such a fault hits a larger service in their place.
   const isDiverted = (reach === 'minority' || reach === 'majority') && (aimed?.nodes.length ?? 0) < 3;
   const service = isDiverted ? undefined : aimed;
-  if (service !== undefined && isBackend(application, service)) return 'hits a backend';
-  if (!effects.some((effect) => RESTARTING.includes(effect))) return 'restarts none';
-  return service !== undefined || hitsAll ? 'restarts a worker' : 'may restart a worker';
+  if (service !== undefined && isBackend(application, service)) return PLACES.backend;
+  if (!effects.some((effect) => RESTARTING.includes(effect))) return PLACES.noRestart;
+  if (service === undefined) return hitsAll ? PLACES.worker : PLACES.anyService;
+  const depth = depthOf(application, service);
+  if (depth > 0) return PLACES.dependency + depth;
+  // Others may need such a service, although they have not called it yet.
+  return isConnected(application, service) ? PLACES.worker : PLACES.unconnected;
 }
 
-export function mayRestartWorker(impact: Impact): boolean {
-  return impact === 'restarts a worker' || impact === 'may restart a worker';
+/** A worker is any service but a backend. */
+export function mayRestartWorker(place: number): boolean {
+  return place < PLACES.noRestart;
+}
+
+export function hitsDependency(place: number): boolean {
+  return place >= PLACES.dependency && place !== PLACES.noRestart;
+}
+
+/** The length of the longest chain of services that need this one. */
+function depthOf(application: Application, service: Service, path: readonly Service[] = []): number {
+  const dependents = dependentsOf(application, service).filter((one) => !path.includes(one));
+  return Math.max(0, ...dependents.map((one) => 1 + depthOf(application, one, [...path, service])));
 }
 
 function aimedService(application: Application, action: ScheduledFault['action']): Service | undefined {
@@ -44,7 +73,7 @@ function aimedService(application: Application, action: ScheduledFault['action']
 }
 
 /**
- * The same faults, with the restarts of workers first and the faults of backends last. Faults that overlap stay together, and the
+ * The same faults, with the restarts of workers first and the faults of dependencies last. Faults that overlap stay together, and the
  * gaps stay in their places. `limitMs`: the time at which the run ends, wherever its plan is by then.
  */
 export function withDependenciesLast(
@@ -53,24 +82,23 @@ export function withDependenciesLast(
   faults: readonly Fault[],
   limitMs = Infinity,
 ): ScheduledFault[] {
-  const impactOf = (one: ScheduledFault): Impact =>
-    impactOn(
+  const placeIn = (one: ScheduledFault): number =>
+    placeOf(
       application,
       one,
       faults.find(({ name }) => name === one.action.kind),
     );
   const groups = groupOverlapping(planned);
-  const rankOf = ({ faults: together }: Group): number =>
-    Math.min(...together.map((one) => IMPACTS.indexOf(impactOf(one))));
+  const rankOf = ({ faults: together }: Group): number => Math.min(...together.map(placeIn));
   const ordered: ScheduledFault[] = [];
-  let [atMs, place] = [0, 0];
+  let [atMs, gaps] = [0, 0];
   for (const { faults: together, startMs, stopMs } of groups.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const isRepetition = together.every((one) =>
       ordered.some(({ action }) => action.kind === one.action.kind),
     );
-    if (atMs > RESTART_SHARE * limitMs && isRepetition && together.map(impactOf).some(mayRestartWorker))
+    if (atMs > RESTART_SHARE * limitMs && isRepetition && together.map(placeIn).some(mayRestartWorker))
       continue;
-    atMs += (groups[place++] as Group).gapMs;
+    atMs += (groups[gaps++] as Group).gapMs;
     for (const one of together) {
       const times = { startMs: atMs + one.startMs - startMs, stopMs: atMs + one.stopMs - startMs };
       ordered.push({ ...one, id: `f${ordered.length + 1}`, ...times });

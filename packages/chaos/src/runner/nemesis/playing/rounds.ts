@@ -3,7 +3,7 @@ import { hasEffect } from '../../history/fault-record.ts';
 import { isPartition, showsNoTraffic } from '../faults/network/partition-evidence.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
 import { targetsOf } from '../interface/nodes.ts';
-import { impactOn, mayRestartWorker } from '../planning/dependencies-last.ts';
+import { hitsDependency, mayRestartWorker, placeOf } from '../planning/dependencies-last.ts';
 import { nameOfGoal } from '../planning/goals.ts';
 import { laterTurn } from '../planning/turns.ts';
 import { findUnmetGoals } from '../planning/unmet-goals.ts';
@@ -12,18 +12,18 @@ import type { PlayerOptions } from './play-plan.ts';
 
 /**
  * The plan, then one by one what has not taken effect or met its goal, and then mild faults while operations are lacking. If that
- * may have repaired a worker which the runner cannot watch, the backends fail once more.
+ * may have repaired a worker which the runner cannot watch, its dependencies fail once more.
  */
 export function* roundsOf(options: PlayerOptions, injector: Injector): Generator<readonly FaultToPlay[]> {
   const { repeats = 0, run, environment, elapsedMs } = options;
   const attempts = new Map<string, number>();
   const unwatched =
     run?.work?.isSeen === false && options.plan.isStored !== true ? run.view.application : undefined;
-  const impactOf = (fault: FaultToPlay) => unwatched && impactOn(unwatched, fault, injector.faultOf(fault));
-  const mayRepair = (fault: FaultToPlay): boolean => mayRestartWorker(impactOf(fault) ?? 'restarts none');
+  const is = (test: (place: number) => boolean, fault: FaultToPlay): boolean =>
+    unwatched !== undefined && test(placeOf(unwatched, fault, injector.faultOf(fault)));
   let mayHaveRepaired = false;
   const again = (fault: FaultToPlay, startMs = elapsedMs()): FaultToPlay[] => {
-    mayHaveRepaired ||= mayRepair(fault);
+    mayHaveRepaired ||= is(mayRestartWorker, fault);
     const attempt = (attempts.get(fault.id) ?? 1) + 1;
     attempts.set(fault.id, attempt);
     return [
@@ -47,17 +47,17 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
   }
   // Operations without faults would prove little.
   const mild = faults.filter(
-    (fault) => hasWorked(fault) && injector.faultOf(fault)?.isSlow !== true && !mayRepair(fault),
+    (fault) => hasWorked(fault) && injector.faultOf(fault)?.isSlow !== true && !is(mayRestartWorker, fault),
   );
   for (let at = 0; mild.length > 0 && run?.lacksOperations() === true; at++) {
     const fault = mild[at % mild.length] as FaultToPlay;
     yield again(fault, elapsedMs() + fault.stopMs - fault.startMs);
   }
   if (!mayHaveRepaired) return;
-  const ofBackends = faults.filter((fault) => impactOf(fault) === 'hits a backend' && hasWorked(fault));
+  const ofDependencies = faults.filter((fault) => is(hitsDependency, fault) && hasWorked(fault));
   // The later rounds of a thorough plan only repeat the faults that have a goal.
-  const ofGoals = ofBackends.filter(({ goal }) => goal !== undefined);
-  for (const fault of options.policy?.depth === 'thorough' ? ofGoals : ofBackends) yield again(fault);
+  const ofGoals = ofDependencies.filter(({ goal }) => goal !== undefined);
+  for (const fault of options.policy?.depth === 'thorough' ? ofGoals : ofDependencies) yield again(fault);
 }
 
 /** The faults of a stored plan that have not been injected, in any attempt. */

@@ -6,7 +6,7 @@ import { dependentsOf, serviceOf, type Application } from '../../history/applica
 import type { FaultToPlay } from '../interface/fault-plan.ts';
 import type { LiveRun } from '../interface/nemesis.ts';
 import { idsOf } from '../interface/nodes.ts';
-import { impactOn, mayRestartWorker } from '../planning/dependencies-last.ts';
+import { mayRestartWorker, placeOf } from '../planning/dependencies-last.ts';
 import type { ServiceRecovery } from './await-recovery.ts';
 import { describeStall, slowRecoveryHint, type Stall } from './describe-stall.ts';
 import type { Injector, InjectorOptions } from './injector.ts';
@@ -99,7 +99,7 @@ export class ServiceWaits {
   }
 
   #restartsWorker(planned: FaultToPlay): boolean {
-    return mayRestartWorker(impactOn(this.#application, planned, this.#injector.faultOf(planned)));
+    return mayRestartWorker(placeOf(this.#application, planned, this.#injector.faultOf(planned)));
   }
 }
 

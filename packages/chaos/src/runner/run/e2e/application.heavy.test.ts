@@ -406,6 +406,15 @@ describe('an application without `done`', () => {
     expect([later[0], later.at(-1), results.verdict]).toEqual(['api', 'queue', 'invalid']);
   });
 
+  it('waits for the traffic that shows what a worker needs', async () => {
+    const shop = new Shop({});
+    const [sends, begin] = [shop.sends, performance.now()];
+    shop.sends = (link) =>
+      sends(link) && (![link.from, link.to].includes('worker') || performance.now() > begin + 8000);
+    const { summary } = await runShop(shop, { workload: orders, timeLimit: 20 });
+    expect(summary).toContain('worker needs queue');
+  });
+
   it('has its checker called once, so that it may keep state', async () => {
     const checker = vi.fn(uncharged);
     expect((await runShop({}, { workload: { ...audited, checker } })).results.reasons).toEqual([]);

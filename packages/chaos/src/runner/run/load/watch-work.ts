@@ -1,6 +1,6 @@
 import { pauseFor } from '../../../util/pause-for.ts';
 import type { Environment } from '../../environment/environment.ts';
-import { describeApplication } from '../../history/application.ts';
+import { describeApplication, isConnected, type Application } from '../../history/application.ts';
 import type { Assumption } from '../../history/assumption.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
@@ -52,12 +52,29 @@ export async function watchWork(parts: WatchParts): Promise<AcceptedWork | undef
   const isUndeclared = builtInOptions(workload) === undefined && workload.done === undefined;
   if (work === undefined ? isApplication && isUndeclared : !work.isSeen) noteUnseen(parts, NO_DONE);
   if (hasFaults) await Promise.all([work?.calibrate(), isApplication && pauseFor(WARM_UP_MS, signal)]);
-  const application = await findApplication(environment);
+  let application = await findApplication(environment);
+  // A worker may call a service only late in a job, and the runner has not waited for any job that it cannot see.
+  const end =
+    performance.now() +
+    (hasFaults && work?.isSeen === false ? (workload.convergenceMs ?? CONVERGENCE_MS) : 0);
+  while (
+    application !== undefined &&
+    !isAllConnected(application) &&
+    performance.now() < end &&
+    !signal.aborted
+  ) {
+    await pauseFor(WARM_UP_MS, signal);
+    application = await findApplication(environment);
+  }
   if (application === undefined) return work;
   const description = describeApplication(application);
   recorder.note({ kind: 'services', description, application });
   progress.print(`Services: ${description}.`);
   return work;
+}
+
+function isAllConnected(application: Application): boolean {
+  return application.services.every((service) => isConnected(application, service));
 }
 
 function followWork(parts: WatchParts): AcceptedWork {
