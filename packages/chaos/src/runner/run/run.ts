@@ -427,6 +427,7 @@ export class Run {
       check: this.#check,
       compared,
       work: this.#accepted,
+      ratePerSecond: this.#experiment.ratePerSecond,
       onWaiting,
       print: (line) => this.#progress.print(line),
       remark: (sentence) => void this.remarks.push(sentence),

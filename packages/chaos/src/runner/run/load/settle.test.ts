@@ -147,6 +147,21 @@ it('is inconclusive if the reads change and the checker does not repeat its answ
   expect(finals.map(({ value }) => value)).toEqual([[]]);
 });
 
+it('keeps a lasting violation of one checker although another does not repeat its answer', async () => {
+  let calls = 0;
+  const erratic = (): string[] => (calls++ === 0 ? [] : ['this was seen before.']);
+  const late: Delay = (order) => (order === 7 ? Infinity : 5000);
+  const { results } = await runShop(late, 'read', [allAreCharged, erratic]);
+  expect([results.verdict, results.reasons]).toEqual(['invalid', ['allAreCharged: 7 is not charged.']]);
+});
+
+it("keeps the reads that confirm a late answer to the test's rate", async () => {
+  const { history } = await runShop(() => 5000, 'read', undefined, {}, { isCompared: false });
+  const times = history.flatMap(({ f, type, time }) => (f === 'read' && type === 'invoke' ? time / 1e6 : []));
+  expect(times.length).toBeGreaterThan(50);
+  expect(Math.min(...times.slice(1).map((time, at) => time - (times[at] ?? 0)))).toBeGreaterThan(49);
+});
+
 it('waits longer while a backlog shrinks', async () => {
   expect(await reasonsOf((order) => 1000 * order)).toEqual([]);
 });

@@ -8,6 +8,7 @@ import type { Assumption } from '../../history/assumption.ts';
 import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
 import type { ReasonCode } from '../../history/reason.ts';
 import type { Recorder } from '../../history/recorder.ts';
+import type { GuardedCheck } from '../../verdict/guarded-check.ts';
 import type { HistoryCheck } from '../../verdict/history-check.ts';
 import { canonical } from '../../view/comparison.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
@@ -25,6 +26,9 @@ const WAIT_SHARE = 0.25;
 /** A changed answer with as many violations, such as a total in one sentence, prolongs the wait up to this factor. */
 const MOST_PROLONGATION = 10;
 
+const NOT_REPEATED =
+  "the final operations gave other results later, but the checker did not repeat its answer, so it could not judge them; if the system needs that time, raise the workload's convergenceMs";
+
 type Events = readonly HistoryEvent[];
 
 interface SettleParts {
@@ -34,6 +38,7 @@ interface SettleParts {
   readonly check: HistoryCheck;
   readonly compared: ComparedNodes | undefined;
   readonly work: AcceptedWork | undefined;
+  readonly ratePerSecond: number;
   readonly onWaiting: () => void;
   readonly print: (line: string) => void;
   readonly remark: (sentence: string) => void;
@@ -114,6 +119,7 @@ class Rounds {
   readonly #parts: SettleParts;
   readonly #before: Events;
   readonly #held: Events;
+  readonly #erratic = new Set<GuardedCheck>();
   #judged: Events = [];
 
   constructor(parts: SettleParts, before: Events, held: Events) {
@@ -151,36 +157,54 @@ class Rounds {
     return round;
   }
 
-  /** Undefined if the round does not succeed. One that only confirms another is not compared on the nodes. */
+  /** Undefined if the round does not succeed. One that only confirms another is not compared on the nodes, and keeps to the test's rate. */
   async perform(): Promise<Events | undefined> {
     const from = this.#held.length;
     const parts = this.#parts;
+    if (this.isAccepted)
+      await pauseFor((1000 * this.#judged.filter(isAnswer).length) / parts.ratePerSecond, parts.signal);
     const unread = await performFinals(this.isAccepted ? { ...parts, compared: undefined } : parts);
     if (this.isAccepted) this.unread = unread;
     return unread > 0 || parts.signal.aborted ? undefined : this.#held.slice(from);
   }
 
-  /** Checkers that do not repeat their answer keep state, or look beyond their operations. Neither of their answers can be trusted. */
+  /**
+   * A checker that does not repeat its answer keeps state, or looks beyond its operations. It is not asked again, so from then on only
+   * a lasting objection of another checker gives a verdict.
+   */
   async judge(round: Events, taken: readonly OperationEvent[] = []): Promise<void> {
     const { check, report } = this.#parts;
-    const start = () => check.withoutModel().map((one) => one.another());
-    if (!isDeepStrictEqual(await askCheckers(start(), [...this.#before, ...this.#judged]), this.answer)) {
+    const checks = check.withoutModel();
+    for (const one of checks.filter((each) => !this.#erratic.has(each))) {
+      const again = await askCheckers([one.another()], [...this.#before, ...this.#judged]);
+      if (!isDeepStrictEqual(again, await askCheckers([one], []))) this.#erratic.add(one);
+    }
+    const next = checks.map((one) => (this.#erratic.has(one) ? one : one.another()));
+    const history = [...this.#before, ...this.#held.map(revisionOf(round, taken))];
+    const answer = await askCheckers(
+      next.filter((one) => !this.#erratic.has(one)),
+      history,
+    );
+    if (this.#erratic.size > 0 && answer.count === 0) {
+      report(this.isAccepted ? 'undecided' : 'unsettled', NOT_REPEATED);
       this.answer = undefined;
-      return report(
-        'unsettled',
-        "the final operations gave other results later, but the checker did not repeat its answer, so it could not judge them; if the system needs that time, raise the workload's convergenceMs",
-      );
+      return;
     }
     this.#keep(round, taken);
-    check.replace(start());
-    this.answer = await askCheckers(check.withoutModel(), [...this.#before, ...this.#judged]);
+    check.replace(next);
+    this.answer = answer;
   }
 
   #keep(round: Events, taken: readonly OperationEvent[]): void {
-    const kept = new Set(round);
-    this.revision = (event) => (kept.has(event) ? withTaken(event, taken) : supersede(event));
+    this.revision = revisionOf(round, taken);
     this.#judged = this.#held.map(this.revision);
   }
+}
+
+/** Makes this round the final one. */
+function revisionOf(round: Events, taken: readonly OperationEvent[]): typeof supersede {
+  const kept = new Set(round);
+  return (event) => (kept.has(event) ? withTaken(event, taken) : supersede(event));
 }
 
 /**
