@@ -20,6 +20,7 @@ export class SeriesRunner {
   readonly signal: AbortSignal;
   readonly #dispose: () => void;
   #mostAtOnce = Infinity;
+  #wasLoaded = false;
   #batch: RunInstance[] = [];
   /** Of the first instances of the batch. */
   #attempts: Promise<Attempt>[] = [];
@@ -86,12 +87,15 @@ export class SeriesRunner {
         // Its exit handlers could remove what the others need.
         await instance.close(isFirst ? undefined : 0);
         this.#batch.pop();
+        if (isFirst && this.#wasLoaded)
+          output.write(`${series.file} is loaded anew for each run, and has failed this time.\n`);
         if (isFirst || signal.aborted) throw error;
         this.#mostAtOnce = this.#batch.length;
         output.write(
           `${series.file} cannot be loaded again while in use, so runs take turns: ${messageOf(error).split('\n')[0]}\n`,
         );
       });
+      this.#wasLoaded = true;
     }
   }
 

@@ -15,6 +15,7 @@ import { testOfSettings } from './test-of-settings.ts';
 const LATE_ERROR_MS = 100;
 
 const [interrupted, failed] = [new AbortController(), new AbortController()];
+const heard = new Set<NodeJS.Signals>();
 let own: RunInstance | undefined;
 /** Apart from the reason of `failed`, whose stack `fetch` replaces. */
 let crash: Error | undefined;
@@ -34,7 +35,7 @@ const calls: Calls = {
     const hooks = { failure: failed.signal, onViolation: (violatedIn: string) => send({ violatedIn }) };
     own = ownInstance({ ...source, test, commandFor }, output, interrupted.signal, hooks);
     // A terminal signals this process too. The command decides what follows.
-    for (const signal of SIGNALS) process.on(signal, () => send({ signal }));
+    for (const signal of SIGNALS) process.on(signal, () => heard.add(signal) && send({ signal }));
     return await own.facts;
   },
   async attempt(request, restrictions) {
@@ -70,9 +71,12 @@ process.on('uncaughtException', (error) => {
 process.stdout.on('error', () => undefined);
 process.on('disconnect', () => process.exit(EXIT.crash));
 process.on('message', (message: ToInstance) => {
-  if (message === 'interrupt')
-    return interrupted.abort(new ChaosError('interrupted', 'the run was interrupted'));
   if (message === 'exit') return void process.stdout.write('', () => process.exit());
+  if (typeof message === 'string') {
+    // The test's own listeners must hear a signal that only the command has got.
+    setImmediate(() => heard.has(message) || process.emit(message, message));
+    return interrupted.abort(new ChaosError('interrupted', 'the run was interrupted'));
+  }
   // A call that can never end, such as a load that awaits nothing, must end the process.
   process.channel?.unref();
   void (calls[message.name] as (...args: readonly unknown[]) => Promise<unknown>)(...message.args)

@@ -168,6 +168,14 @@ it.concurrent.for([
   await until('the node to end', () => !isAlive(pid));
 });
 
+it.concurrent("lets the test's own listener hear a signal that only the command gets", async (context) => {
+  const top = "onTicket = () => console.log('it serves'); process.on('SIGTERM', () => note('cleaned'));";
+  const { process: command, ended } = await start(context, '--time-limit 1h', top);
+  await command.until('a ticket', ({ stdout }) => stdout.includes('it serves'));
+  command.child.kill('SIGTERM');
+  expect((await ended).calls).toBe('load cleaned verdict exit');
+});
+
 function isAlive(pid: number): boolean {
   try {
     return process.kill(pid, 0);

@@ -29,7 +29,7 @@ export interface Calls {
 }
 
 export type ToInstance =
-  'interrupt' | 'exit' | { readonly name: keyof Calls; readonly args: readonly unknown[] };
+  'exit' | NodeJS.Signals | { readonly name: keyof Calls; readonly args: readonly unknown[] };
 type Answer = { readonly result: unknown } | SentError;
 export type FromInstance =
   Answer | { readonly text: string } | { readonly signal: NodeJS.Signals } | { readonly violatedIn: string };
@@ -60,7 +60,7 @@ export function startInstance(series: Series, output: Output, signal: AbortSigna
   });
   // The exit reports a message that cannot be sent.
   const send = (message: ToInstance): void => void child.process.send(message, () => undefined);
-  const interrupt = (): void => send('interrupt');
+  const interrupt = (): void => send((signal.reason as Error).cause as NodeJS.Signals);
   signal.addEventListener('abort', interrupt);
   const call = <Name extends keyof Calls>(name: Name, ...args: Parameters<Calls[Name]>) =>
     new Promise<unknown>((resolve, reject) => {

@@ -8,7 +8,7 @@ const ECHO_MS = 1000;
 
 /** What ends a run ahead of time. */
 export interface Interrupt {
-  /** Aborted by the first signal: the run then stops, undoes every fault and keeps its history. */
+  /** Aborted by the first signal: the run then stops, undoes every fault and keeps its history. Its reason has the signal's name as `cause`. */
   readonly signal: AbortSignal;
   dispose(): void;
 }
@@ -34,7 +34,7 @@ export function listenForInterrupts(
     log(`${name}: repairing all faults and stopping. Repeat to exit immediately.`);
     // After a stall, timers run before the signals that came meanwhile, and immediates after them.
     setTimeout(() => setImmediate(() => (isEcho = false)), ECHO_MS).unref();
-    controller.abort(new ChaosError('interrupted', 'the run was interrupted'));
+    controller.abort(new ChaosError('interrupted', 'the run was interrupted', { cause: name }));
   };
   for (const name of SIGNALS) process.on(name, onSignal);
   return {
