@@ -29,8 +29,8 @@ export class HistoryCheck {
   readonly #ruleChecks: readonly (readonly [name: string, GuardedCheck])[];
   #batch: HistoryEvent[] = [];
   #besideTransactions = 0;
-  /** Set if the test's own checkers may count on final operations. */
-  #expectsFinals = false;
+  /** Set if the test's own checkers may count on final operations, or on the time that the last jobs need. */
+  #needsWholeRun = false;
 
   /** `beside` get the transactions that run beside the workload, and `checkers` and `rules` do not. */
   constructor(
@@ -47,7 +47,8 @@ export class HistoryCheck {
   /** The check of a run. `besides`: the names of the workloads that ran beside its own. */
   static of(workload: Workload, limits: CheckLimits, besides?: readonly string[]): HistoryCheck {
     const check = new HistoryCheck(checkersOf(workload), limits, besideCheckers(besides), workload.rules);
-    check.#expectsFinals = workload.final !== undefined && builtInOptions(workload) === undefined;
+    const isComplete = workload.final === undefined && workload.done === 'acknowledged';
+    check.#needsWholeRun = !isComplete && builtInOptions(workload) === undefined;
     return check;
   }
 
@@ -107,15 +108,13 @@ export class HistoryCheck {
     const { run, end, phases } = this.view;
     const hasFailed =
       end === undefined ? run !== undefined : end.troubleCodes?.includes('run_failed') === true;
-    // Without its final operations, a checker would take everything for lost.
-    const needsProof = this.#expectsFinals && hasFailed && !phases.has('last look');
+    // Such a checker would take for lost what was not read, or was still under way.
+    const needsProof = this.#needsWholeRun && hasFailed && !phases.has('last look');
     const reports: CheckReport[] = [];
     for (const check of this.#checks) {
       try {
         const mayJudge = !needsProof || check.hasModel || check.hasProof();
-        reports.push(
-          mayJudge ? await check.finish() : check.undecided('the final operations did not succeed'),
-        );
+        reports.push(mayJudge ? await check.finish() : check.undecided('the run did not reach its end'));
       } catch (error) {
         this.failures.add(error);
         reports.push(await check.finishFailed());

@@ -29,10 +29,31 @@ function soldTwice(all: readonly CompletedOperation[]): string[] {
   return new Set(sold).size < sold.length ? ['a ticket was sold twice.'] : [];
 }
 
+const soldTwiceSoFar: Checker = {
+  name: 'tickets',
+  start() {
+    const sold: Json[] = [];
+    const isViolated = (): boolean => new Set(sold).size < sold.length;
+    return {
+      observe: ({ f, type, value }) => void (f === 'take' && type === 'ok' && sold.push(value as Json)),
+      isViolated,
+      finish: () =>
+        isViolated()
+          ? { verdict: 'invalid', violations: [{ sentence: 'a ticket was sold twice.' }] }
+          : { verdict: 'valid', violations: [] },
+    };
+  },
+};
+
 /** `isLate` tells whether the first 30 tickets have been sold. A broken system sells the tenth one twice. */
 function tickets(isBroken: boolean, change: (isLate: () => boolean, base: Workload) => Partial<Test>): Test {
   let sold = 0;
-  const workload: Workload = { name: 'tickets', generator: { f: 'take' }, checker: soldTwice };
+  const workload: Workload = {
+    name: 'tickets',
+    generator: { f: 'take' },
+    checker: soldTwice,
+    done: 'acknowledged',
+  };
   const client = clientOf(() => ({ type: 'ok', value: ++sold === 11 && isBroken ? 10 : sold }));
   return { workload, client, nemesis: faultAfter(20), ...change(() => sold > 30, workload) };
 }
@@ -50,7 +71,11 @@ const ENDINGS: Readonly<Record<string, Parameters<typeof tickets>[1]>> = {
     workload: { ...base, generator: () => (isLate() ? oops() : { f: 'take' }) },
   }),
   'a `done` that throws': (isLate, base) => ({
-    workload: { ...base, done: { ask: { f: 'read' }, when: () => !isLate() || oops() } },
+    workload: {
+      ...base,
+      checker: soldTwiceSoFar,
+      done: { ask: { f: 'read' }, when: () => !isLate() || oops() },
+    },
   }),
   'a checker that throws during the run': (isLate, base) => ({
     workload: { ...base, checker: [checkerThat({ observe: () => void (isLate() && oops()) }), soldTwice] },
@@ -101,6 +126,17 @@ describe('a failed run has no verdict', () => {
         generator: () => (isLate() ? oops() : { f: 'take' }),
         final: { f: 'read' },
         checker,
+      },
+    }));
+    await expect(runInMemory(test)).rejects.toThrow(/oops/);
+  });
+
+  it('by a checker that may miss jobs which were still under way', async () => {
+    const test = tickets(false, (isLate) => ({
+      workload: {
+        name: 'mails',
+        generator: () => (isLate() ? oops() : { f: 'take' }),
+        checker: () => ['no mail.'],
       },
     }));
     await expect(runInMemory(test)).rejects.toThrow(/oops/);
