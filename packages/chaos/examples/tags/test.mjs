@@ -1,9 +1,7 @@
 // @ts-check
-import { fileURLToPath } from 'node:url';
-
 import { defineTest, gen } from '@seaworthy/chaos/runner';
 
-const program = fileURLToPath(new URL('store.mjs', import.meta.url));
+const program = `${import.meta.dirname}/store.mjs`;
 
 export default defineTest({
   // How a node is started.
@@ -32,6 +30,7 @@ export default defineTest({
     name: 'tags',
     generator: gen.mix([({ unique }) => ({ f: 'add', value: `tag${unique()}` }), { f: 'read' }], [9, 1]),
     final: { f: 'read' },
+    done: 'acknowledged', // The store does no work in the background.
     checker(operations) {
       const read = operations.findLast(({ final }) => final);
       const found = new Set(Array.isArray(read?.result) ? read.result : []);
@@ -46,4 +45,5 @@ export default defineTest({
   nemesis: ['partition-halves', 'kill'],
   timeLimit: '15s',
   rate: 50,
+  strict: true, // No run is VALID on an assumption.
 });
