@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 
 import { readFaultPlan } from '../runner/run/storing/read-fault-plan.ts';
+import { seriesOfMaelstrom } from './maelstrom-command.ts';
 import { runCli } from './program.ts';
 
 const NODE = fileURLToPath(new URL('../runner/test-file/maelstrom-node.test.support.mjs', import.meta.url));
@@ -20,6 +21,12 @@ async function cli(...args: string[]): Promise<{ code: number; text: string }> {
 }
 
 describe('test', () => {
+  it('is strict with --strict', async () => {
+    const output = { isTerminal: false, columns: 80, write: (): void => undefined };
+    const { test } = await seriesOfMaelstrom([], { workload: 'echo', bin: NODE, strict: true }, output);
+    expect(test?.strict).toBe(true);
+  });
+
   it('takes the flags of Maelstrom, also after an en dash, and its run can be judged again', async () => {
     const flags =
       '-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 2 --rate 50 –-availability total';

@@ -125,7 +125,7 @@ async function testOf(
       Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit, flags.nemesisInterval)),
     ),
     concurrency: parseInt(concurrency) * (concurrency.endsWith('n') ? count : 1),
-    ...definedOf({ name, waive, availability }),
+    ...definedOf({ name, waive, availability, strict: settings.strict }),
   };
 }
 
