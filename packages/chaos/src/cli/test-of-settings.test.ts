@@ -1,8 +1,17 @@
 import { expect, it } from 'vitest';
 
+import type { RunSettings } from './options.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
 it.each(['postgres', 'mariadb'] as const)('%s runs list-append if only a level is named', async (system) => {
   const test = await testOfSettings(undefined, { system, isolation: 'read-committed' });
   expect(test?.workload).toMatchObject({ name: 'list-append', isolation: 'read-committed' });
+});
+
+it('an example is strict with its own faults, and with others only on request', async () => {
+  const isStrict = async (flags: RunSettings): Promise<boolean> =>
+    (await testOfSettings(undefined, { system: 'redis', ...flags }))?.strict === true;
+  expect(await isStrict({})).toBe(true);
+  expect(await isStrict({ nemesis: ['sequence'] })).toBe(false);
+  expect(await isStrict({ nemesis: ['sequence'], strict: true })).toBe(true);
 });

@@ -52,7 +52,12 @@ export async function testOfSettings(
   const { isolation: _level, ...levelless } = base;
   // The test's own level does not apply to a workload that has none.
   const keepsLevel = settings.workload === undefined || isolationWorkloadNames().includes(settings.workload);
-  const test = override(keepsLevel ? base : levelless, settings);
+  // An example declares what its own faults and nodes need. Others may need an assumption.
+  const isChanged = isExample && (settings.nemesis ?? settings.plan ?? compose) !== undefined;
+  const test = override(
+    { ...(keepsLevel ? base : levelless), ...(isChanged && { strict: false }) },
+    settings,
+  );
   if (variant === undefined || settings.name !== undefined) return test;
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
 }
