@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 
 import { messageOf } from '../errors.ts';
 import { EXIT } from '../runner/run/exit-codes.ts';
-import { listenForInterrupts } from '../runner/run/interrupt.ts';
+import { listenForInterrupts, type Interrupt } from '../runner/run/interrupt.ts';
 import type { Output } from '../runner/run/output/progress.ts';
 import { runAndRepeat, type Attempt, type Restrictions } from '../runner/run/repeat-run.ts';
 import type { RunOutcome } from '../runner/run/run-experiment.ts';
@@ -18,7 +18,7 @@ export class SeriesRunner {
   readonly series: Series;
   readonly output: Output;
   readonly signal: AbortSignal;
-  readonly #dispose: () => void;
+  readonly #interrupt: Interrupt;
   #mostAtOnce = Infinity;
   #wasLoaded = false;
   #batch: RunInstance[] = [];
@@ -27,12 +27,11 @@ export class SeriesRunner {
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(series: Series, output: Output) {
-    const interrupt = listenForInterrupts(
+    this.#interrupt = listenForInterrupts(
       (text) => output.write(`\n${text}\n`),
       () => Promise.all(this.#batch.map((instance) => instance.close(LAST_EXIT_MS))),
     );
-    [this.series, this.output, this.signal] = [series, output, interrupt.signal];
-    this.#dispose = () => interrupt.dispose();
+    [this.series, this.output, this.signal] = [series, output, this.#interrupt.signal];
     setMaxListeners(0, this.signal);
   }
 
@@ -45,7 +44,7 @@ export class SeriesRunner {
       if (this.signal.aborted && error === this.signal.reason) return EXIT.unknown;
       throw error;
     } finally {
-      await this.#endBatch().finally(this.#dispose);
+      await this.#endBatch().finally(() => this.#interrupt.dispose());
     }
   }
 

@@ -1,4 +1,5 @@
 import { ChaosError } from '../errors.ts';
+import { SETTINGS } from '../runner/run/setup/settings.ts';
 import { loadTest } from '../runner/test-file/load-test.ts';
 import type { TestDefinition } from '../runner/test-file/test-definition.ts';
 import { toExperiment } from '../runner/test-file/to-experiment.ts';
@@ -52,12 +53,10 @@ export async function testOfSettings(
   const { isolation: _level, ...levelless } = base;
   // The test's own level does not apply to a workload that has none.
   const keepsLevel = settings.workload === undefined || isolationWorkloadNames().includes(settings.workload);
+  const kept = keepsLevel ? base : levelless;
   // An example declares what its own faults and nodes need. Others may need an assumption.
   const isChanged = isExample && (settings.nemesis ?? settings.plan ?? compose) !== undefined;
-  const test = override(
-    { ...(keepsLevel ? base : levelless), ...(isChanged && { strict: false }) },
-    settings,
-  );
+  const test = override({ ...kept, ...(isChanged && { strict: false }) }, settings);
   if (variant === undefined || settings.name !== undefined) return test;
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
 }
@@ -71,15 +70,13 @@ function transactionalExample({ system, workload, isolation, client }: RunSettin
 }
 
 function override(base: Partial<TestDefinition>, settings: RunSettings): TestDefinition {
-  const { name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys } = settings;
-  const { minOperations, diskSize, port, allowOutside, setUpServices, isolation, waive, thorough } = settings;
   const { compose: _compose, ssh: _ssh, env: _env, ...placeless } = base;
   const place = definedOf({
     env: settings.env,
     compose: settings.compose?.map(findPath),
     ssh: sshOf(base, settings),
   });
-  const { clientRoles, faultRoles, clientService = base.clientService } = settings;
+  const { allowOutside, setUpServices, isolation, clientService = base.clientService } = settings;
   // The paths of a program in a service are not those of this computer.
   const command =
     clientService === undefined
@@ -95,12 +92,9 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
     ...(Object.keys(place).length === 0 &&
       definedOf({ compose: base.compose && [base.compose].flat().map(findPath) })),
     ...place,
-    ...definedOf({ client }),
+    ...Object.fromEntries(Object.entries(definedOf(settings)).filter(([name]) => name in SETTINGS)),
+    ...definedOf({ client, allowOutside, setUpServices, isolation, nemesis: nemesisOf(base, settings) }),
     workload,
-    ...definedOf({ name, nodes, timeLimit, interval, overlap, rate, concurrency, seed, keys }),
-    ...definedOf({ port, allowOutside, setUpServices, clientRoles, faultRoles, clientService }),
-    ...definedOf({ minOperations, diskSize, isolation, waive, thorough, nemesis: nemesisOf(base, settings) }),
-    ...definedOf({ strict: settings.strict }),
   };
 }
 
