@@ -319,7 +319,7 @@ it('judges a system that waits for an operator by the milder faults, unless the 
   const { results } = await run(waits);
   expect(results.reasons).toEqual([]);
   expect(results.assumptions).toMatchObject([
-    { code: 'without_outages', message: expect.stringContaining('all nodes killed at once') },
+    { code: 'without_outages', message: expect.stringContaining('all nodes killed at once') as string },
   ]);
   expect((await run(waits, { strict: true })).results.verdict).toBe('unknown');
   const pastOvertime = { isOpenEnded: false, startTimeoutMs: 300_000 };

@@ -35,7 +35,7 @@ const soldTwiceSoFar: Checker = {
     const sold: Json[] = [];
     const isViolated = (): boolean => new Set(sold).size < sold.length;
     return {
-      observe: ({ f, type, value }) => void (f === 'take' && type === 'ok' && sold.push(value as Json)),
+      observe: ({ f, type, value }) => void (f === 'take' && type === 'ok' && sold.push(value)),
       isViolated,
       finish: () =>
         isViolated()

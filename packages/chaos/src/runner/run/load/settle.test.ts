@@ -72,7 +72,7 @@ it.each(['read', 'audit', 'drain'])('waits for the last jobs if the final operat
   const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
   expect(results.reasons).toEqual([]);
   expect(results.assumptions).toMatchObject([
-    { code: 'late_work', message: expect.stringContaining('is not charged') },
+    { code: 'late_work', message: expect.stringContaining('is not charged') as string },
   ]);
   expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
 });
