@@ -148,7 +148,7 @@ describe('a failed run has no verdict', () => {
       all.findLast(({ final }) => final)?.result === 'settled' ? [] : ['lost.'];
     const test = tickets(false, (_, base) => ({
       client: clientOf((__, { f }) => ({ type: 'ok', value: f === 'read' && ++reads > 6 ? 'settled' : 0 })),
-      workload: { ...base, final: { f: 'read' }, checker: [isLost, oops] },
+      workload: { ...base, final: { f: 'read' }, convergenceMs: 1000, checker: [isLost, oops] },
     }));
     await expect(runInMemory(test)).rejects.toThrow(/oops/);
   });
