@@ -123,6 +123,28 @@ it('accepts reads once the replica that lacked a write has caught up', async () 
   expect(await reasonsOf(() => 0, 'read', undefined, {}, { isStale, isCompared: false })).toEqual([]);
 });
 
+it.each([
+  ['more than the first', [1, 3]],
+  ['something after an empty first one', [0, 3]],
+])('joins the results of a drain whose second round gives %s', async (_, sizes) => {
+  const orders: Json[] = [];
+  const { results } = await runInMemory({
+    workload: {
+      name: 'orders',
+      generator: ({ unique }) => ({ f: 'order', value: unique() }),
+      final: { f: 'drain' },
+      checker: allAreCharged,
+    },
+    client: clientOf((__, { f, value = null }) => ({
+      type: 'ok',
+      value: f === 'order' ? orders.push(value) : orders.splice(0, sizes.shift() ?? Infinity),
+    })),
+    ratePerSecond: 20,
+    nemesis: faultAfter(20),
+  });
+  expect(results.reasons).toEqual([]);
+});
+
 it('needs convergenceMs for a drain whose results cannot be joined', async () => {
   const late: Delay = (order) => (order > 30 ? 10_000 : 0);
   const { results } = await runShop(late, 'export');

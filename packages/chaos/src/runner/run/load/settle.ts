@@ -256,7 +256,9 @@ async function repeatWrites(
   await wait(parts, patienceMs);
   const last = await rounds.perform();
   if (second === undefined || last === undefined || resultsOf(last) === resultsOf(first)) return;
-  const counted = chooseRounds(first, second, last);
+  let counted = chooseRounds(first, second, last);
+  // Jobs that ended between the first two rounds may have hidden a drain, which now has nothing left.
+  if (counted === 'none' && (await isDrained(rounds, [...first, ...second, ...last]))) counted = 'joined';
   if (counted === 'first') return;
   await rounds.judge(last, counted === 'joined' ? [...first, ...second].filter(isAnswer) : []);
   if (counted === 'last' && rounds.isAccepted) await confirmWrites(rounds, first, last);
@@ -265,6 +267,12 @@ async function repeatWrites(
       'unsettled',
       "the final operations took data away while the system was still at work; set the workload's convergenceMs",
     );
+}
+
+async function isDrained(rounds: Rounds, earlier: Events): Promise<boolean> {
+  if (!earlier.filter(isAnswer).every(({ value }) => Array.isArray(value ?? []))) return false;
+  const rest = await rounds.perform();
+  return rest?.filter(isAnswer).flatMap(({ value }) => value ?? []).length === 0;
 }
 
 /** The rejected results stand if they alternate with the accepted ones. That they return once may only show that this is a drain. */
@@ -320,6 +328,8 @@ function chooseRounds(...rounds: Events[]): 'first' | 'last' | 'joined' | 'none'
       values.flatMap((value) => value ?? []).map(canonical),
     );
     const remaining = new Set(after);
+    const latest = new Set(answers[2]?.flatMap((value) => value ?? []).map(canonical));
+    if (before.length === 0 && !after.some((element) => latest.has(element))) return 'none';
     if (before.every((element) => remaining.has(element))) return 'last';
     if (after.length < before.length && !before.some((element) => remaining.has(element))) return 'joined';
   }
