@@ -173,10 +173,6 @@ export const HARMLESS: readonly Explained[] = [
     why: 'The successor of a leader that steps down is elected after an election timeout, instead of at once.',
   },
   {
-    id: 'core/raft/state:condition:a44b4240',
-    why: 'It only decides whether a follower waits two heartbeats or an election timeout for a silent leader; leases always wait the timeout.',
-  },
-  {
     id: 'storage-fs/wal/watermark:order:51cf7140',
     why: 'It can lose only an unsynced note of the position, which may lag behind the log at any time.',
   },
