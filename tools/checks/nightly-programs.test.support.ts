@@ -39,7 +39,7 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   'chaos:mutants': { args: '--list --package core --each 1', prints: /^core\/\S+:condition:/m },
   'tools:bench': { args: 'check --short --against .. --only quiet', prints: /one put after another/ },
   // It takes the image's Node.js from the registry. Its load has a fixed size, so a busy machine needs longer.
-  'tools:leaks': { args: '', prints: /^Memory stayed flat/m, kind: 'package', timeoutMs: 570_000 },
+  'tools:leaks': { args: '', prints: /^Memory stayed flat/m, kind: 'package', timeoutMs: 1_470_000 },
   'tools:memory': {
     args: '--only clients --node 24 --tls off --steps native.fan-out',
     prints: /clients got 1 MiB/,
@@ -58,6 +58,8 @@ export function testShortCases(wanted: ShortCase['kind']): void {
   const cases = Object.entries(SHORT_CASES).filter(([, { kind = 'docker' }]) => kind === wanted);
   it.for(cases)(
     'the nightly program %s runs its short case',
+    // Each case has a deadline of its own, whose error has the program's output.
+    { timeout: 1_500_000 },
     async (
       [target, { args, prints, needs = [], exitCodes = [0], timeoutMs = 300_000 }],
       { expect, skip },
