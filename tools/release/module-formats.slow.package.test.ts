@@ -28,5 +28,6 @@ for (const name of PACKAGES)
     await run('npx', ['publint', '--strict', tarball], { cwd: root });
     // A style sheet has no types.
     const styles = ['--exclude-entrypoints', 'page/base.css', 'page/transactions.css', 'live/page.css'];
-    await run('npx', ['attw', tarball, '--profile', 'esm-only', ...styles], { cwd: root });
+    // The profile `esm-only` would skip `moduleResolution: node10`. That `require` finds an ES module is intended.
+    await run('npx', ['attw', tarball, '--ignore-rules', 'cjs-resolves-to-esm', ...styles], { cwd: root });
   });
