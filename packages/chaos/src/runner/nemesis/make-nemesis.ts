@@ -9,7 +9,8 @@ import { reachesMajority } from '../history/effects.ts';
 import { faultsNamed } from './faults/index.ts';
 import { followPlan } from './follow-plan.ts';
 import type { ListedFault } from './interface/define-fault.ts';
-import { parseFaultPlan, toPlay, type FaultPlan } from './interface/fault-plan.ts';
+import { toPlay, type FaultPlan } from './interface/fault-plan.ts';
+import { parseFaultPlan } from './parse-plan.ts';
 import type { Fault } from './interface/fault.ts';
 import type { Nemesis, RunParameters } from './interface/nemesis.ts';
 import { peersOf, targetsOf } from './interface/nodes.ts';
@@ -80,7 +81,10 @@ export function makeNemesis(
   const { except, overlap, ...given } = parseDefinition('nemesis', schema, options);
   const selection = selectFaults(options.faults, except, traits);
   const { faults, named, groups } = selection;
-  if (options.plan !== undefined) return replay(parseFaultPlan('nemesis.plan', options.plan), faults);
+  if (options.plan !== undefined) {
+    const ownKinds = (options.faults ?? []).flatMap((fault) => (typeof fault === 'string' ? [] : fault.name));
+    return replay(parseFaultPlan('nemesis.plan', options.plan, ownKinds), faults);
+  }
   const listsFaults = options.faults !== undefined;
   const faultsIn = (environment: Environment, run?: RunParameters): readonly Fault[] =>
     listsFaults ? faults : suitedTo(environment, faults, run?.application);

@@ -1,7 +1,5 @@
 import { z } from 'zod';
 
-import { parseDefinition } from '../../../util/parse-definition.ts';
-
 /** A fault of any kind that is going to be injected; times are milliseconds since the start. */
 export interface ScheduledFault {
   readonly id: string;
@@ -68,13 +66,14 @@ const faultSchema = z
     id: z.string().min(1),
     startMs: z.number().nonnegative(),
     stopMs: z.number(),
-    action: z.looseObject({ kind: z.string() }),
+    action: z.looseObject({ kind: z.string().min(1) }),
     goal: z.string().optional(),
     isOptional: z.boolean().optional(),
   })
   .refine(({ startMs, stopMs }) => stopMs > startMs, 'expected stopMs after startMs');
 
-const schema = z.strictObject({
+/** What all plans have in common. `parseFaultPlan` adds the fields of each kind of fault. */
+export const faultPlanSchema = z.strictObject({
   seed: z.number(),
   nodes: z.array(z.string()).min(1),
   timeLimitSeconds: z.number().positive(),
@@ -84,8 +83,3 @@ const schema = z.strictObject({
     .refine((faults) => new Set(faults.map(({ id }) => id)).size === faults.length, 'expected each id once'),
   leftOut: z.array(z.object({ kind: z.string(), reason: z.string() })).default([]),
 });
-
-/** Validates a stored or edited plan. Throws `bad_arguments`, with `source` in the message. */
-export function parseFaultPlan(source: string, given: unknown): FaultPlan {
-  return parseDefinition(source, schema, given);
-}

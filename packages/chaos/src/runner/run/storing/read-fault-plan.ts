@@ -2,7 +2,8 @@ import { stat } from 'node:fs/promises';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { readTextFile } from '../../../util/read-text-file.ts';
-import { parseFaultPlan, type FaultPlan } from '../../nemesis/interface/fault-plan.ts';
+import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
+import { parseFaultPlan } from '../../nemesis/parse-plan.ts';
 import { RunFolder } from './run-folder.ts';
 
 /** Reads a plan from its file, or from the folder of a run. Throws `unreadable_file` or `bad_arguments`. */

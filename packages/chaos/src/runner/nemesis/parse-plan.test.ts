@@ -1,0 +1,71 @@
+import { SeededRandom } from '@seaworthy/core';
+import { describe, expect, it } from 'vitest';
+
+import { actionSchemaOf } from './faults/action-schemas.ts';
+import { FAULTS } from './faults/index.ts';
+import { partition } from './faults/network/partition-links.ts';
+import type { Fault } from './interface/fault.ts';
+import { parseFaultPlan } from './parse-plan.ts';
+
+const NODES = ['n1', 'n2', 'n3'];
+const TARGET = { prefer: 'leader', draw: 0.4, node: 'n1' } as const;
+
+function planWith(action: unknown) {
+  const faults = [{ id: 'f1', startMs: 0, stopMs: 1, action }];
+  return { seed: 1, nodes: NODES, timeLimitSeconds: 10, faults, leftOut: [] };
+}
+
+function actionOf(fault: Fault, seed: number): object {
+  const context = {
+    random: new SeededRandom(seed),
+    nodes: NODES,
+    electionTimeoutMs: 500,
+    target: () => TARGET,
+  };
+  return JSON.parse(JSON.stringify(fault.plan(context))) as object;
+}
+
+/** For each value in `value`, its path and a copy of `value` that has a wrong value there. */
+function spoil(value: unknown, path: string): (readonly [path: string, spoilt: unknown])[] {
+  if (typeof value !== 'object' || value === null) return [[path, typeof value === 'string' ? 7 : 'n/a']];
+  return Object.entries(value).flatMap(([key, part]) =>
+    spoil(part, `${path}.${key}`).map(
+      ([where, spoilt]) => [where, Object.assign(structuredClone(value), { [key]: spoilt })] as const,
+    ),
+  );
+}
+
+describe('parseFaultPlan', () => {
+  for (const fault of [...FAULTS.map((listing) => listing.fault), partition()])
+    it(`accepts what ${fault.name} plans, and refuses a wrong value in each field`, () => {
+      const kind = fault.name;
+      expect(actionSchemaOf(kind)).toBeDefined();
+      for (let seed = 1; seed <= 10; seed++) {
+        const plan = planWith({ ...actionOf(fault, seed), kind });
+        expect(parseFaultPlan('plan', plan, [])).toEqual(plan);
+      }
+      for (const [path, action] of spoil(actionOf(fault, 1), 'plan.faults.0.action'))
+        expect(() => parseFaultPlan('plan', planWith({ ...(action as object), kind }))).toThrow(`${path}: `);
+    });
+
+  it.each([-0.1, 1, null, 'n/a'])('refuses the draw %s, also in the target of an unknown fault', (draw) => {
+    for (const kind of ['kill', 'mine'])
+      expect(() => parseFaultPlan('plan', planWith({ kind, target: { ...TARGET, draw } }))).toThrow(
+        expect.objectContaining({
+          code: 'bad_arguments',
+          message: expect.stringContaining('target.draw: ') as unknown,
+        }),
+      );
+  });
+
+  it('refuses a missing field unless the test brings a fault of that name', () => {
+    const plan = planWith({ kind: 'kill' });
+    expect(() => parseFaultPlan('plan', plan, [])).toThrow('plan.faults.0.action.target: ');
+    expect(parseFaultPlan('plan', plan, ['kill'])).toEqual(plan);
+  });
+
+  it("leaves the fields of a user's fault alone", () => {
+    const plan = planWith({ kind: 'sequence-of-mine', target: 'the database', draw: 'n/a' });
+    expect(parseFaultPlan('plan', plan, [])).toEqual(plan);
+  });
+});
