@@ -3,6 +3,8 @@ import { explain } from './explain/explain.ts';
 import type { History } from './history/history.ts';
 import { partitionBy } from './model.ts';
 import type { Model, Partition } from './model.ts';
+import { findMutation } from './mutation/find-mutation.ts';
+import { reportWithWarning } from './mutation/report-with-warning.ts';
 import { isOptional } from './operation.ts';
 import type { Operation } from './operation.ts';
 import { settle, validateOperations } from './options.ts';
@@ -105,10 +107,19 @@ function* report<S, I, O>(
   settings: Settings<I, O>,
 ): Generator<void, PartitionResult<I, O>[]> {
   const deadline = settings.now() + settings.explainTimeLimit;
+  // Half of the time is kept for the explanations themselves.
+  const watchDeadline = Number.isFinite(deadline) ? deadline - settings.explainTimeLimit / 2 : deadline;
   const results: PartitionResult<I, O>[] = [];
   for (const [i, partition] of partitions.entries()) {
     const outcome = outcomes[i]!;
-    results.push(reportOne(model, partition, outcome, settings, deadline));
+    const warning =
+      outcome.verdict === 'invalid'
+        ? yield* findMutation(model, partition.operations, settings, watchDeadline)
+        : undefined;
+    const describe = () => reportOne(model, partition, outcome, settings, deadline);
+    results.push(
+      warning === undefined ? describe() : reportWithWarning(warning, partition, outcome, settings, describe),
+    );
     if (outcome.verdict !== 'valid') yield;
   }
   return results;

@@ -20,7 +20,10 @@ export interface CheckOptions<I = unknown, O = unknown> {
   readonly fastPaths?: boolean;
   /** Whether to explain invalid partitions. Default: true. */
   readonly explain?: boolean;
-  /** Milliseconds for all explanations together, on top of the time limit. Default: 5,000. */
+  /**
+   * Milliseconds for all explanations together, on top of the time limit. Up to half of them go into looking for a
+   * `step` that changes its state. Default: 5,000.
+   */
   readonly explainTimeLimit?: number;
   /** Operations that certainly did not happen. They have no say in the verdict; explanations mention them. */
   readonly failed?: readonly Operation<I, O>[];

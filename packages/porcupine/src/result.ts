@@ -41,6 +41,8 @@ export interface PartitionResult<I, O> {
   readonly longestPartial?: PartialLinearization;
   /** With the verdict `invalid`, unless it was not asked for. */
   readonly explanation?: Explanation;
+  /** With the verdict `invalid`, if the model's `step` was seen to change its state. The verdict may be false then. */
+  readonly warning?: string;
 }
 
 /** How far a check is. */

@@ -52,13 +52,15 @@ export function inferOutcomes<S, I, O>(
     memoryLimit: options.memoryLimit ?? 512 * 1024 * 1024,
   };
   const inferences = new Map<number, Inference>();
+  // Nothing follows from the answers of a model that changes its states.
+  const isReliable = partitions.every(({ warning }) => warning === undefined);
   for (const partition of partitions) {
     const asked = partition.operations.filter(
       (operation) => isOptional(operation) && mayAct(model, operation),
     );
     if (asked.length === 0) continue;
     for (const { id } of asked) inferences.set(id, 'undetermined');
-    const ordered = findOrder(model, partition, limits);
+    const ordered = isReliable ? findOrder(model, partition, limits) : undefined;
     if (ordered !== undefined) new Inquiry(model, ordered, limits).conclude(inferences);
   }
   return inferences;

@@ -86,6 +86,8 @@ export interface PartitionData {
   /** The order that is shown, and after it, for an invalid partition, those that work if one outcome were unknown. */
   readonly orders: readonly OrderData[];
   readonly violation: ViolationData | null;
+  /** Set if the model was seen to change its states. */
+  readonly warning?: string;
 }
 
 /** An order of operations of one partition. */

@@ -29,14 +29,18 @@ export class OrderEncoder<S, I, O> {
     this.#limits = limits;
   }
 
-  encode(partition: PartitionResult<I, O>, number: number): PartitionData {
-    const { key, verdict, reason, explanation } = partition;
+  /** @param canReplay whether the model goes through the same states when it is given an order again. */
+  encode(partition: PartitionResult<I, O>, number: number, canReplay: boolean): PartitionData {
+    const { key, verdict, reason, explanation, warning } = partition;
     return {
       key: key === null ? null : clip(String(key)),
       verdict,
       reason: reason ?? null,
       method: partition.method ?? null,
-      orders: [...this.#mainOrder(partition, number), ...this.#alternatives(partition, number)],
+      orders: canReplay
+        ? [...this.#mainOrder(partition, number), ...this.#alternatives(partition, number)]
+        : [],
+      ...(warning === undefined ? {} : { warning }),
       violation: explanation === undefined ? null : this.#violation(partition, number),
     };
   }

@@ -65,7 +65,8 @@ export function encodePicture<S, I, O>(
   const failed = isHistory(source) ? source.failed : [];
   const drawn = collect(result, model, failed);
   const encoder = new OrderEncoder(model, numberOperations(drawn), limits);
-  const partitions = result.partitions.map((partition, i) => encoder.encode(partition, i));
+  const canReplay = result.partitions.every(({ warning }) => warning === undefined);
+  const partitions = result.partitions.map((partition, i) => encoder.encode(partition, i, canReplay));
   const inferences =
     options.inferences ??
     inferOutcomes(result, model, { timeLimit: Math.max(0, limits.deadline - now()), memoryLimit });

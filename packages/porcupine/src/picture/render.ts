@@ -23,9 +23,7 @@ export function renderPicture<S, I, O>(
   options: PictureOptions<S, I, O>,
 ): string {
   const data = encodePicture(source, result, options);
-  const sentences = data.partitions.flatMap(({ violation }) =>
-    violation === null ? [] : [violation.sentence],
-  );
+  const sentences = data.partitions.flatMap(({ violation, warning }) => violation?.sentence ?? warning ?? []);
   return renderPage(data, sentences);
 }
 

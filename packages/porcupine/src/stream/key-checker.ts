@@ -1,8 +1,11 @@
 import type { Explanation } from '../explain/explanation.ts';
 import type { Model, PartitionKey } from '../model.ts';
+import { findMutation } from '../mutation/find-mutation.ts';
 import type { Operation } from '../operation.ts';
+import { settle } from '../options.ts';
 import type { CheckOptions } from '../options.ts';
 import type { UnknownReason, Verdict } from '../result.ts';
+import { finish } from '../work.ts';
 import { Frontier } from './frontier.ts';
 import type { FrontierMemory, Pending } from './frontier.ts';
 import { recheck } from './recheck.ts';
@@ -26,6 +29,8 @@ export interface StreamPartition {
   readonly explanation?: Explanation;
   /** With the explanation: the state, in words, that it begins in; all before it is dropped. */
   readonly startingFrom?: string;
+  /** With the verdict `invalid`, if the model's `step` was seen to change its state. The verdict may be false then. */
+  readonly warning?: string;
 }
 
 export interface KeySettings {
@@ -202,17 +207,28 @@ export class KeyChecker<S, I, O> {
     // It is impossible from wherever it began: one beginning will do.
     const anchor = { ...this.#older, configs: this.#older.configs.slice(0, 1) };
     const { memoryLimit } = this.#settings;
-    const { explanation } = recheck(this.#model, this.key, anchor, this.#since, { memoryLimit });
+    const found = recheck(this.#model, this.key, anchor, this.#since, { memoryLimit });
+    const { explanation } = found;
+    // A step that has changed the anchor's state can make the second check disagree with the first.
+    const warning = found.verdict === 'invalid' ? found.warning : this.#findMutation();
     this.#conclude({
       key: this.key,
       verdict: 'invalid',
       operations: this.#operations,
       ...(explanation === undefined ? {} : this.#explained(explanation)),
+      ...(warning === undefined ? {} : { warning }),
     });
   }
 
+  #findMutation(): string | undefined {
+    const settings = settle<I, O>({ memoryLimit: this.#settings.memoryLimit }, this.#since.length);
+    return finish(
+      findMutation(this.#model, this.#since, settings, settings.now() + settings.explainTimeLimit),
+    );
+  }
+
   #search(options: CheckOptions<I, O>): void {
-    const { verdict, reason, explanation } = recheck(
+    const { verdict, reason, explanation, warning } = recheck(
       this.#model,
       this.key,
       this.#older,
@@ -224,6 +240,7 @@ export class KeyChecker<S, I, O> {
       verdict,
       operations: this.#operations,
       ...(reason === undefined ? {} : { reason }),
+      ...(warning === undefined ? {} : { warning }),
       ...(explanation === undefined ? {} : this.#explained(explanation)),
     });
   }

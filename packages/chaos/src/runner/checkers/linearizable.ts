@@ -177,15 +177,17 @@ class LinearizabilityCheck implements Check {
   }
 
   /** The streaming checker remembers few operations, so a search explains better if the window has all of the key. */
-  #explain({ key, operations, explanation, startingFrom }: StreamPartition): CheckerViolation {
+  #explain({ key, operations, explanation, startingFrom, warning }: StreamPartition): CheckerViolation {
     const events = this.#window.slice(0, this.#taken).filter((event) => event.key === key);
     const isWhole = events.filter(({ type }) => type === 'invoke').length === operations;
     if (isWhole && events[0]?.type === 'invoke') {
       const [searched] = this.#search(events, 1000).violations;
       if (searched !== undefined) return searched;
     }
-    if (explanation === undefined)
-      return { sentence: `the operations${key === null ? '' : ` on key ${key}`} cannot be ordered.` };
+    if (explanation === undefined) {
+      const doubt = warning === undefined ? '' : `, but ${warning}`;
+      return { sentence: `the operations${key === null ? '' : ` on key ${key}`} cannot be ordered${doubt}.` };
+    }
     const sentence = `${explanation.sentence} (earlier operations, no longer in memory, had left ${startingFrom ?? 'the initial state'})`;
     return toViolation(key, { ...explanation, sentence });
   }

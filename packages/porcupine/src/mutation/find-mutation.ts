@@ -1,0 +1,110 @@
+// The search returns to states that it has seen. A `step` that changes them makes it miss orders, and so a correct
+// history can be called invalid. After a failed check, this file repeats the steps and watches their states.
+//
+// The result is a warning and never another verdict: the history may be invalid all the same, and only the model's
+// author knows whether the change matters.
+import { describeOperation } from '../explain/describe.ts';
+import { ILLEGAL } from '../model.ts';
+import type { Model } from '../model.ts';
+import { builtInModels } from '../models/built-in.ts';
+import type { Operation } from '../operation.ts';
+import type { Settings } from '../options.ts';
+import { MemoryBudget } from '../search/memory.ts';
+import { problemOf } from '../search/problem.ts';
+import { Search } from '../search/search.ts';
+import { isObject } from './copy-state.ts';
+import { findSharedObjects, writesToShared } from './shared-start.ts';
+import { StepWatch } from './step-watch.ts';
+
+/** Steps of the search between two looks at the time. They are few, because each copies a state. */
+const TURN = 16;
+
+type Culprit<I, O> = StepWatch<unknown, I, O>['culprit'];
+
+/** Yields `undefined` while it has found nothing, so that its caller can end it at any time. */
+type Probe<I, O> = Generator<Culprit<I, O>, void>;
+
+/**
+ * A warning if the model's `step` is seen to change a state that it is given, and `undefined` otherwise.
+ *
+ * @param deadline in the terms of `settings.now`.
+ */
+export function* findMutation<S, I, O>(
+  model: Model<S, I, O>,
+  operations: readonly Operation<I, O>[],
+  { now, signal, memoryLimit }: Settings<I, O>,
+  deadline: number,
+): Generator<void, string | undefined> {
+  if ([...builtInModels.values()].some((builtIn) => builtIn.step === model.step)) return undefined;
+  // The two short probes come first, as the search may use up the time.
+  const probes = [
+    stepInOrder(model, operations),
+    stepFromSharedStart(model, operations),
+    searchAgain(model, operations, memoryLimit),
+  ];
+  for (const probe of probes) {
+    try {
+      for (const culprit of probe) {
+        if (culprit !== undefined) return warnOf(model, culprit);
+        if (now() >= deadline || signal?.aborted === true) return undefined;
+        yield;
+      }
+    } catch {
+      // A probe may ask the model what the check did not, and a state may resist being copied. Neither shows a
+      // change, and neither may cost the user the verdict.
+    }
+  }
+  return undefined;
+}
+
+function warnOf<S, I, O>(model: Model<S, I, O>, culprit: NonNullable<Culprit<I, O>>): string {
+  return (
+    `the step of model ${model.name} changed the state that it was given (on ${describeOperation(model, culprit)}), ` +
+    'so this violation may be false. Make step return a new state instead of mutating the old one, and check again'
+  );
+}
+
+function* stepInOrder<S, I, O>(model: Model<S, I, O>, operations: readonly Operation<I, O>[]): Probe<I, O> {
+  const watch = new StepWatch(model);
+  let state = watch.init();
+  for (const { input, output } of operations) {
+    const after = watch.step(state, input, output);
+    if (after !== ILLEGAL) state = after;
+    yield watch.culprit;
+  }
+}
+
+function* stepFromSharedStart<S, I, O>(
+  model: Model<S, I, O>,
+  operations: readonly Operation<I, O>[],
+): Probe<I, O> {
+  const shared = findSharedObjects(model);
+  if (shared.size === 0) return;
+  for (const operation of operations) yield writesToShared(model, shared, operation) ? operation : undefined;
+}
+
+function* searchAgain<S, I, O>(
+  model: Model<S, I, O>,
+  operations: readonly Operation<I, O>[],
+  memoryLimit: number,
+): Probe<I, O> {
+  // These are the signs of primitive states, which no step can change.
+  if (model.equal === undefined && !isObject(model.init())) return;
+  const watch = new StepWatch(model);
+  const watched: Model<S, I, O> = {
+    name: model.name,
+    init: () => watch.init(),
+    step: (state, input, output) => watch.step(state, input, output),
+    ...(model.equal === undefined ? {} : { equal: model.equal.bind(model) }),
+    ...(model.hash === undefined ? {} : { hash: model.hash.bind(model) }),
+    ...(model.hints === undefined ? {} : { hints: model.hints }),
+  };
+  // The twins of the states take as much memory again.
+  const search = new Search(problemOf(watched, operations), new MemoryBudget(memoryLimit / 2));
+  try {
+    while (search.run(TURN) === 'paused') yield watch.culprit;
+    yield watch.culprit;
+  } finally {
+    search.release();
+  }
+}
