@@ -66,6 +66,7 @@ export const LAYERS = {
     'client.ts',
     'admin',
     'keys/keyspace.ts',
+    'intercept',
     'typed',
     'recipes',
     ['keys', 'connection', 'backup'],

@@ -17,6 +17,7 @@ export const STORE_PAGES: readonly string[] = [
   'guides/leases-and-locks.md',
   'guides/coordination.md',
   'guides/embed-the-server.md',
+  'guides/interceptors.md',
   'guides/test-an-application.md',
   'reference/client.md',
 ];

@@ -21,6 +21,7 @@ import { SessionManager } from './connection/session-manager.ts';
 import { WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
 import { isSeaworthyError, SeaworthyError } from './errors.ts';
+import { interceptClient } from './intercept/intercept-methods.ts';
 import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
 import { Keyspace } from './keys/keyspace.ts';
@@ -347,6 +348,7 @@ export class Client extends Keyspace {
           const open = this.#open;
           return new WatchCall({ open, timeoutMs: Infinity, signal, request, channel, since, onPage });
         }),
+      interception: interceptClient(this, this.#settings, this.#end.signal),
       timeoutMs,
       extensions,
       isTransferring: () => this.#channels.some((channel) => channel.isTransferring),

@@ -34,6 +34,7 @@ export {
   type ValueIssue,
 } from './errors.ts';
 export type { ClientEvents, ClientListener } from './connection/events.ts';
+export type { ClientCall, ClientInterceptor } from './system/interceptor.ts';
 export type { TransactionPlan } from './keys/backend.ts';
 export type { Draft, DraftItem, DraftListOptions } from './keys/draft.ts';
 export type { KeyValue } from './keys/key-value.ts';

@@ -1,6 +1,7 @@
 import { platform } from '#platform';
 
 import { invalidArgument, SeaworthyError } from './errors.ts';
+import { checkInterceptors, type ClientInterceptor } from './system/interceptor.ts';
 import type { Backoff } from './system/backoff.ts';
 import { systemClock } from './system/clock.ts';
 import { isClusterUrl, parseClusterUrl, type ClusterUrl } from './system/cluster-url.ts';
@@ -54,6 +55,8 @@ export interface ClientOptions extends Credentials {
    * `@opentelemetry/api`. Default: nothing is recorded.
    */
   readonly tracer?: ClientTracer | undefined;
+  /** Functions that wrap each call, once for all its retries. The first is the outermost. Default: none. */
+  readonly interceptors?: readonly ClientInterceptor[] | undefined;
   /** Closes the client when aborted. */
   readonly signal?: AbortSignal | undefined;
   /** Default: the computer's clock. */
@@ -108,6 +111,7 @@ export interface Settings {
   readonly maxPending: number;
   readonly backoff: Backoff;
   readonly tracer: ClientTracer | undefined;
+  readonly interceptors: readonly ClientInterceptor[];
   readonly ports: ClientPorts;
 }
 
@@ -133,6 +137,7 @@ const CLIENT_OPTIONS = Object.keys({
   maxPending: true,
   backoff: true,
   tracer: true,
+  interceptors: true,
   signal: true,
   clock: true,
   random: true,
@@ -204,6 +209,7 @@ export function resolveOptions(options: ClientOptions): Settings {
     maxPending,
     backoff: { initialMs, maxMs },
     tracer: options.tracer,
+    interceptors: checkInterceptors(options.interceptors),
     ports: {
       clock: options.clock ?? systemClock,
       random: options.random ?? systemRandom,

@@ -38,6 +38,7 @@ export type { OpenStorage } from '@seaworthy/replica/internal';
 export type { Warning } from '@seaworthy/replica/internal';
 export type { KvNode } from './service/kv-node.ts';
 export { KvService } from './service/kv-service.ts';
+export type { ServerCall, ServerInterceptor, ServerOperation } from './service/intercept/interceptor.ts';
 export type { Caller } from './service/auth/caller.ts';
 export type { RequestContext } from './service/request-context.ts';
 export type { Authorise, KvServiceOptions } from './service/service-options.ts';

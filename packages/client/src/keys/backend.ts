@@ -1,3 +1,4 @@
+import type { Interception } from './interception.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
 import type { ClientClock, ClientRandom } from '../system/ports.ts';
 import {
@@ -35,6 +36,8 @@ export interface Backend {
     onPage: (answer: Answer) => void,
     options: Pick<CallOptions, 'signal'>,
   ) => WatchHandle;
+  /** Absent if the client has no interceptors. */
+  readonly interception?: Interception | undefined;
   readonly timeoutMs: number;
   /** How often `timeoutMs` starts again if it expires while the client is transferring. */
   readonly extensions: number;

@@ -1,7 +1,7 @@
 import { forCaller, invalidArgument, SeaworthyError } from '../errors.ts';
 import { warnOfIgnored, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { binaryString, compareBytes } from '../util/byte-strings.ts';
-import { encodeTransaction, MAX_ACTIONS, toRange, toTransaction } from '../wire/index.ts';
+import { MAX_ACTIONS, toRange, toTransaction } from '../wire/index.ts';
 import type { Action, Comparison, Condition, Encoding, KeyRange, Transaction } from '../wire/index.ts';
 import type { Backend, TransactionPlan } from './backend.ts';
 import { valueBytes, type Bytes } from './bytes.ts';
@@ -302,8 +302,7 @@ export class Draft {
     // The store was empty, and revision 0 in a request would mean the current state.
     if (this.#revision === 0) return { items: [], next: null };
     const get: Action = { do: 'get', ...read, revision: this.#revision ?? 0 };
-    const body = encodeTransaction({ if: [], then: [get], else: [] });
-    const answer = await this.#deadline.request((options) => this.#backend.query(body, options));
+    const answer = await this.#deadline.send('transaction.read', { if: [], then: [get], else: [] });
     this.#revision ??= answer.revision;
     return onlyOutcome(answer, 'get', this.#encoding.scope.length, this.#revision);
   }

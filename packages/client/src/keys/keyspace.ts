@@ -1,3 +1,5 @@
+import { keysOrNone, startOfRange } from '../intercept/call-keys.ts';
+import { MethodInterceptor } from '../intercept/intercept-methods.ts';
 import type { CallOptions, GetOptions } from '../options.ts';
 import { Election, type ElectionOptions } from '../recipes/election.ts';
 import { Mirror, type MirrorOptions } from '../recipes/mirror.ts';
@@ -106,7 +108,8 @@ export abstract class Keyspace {
 
   /** Changes as they happen, of a key or a range. */
   watch(options: WatchOptions = {}): Watch {
-    return new Watch(this.#backend(), this.#encoding, options);
+    const backend = this.#backend();
+    return new Watch(backend, this.#encoding, options, undefined, backend.interception);
   }
 
   /** Reads a range into memory and keeps it up to date, until the mirror or the client is closed. */
@@ -256,7 +259,14 @@ export abstract class Keyspace {
 
   #typed<Input, Output>(codec: JsonCodec<Input, Output>): TypedScope<Input, Output> {
     return new TypedScope(this, codec, {
-      mirror: (options, prepare) => Mirror.open(this.#backend(), this.#encoding, options, prepare),
+      mirror: (options, prepare) => {
+        const { interception } = this.#backend();
+        const open = (): Promise<Mirror> => Mirror.open(this.#backend(), this.#encoding, options, prepare);
+        return (
+          interception?.run('mirror', keysOrNone(startOfRange, options, this.#encoding), options, open) ??
+          open()
+        );
+      },
       scope: (prefix) => this.scope(prefix).#typed(codec),
     });
   }
@@ -280,6 +290,9 @@ class Scope extends Keyspace {
     this.#parent = parent;
     this.#toParent = encodingOf(encodingOf(new Uint8Array(0)).key(prefix)).key;
     this.#prefixBytes = this.#toParent('').length;
+    const { interception } = backend();
+    if (interception !== undefined)
+      new MethodInterceptor(interception, encodingOf(encoding.key(prefix))).keyspace(this);
   }
 
   override async get(key: Bytes, options?: GetOptions): Promise<ReadValue | null> {

@@ -1,7 +1,7 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { CallOptions } from '../options.ts';
 import { sleepUnlessAborted } from '../system/timeouts.ts';
-import { encodeTransaction, isReadOnly, type Encoding, type Transaction } from '../wire/index.ts';
+import type { Encoding, Transaction } from '../wire/index.ts';
 import type { Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { ConflictQueue, type Ticket } from './conflict-queue.ts';
@@ -41,16 +41,14 @@ export async function transactOptimistically<Result>(
     if (transaction === null) return result;
     // A newcomer's commit would make the first of the queue conflict, again and again.
     if (ticket === undefined && queue.hasAny(draft.contested)) return CONFLICT;
-    const isCommitted = await commit(backend, transaction, draft.hasChecks, deadline).catch(
-      (error: unknown) => {
-        if (!isSeaworthyError(error)) throw error;
-        // The next attempt chooses another id for `ttlMs`.
-        if (error.code === 'lease_exists') return false;
-        if (error.code !== 'lease_not_found' || !draft.hasKeptLeases) throw error;
-        // A lease from before a restore takes no put, but its keys may keep it. Old servers lack that form of a put.
-        return commit(backend, draft.toCommit(true) as Transaction, draft.hasChecks, deadline);
-      },
-    );
+    const isCommitted = await commit(transaction, draft.hasChecks, deadline).catch((error: unknown) => {
+      if (!isSeaworthyError(error)) throw error;
+      // The next attempt chooses another id for `ttlMs`.
+      if (error.code === 'lease_exists') return false;
+      if (error.code !== 'lease_not_found' || !draft.hasKeptLeases) throw error;
+      // A lease from before a restore takes no put, but its keys may keep it. Old servers lack that form of a put.
+      return commit(draft.toCommit(true) as Transaction, draft.hasChecks, deadline);
+    });
     if (!isCommitted) return CONFLICT;
     await Promise.all(
       draft.replacedLeases.map((lease) => revokeIfEmpty(backend, lease, draft.writtenKeys, rest)),
@@ -91,13 +89,11 @@ function longestPauseMs(attemptMs: number, { conflicts, leftMs }: TransactionDea
 
 /** Returns false if something that was read has changed. */
 async function commit(
-  backend: Backend,
   transaction: Transaction,
   hasChecks: boolean,
   deadline: TransactionDeadline,
 ): Promise<boolean> {
-  const send = isReadOnly(transaction) ? backend.query : backend.transact;
-  const answer = await deadline.request((options) => send(encodeTransaction(transaction), options));
+  const answer = await deadline.send('transaction.commit', transaction);
   if (answer.succeeded && hasChecks && !onlyOutcome(answer, 'choose').succeeded)
     throw new SeaworthyError(
       'condition_failed',

@@ -2,7 +2,9 @@ import { formatMs, SeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
 import { callAborted } from '../system/timeouts.ts';
 import { onAbort } from '../util/abort.ts';
+import { encodeTransaction, isReadOnly, type Answer, type Transaction } from '../wire/index.ts';
 import type { Backend } from './backend.ts';
+import { keysOfTransaction } from './interception.ts';
 
 /**
  * The time limit and the signal that all steps of one transaction function share. The caller's `timeoutMs` bounds the
@@ -43,8 +45,15 @@ export class TransactionDeadline {
     return leftMs;
   }
 
-  /** Sends a request within the time limit. */
-  async request<Result>(send: (options: CallOptions) => Promise<Result>): Promise<Result> {
+  /** Sends a step within the time limit. Interceptors see it under `name`, because only the steps have keys. */
+  send(name: string, step: Transaction): Promise<Answer> {
+    const { interception, query, transact } = this.#backend;
+    const send = isReadOnly(step) ? query : transact;
+    const request = (): Promise<Answer> => this.#request((options) => send(encodeTransaction(step), options));
+    return interception?.run(name, keysOfTransaction(step), { signal: this.signal }, request) ?? request();
+  }
+
+  async #request(send: (options: CallOptions) => Promise<Answer>): Promise<Answer> {
     const timeoutMs = this.#boundsFunction ? this.check() : this.#attemptMs;
     const request = send({ timeoutMs, signal: this.signal });
     this.#requests.add(request);

@@ -1,4 +1,5 @@
 import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
+import type { Interception } from './interception.ts';
 import type { CallOptions } from '../options.ts';
 import { sleepUnlessAborted } from '../system/timeouts.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
@@ -108,7 +109,13 @@ export class Watch implements AsyncIterable<KeyEvent> {
   readonly #progressMs: number | undefined;
 
   /** @internal With `progressMs`, `revisions` also yields empty groups, which report progress that often. */
-  constructor(backend: Backend, encoding: Encoding<Bytes>, options: WatchOptions, progressMs?: number) {
+  constructor(
+    backend: Backend,
+    encoding: Encoding<Bytes>,
+    options: WatchOptions,
+    progressMs?: number,
+    interception?: Interception,
+  ) {
     checkWatch(options);
     this.#progressMs = progressMs;
     this.#backend = backend;
@@ -121,7 +128,13 @@ export class Watch implements AsyncIterable<KeyEvent> {
         : { key: encoding.key(options.key), end: null };
     const { since = 0 } = options;
     // A server would take 0 for the moment at which the request arrives, which is later than `ready`.
-    this.#begun = since === 0 ? this.#findNow() : Promise.resolve(since);
+    const begin = (): Promise<number> => (since === 0 ? this.#findNow() : Promise.resolve(since));
+    this.#begun =
+      interception?.run('watch', [this.#range.key], options, begin).catch((error: unknown) => {
+        // A watch that is aborted before it has begun delivers nothing.
+        if (this.#isAborted) return 0;
+        throw error;
+      }) ?? begin();
     this.#synced = new Promise((resolve, reject) => {
       this.#onSynced = resolve;
       this.#begun.then(() => options.initial === true || resolve(), reject);

@@ -50,6 +50,8 @@ export const ERROR_CODES = [
   'root_required',
   /** An operator has activated the alarm CORRUPT, which refuses all changes; nothing was done. */
   'store_corrupt',
+  /** An interceptor refused the request, or failed before it had passed it on; nothing was done. */
+  'refused',
   /** The server failed unexpectedly. */
   'internal',
 ] as const;

@@ -159,7 +159,9 @@ function decodeRefusal(bytes: Uint8Array): ErrorReply {
     throw new WireError('invalid_request', 'a refusal carries JSON');
   }
   const fields = (typeof parsed === 'object' && parsed !== null ? parsed : {}) as Record<string, unknown>;
-  const code = ERROR_CODES.find((known) => known === fields['code']);
+  // A server sends a newer code as `exactCode`, beside a `code` that the clients of every release know.
+  const find = (name: string): ErrorCode | undefined => ERROR_CODES.find((known) => known === fields[name]);
+  const code = find('exactCode') ?? find('code');
   const text = (value: unknown): string | null => (typeof value === 'string' ? value : null);
   return {
     code: code ?? 'internal',

@@ -35,7 +35,8 @@ import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { Accounts } from '../service/auth/accounts.ts';
 import { RootCreator } from '../service/auth/root-creator.ts';
 import { Backups } from '../service/backups.ts';
-import { KvService } from '../service/kv-service.ts';
+import { createService } from '../service/intercept/intercepted-service.ts';
+import type { KvService } from '../service/kv-service.ts';
 import { reclaimWhenIdle } from '../service/reclaim-when-idle.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
@@ -113,9 +114,11 @@ export class KvServer {
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });
     this.#tracer = tracing ? new Tracer({ ...tracing, clock, random, node: id, onWarning: onDropped }) : null;
-    this.#service = new KvService({
+    this.#service = createService({
       stateMachine,
       clock,
+      interceptors: options.interceptors,
+      onWarning: options.onWarning,
       limits,
       maxRequestMemoryBytes,
       headroom: options.headroom,

@@ -33,6 +33,7 @@ import type { Capacities } from '../machine/capacities.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import type { StateLayout } from '../machine/state-layout.ts';
 import type { AuditOptions } from '../service/auth/audit.ts';
+import { checkInterceptors, type ServerInterceptor } from '../service/intercept/interceptor.ts';
 import type { Authorise } from '../service/service-options.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 
@@ -160,6 +161,11 @@ export interface KvServerOptions extends EngineOptions {
   /** @internal For simulations only. */
   readonly capacities?: Capacities;
   readonly authorise?: Authorise;
+  /**
+   * Functions that wrap each request that this node receives, after authentication and before anything is proposed. The
+   * first is the outermost. Default: none.
+   */
+  readonly interceptors?: readonly ServerInterceptor[] | undefined;
   readonly clock?: Clock;
   readonly random?: Random;
   /** Default: {@link KvServerOptions.dataDirectory} on the files of this machine. */
@@ -199,6 +205,7 @@ export interface KvServerOptions extends EngineOptions {
 export type CompleteOptions = Required<Omit<KvServerOptions, OptionalParts>> &
   Pick<KvServerOptions, OptionalParts> & {
     readonly id: NodeId;
+    readonly interceptors: readonly ServerInterceptor[];
     /** The part of the present memory that is left for the replicated state; null where that is unknown. */
     readonly stateMemory: (() => number) | null;
   };
@@ -283,6 +290,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     onFailure: () => undefined,
     ...buffers,
     ...options,
+    interceptors: checkInterceptors(options.interceptors),
     limits,
     headroom,
     stateMemory: buffers && stateMemory,

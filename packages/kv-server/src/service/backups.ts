@@ -59,6 +59,12 @@ export class Backups {
     await this.#readAnyKey(serializable);
     // Checked after the read, because a lagging replica may not have known that access control is on.
     await this.#service.privileges.requireRoot(caller, 'backup', true);
+    return await this.#service.privileges.intercept(caller, 'backup', '', async () =>
+      this.#capture(caller, serializable),
+    );
+  }
+
+  #capture(caller: Caller, serializable: boolean): BegunBackup | null {
     if (this.#open.size >= MAX_OPEN && !this.#evictOne()) return null;
     const id = [this.#random.uint32(), this.#random.uint32()].map((each) => each.toString(36)).join('');
     const { revision, keys } = this.#machine;

@@ -1,5 +1,6 @@
 import type { OutputGate } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/semaphore.ts';
+import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { Caller } from './auth/caller.ts';
 import type { WatchCursor } from './watch/history-holds.ts';
 
@@ -36,6 +37,16 @@ export interface RequestContext {
   readonly delaysGets?: boolean;
   /** @internal Whether the client no longer waits for the answer. A query that is still queued is then not run. */
   readonly isCancelled?: (() => boolean) | undefined;
+  /** @internal Whether this is a step of a request that the interceptors have allowed already. Default false. */
+  readonly isIntercepted?: boolean | undefined;
+  /** @internal Set if the API itself retries the request, so that the interceptors see it only once. */
+  readonly retried?: RetriedRequest;
+}
+
+/** @internal What the attempts of one request share. */
+export interface RetriedRequest {
+  /** Set once the interceptors have allowed the request. The API passes it the reply that ends the last attempt. */
+  report: ReplyCallback | undefined;
 }
 
 /** The context of the server's own requests. */

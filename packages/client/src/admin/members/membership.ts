@@ -159,7 +159,8 @@ export class Membership {
   /** The members, or the retryable error that prevented listing them. */
   async #tryList(signal: AbortSignal): Promise<Members | SeaworthyError> {
     try {
-      return await this.list({ signal });
+      // Interceptors replace `this.list`, and should see only the call that polls.
+      return await Membership.prototype.list.call(this, { signal });
     } catch (error) {
       if (signal.aborted) throw abortedBy(signal);
       if (!isSeaworthyError(error) || !error.retryable) throw error;

@@ -155,7 +155,8 @@ function whenDeleted(
       end,
       fail: end,
     },
-    call,
+    // The interceptors see the reads around this wait. If they could refuse it, the waiter would read without a pause.
+    { ...call, isIntercepted: true },
     // A client that waits for a lock does so through an outage, for as long as its lease lasts.
     Infinity,
   );

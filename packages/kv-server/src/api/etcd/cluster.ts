@@ -12,7 +12,7 @@ import { isRefusal } from '../../service/refusals.ts';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { deadlineExceeded, GrpcError } from '../grpc/status.ts';
-import type { ChangeMembers } from '../http/member-routes.ts';
+import { nameIn, type ChangeMembers } from '../http/member-routes.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
 import * as messages from './messages.ts';
@@ -48,15 +48,31 @@ export class EtcdMembers {
     await asEtcd(this.#store, call, () => privileges.requireRoot(call.caller, what));
   }
 
+  /** Carries out an administrative action within the server's interceptors. */
+  async intercept<Result>(
+    { caller }: CallContext,
+    what: string,
+    subject: string,
+    act: () => Promise<Result>,
+  ): Promise<Result> {
+    try {
+      return await this.#store.service.privileges.intercept(caller, what, subject, act);
+    } catch (error) {
+      throw isRefusal(error) ? errorOf(error, caller.authorization !== undefined) : error;
+    }
+  }
+
   /** Executes a membership change, which requires root. */
   async change(change: Change, call: CallContext): Promise<unknown> {
     const what = `member-${change.type}`;
     await this.requireRoot(call, what);
     // Between distant members, the lookup before a change and the list after it take seconds each.
     call.onProgress?.();
-    const done = await this.#store.retryWithoutLeader(
-      unlessCancelled(call, () => this.#execute(change)),
-      (error) => error instanceof GrpcError && error.reason === 'not_leader' && !call.needsLeader,
+    const done = await this.intercept(call, what, nameIn(change), () =>
+      this.#store.retryWithoutLeader(
+        unlessCancelled(call, () => this.#execute(change)),
+        (error) => error instanceof GrpcError && error.reason === 'not_leader' && !call.needsLeader,
+      ),
     );
     call.onProgress?.();
     this.#store.service.privileges.noteDone(call.caller, what, 'id' in change ? change.id : '');

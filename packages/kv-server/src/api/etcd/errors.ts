@@ -57,7 +57,9 @@ export function codeOf(refusal: ErrorReply): ErrorCode {
 /** Rethrows the error of a call that has changed the store, without inviting the client to repeat that call. */
 export function failAfterChange(error: unknown): never {
   const isRetryable = error instanceof GrpcError && (error.code === 'unavailable' || error.reason === 'busy');
-  throw isRetryable ? etcdError('unavailable', 'request timed out', 'outcome_unknown') : error;
+  // A refusal would say that nothing was done.
+  const isRefused = error instanceof GrpcError && error.reason === 'refused';
+  throw isRetryable || isRefused ? etcdError('unavailable', 'request timed out', 'outcome_unknown') : error;
 }
 
 /** Converts a refusal to etcd's error. `hasCredentials`: whether the client sent credentials. */
@@ -68,6 +70,7 @@ export function errorOf(refusal: LimitRefusal, hasCredentials: boolean): GrpcErr
     return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
   if (code === 'unauthenticated' && !hasCredentials)
     return etcdError('invalidArgument', 'user name is empty', code);
+  if (code === 'refused') return etcdError('permissionDenied', `refused: ${message}`, code);
   const [status, text] = TEXTS[code] ?? [];
   if (status !== undefined) return etcdError(status, `${text}${detailOf(code, message, limit)}`, code, limit);
   return etcdError(code === 'internal' ? 'internal' : 'invalidArgument', message);

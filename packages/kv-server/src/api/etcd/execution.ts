@@ -19,6 +19,7 @@ import type { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { CLIENT_GONE, TOO_MANY_WRITES } from '../../service/refusals.ts';
+import type { RetriedRequest } from '../../service/request-context.ts';
 import { pastDeadline, type CallContext, type Responder } from '../grpc/method.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
 import { codeOf, errorOf } from './errors.ts';
@@ -57,7 +58,8 @@ export interface ExecutionHost {
  * promise: with a thousand calls in flight, the collector would spend more time on copying their suspended
  * functions than the server on the calls.
  */
-export class Execution {
+export class Execution implements RetriedRequest {
+  report: RetriedRequest['report'];
   readonly #host: ExecutionHost;
   readonly #operation: Request;
   readonly #call: CallContext;
@@ -70,6 +72,7 @@ export class Execution {
   #attempts = 0;
   /** The error of an earlier attempt whose outcome is unknown. */
   #unknown: ErrorReply | null = null;
+  #lastRefusal: ErrorReply = CLIENT_GONE;
 
   /** `responder` is called once, perhaps before {@link start} returns. It must not throw. */
   constructor(host: ExecutionHost, operation: Request, call: CallContext, responder: Responder<Answer>) {
@@ -120,7 +123,7 @@ export class Execution {
     // A write with an unknown outcome is retried past the client's deadline: a lock must know whether it
     // has a key to delete.
     const call = this.#unknown === null ? this.#call : pastDeadline(this.#call);
-    const { caller, whenWritable, gate, isCancelled, isDivisible = false } = call;
+    const { caller, whenWritable, gate, isCancelled, isDivisible = false, isIntercepted } = call;
     // The retry queue calls this from a timer, where an exception would end the process.
     try {
       if (isCancelled?.() === true) throw deadlineExceeded();
@@ -132,6 +135,8 @@ export class Execution {
         gate,
         delaysGets: true,
         isCancelled,
+        isIntercepted,
+        retried: this,
       });
     } catch (error) {
       this.#fail(error);
@@ -147,6 +152,7 @@ export class Execution {
 
   #onReply(reply: Reply): void {
     if (reply.ok) {
+      this.report?.(reply);
       this.#finishWrite();
       return this.#responder.respond(reply.answer);
     }
@@ -161,6 +167,7 @@ export class Execution {
    * `busy`.
    */
   async #retry(refusal: ErrorReply, isFull: boolean): Promise<void> {
+    this.#lastRefusal = refusal;
     // The service and the retry queue are in the middle of a call, and must not be entered again.
     await Promise.resolve();
     try {
@@ -212,6 +219,7 @@ export class Execution {
   #fail(error: unknown): void {
     const { service } = this.#host;
     if (this.#isWrite && service.leader === null) service.countLeaderlessWrite();
+    this.report?.({ ok: false, refusal: this.#unknown ?? this.#lastRefusal });
     this.#finishWrite();
     this.#responder.fail(error);
   }

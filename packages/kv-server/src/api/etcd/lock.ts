@@ -88,7 +88,7 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
             end: () => outgoing.end(),
             fail: outgoing.fail.bind(outgoing),
           };
-          changes = new WatchStream(store, onChange, call);
+          changes = new WatchStream(store, onChange, { ...call, isIntercepted: true });
           const prefix = prefixOf(name);
           const { watchRequest } = messages;
           const create_request = { key: prefix, range_end: prefixEnd(prefix) };

@@ -92,7 +92,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
     ),
     Defragment: unary(messages.nothing, messages.onlyHeader, async (_, call) => {
       await members.requireRoot(call, 'defragment');
-      if (!(await options.defragment()))
+      if (!(await members.intercept(call, 'defragment', '', () => options.defragment())))
         throw etcdError('unavailable', 'no snapshot could be stored; see the log of the server');
       return {};
     }),

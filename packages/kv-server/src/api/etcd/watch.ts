@@ -2,6 +2,8 @@ import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworth
 import { owned } from '@seaworthy/core';
 
 import type { LimitRefusal } from '../../machine/refused.ts';
+import type { Interception } from '../../service/intercept/interception.ts';
+import { onRange } from '../../service/intercept/operations.ts';
 import { WatchCursor } from '../../service/watch/history-holds.ts';
 import type { OpenWatch } from '../../service/watch/watches.ts';
 import { SharedFields } from '../grpc/message-type.ts';
@@ -9,6 +11,7 @@ import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
+import { asEtcd } from './cluster.ts';
 import { errorOf, etcdError, keyTooLong } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
 import { OrderedAnswers } from './ordered-answers.ts';
@@ -147,8 +150,10 @@ export class WatchStream implements Incoming<WatchRequest> {
     const cursor = new WatchCursor();
     const start = startOf(watcher.request);
     this.#store.service.watchService.watches.accept(cursor, start ?? this.#store.machine.revision + 1);
+    const { interception } = this.#store.service.privileges;
+    const isShown = interception !== null && this.#call.isIntercepted !== true;
     this.#answers.add(
-      this.#admit(watcher).then(
+      (isShown ? this.#intercept(watcher, interception) : this.#admit(watcher, this.#call)).then(
         ({ revision }) => this.#begin.bind(this, watcher, cursor, revision),
         (error: unknown) => this.#deny.bind(this, watcher, cursor, error),
       ),
@@ -189,7 +194,7 @@ export class WatchStream implements Incoming<WatchRequest> {
    * Checks read permission, so that a denied watch fails now and not at the first change. The result has the
    * current revision.
    */
-  async #admit({ range, request }: Watcher): Promise<Done> {
+  async #admit({ range, request }: Watcher, call: CallContext): Promise<Done> {
     const firstLeader = this.#firstLeader();
     if (firstLeader !== null) await firstLeader;
     const { resumedWatches } = this.#store;
@@ -199,12 +204,22 @@ export class WatchStream implements Incoming<WatchRequest> {
     const probe = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
     const query = this.#store.machine.access.isOn || !this.#store.service.isCurrent ? only(probe) : only();
     try {
-      return await this.#store.query(query, true, this.#call);
+      return await this.#store.query(query, true, call);
     } catch (error) {
       if (!(error instanceof GrpcError) || !DENIALS.has(error.code)) throw error;
       // A follower may not yet have applied a login or a permission that another server has just confirmed.
-      return await this.#store.query(query, false, this.#call);
+      return await this.#store.query(query, false, call);
     }
+  }
+
+  /** The watch gets its revision first, so that it misses no write that is made while the interceptors decide. */
+  async #intercept(watcher: Watcher, interception: Interception): Promise<Done> {
+    const done = await this.#admit(watcher, { ...this.#call, isIntercepted: true });
+    const operations = [onRange('watch', watcher.range)];
+    const request = { name: 'watch', operations, caller: this.#call.caller, isLocal: true };
+    return await asEtcd(this.#store, this.#call, () =>
+      interception.around(request, () => Promise.resolve(done)),
+    );
   }
 
   #begin(watcher: Watcher, cursor: WatchCursor, revision: number): void {
@@ -240,7 +255,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     };
     const { whenWritable, caller } = this.#admitted;
     const { retries } = watcher;
-    const context = { caller, whenWritable, cursor, maxRevisionBytes: revisionLimitOf(this.#store) };
+    const maxRevisionBytes = revisionLimitOf(this.#store);
+    const context = { caller, whenWritable, cursor, maxRevisionBytes, isIntercepted: true };
     watcher.open = this.#store.service.openWatch(encoded, onChanges, context);
     // The stream may have failed at the first answer, before there was a watch to end.
     if (this.#isOver) watcher.open?.end();

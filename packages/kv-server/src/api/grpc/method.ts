@@ -17,6 +17,8 @@ export interface CallContext {
   readonly gate?: CallGate | undefined;
   /** Whether a transaction has the limits of a native one, because the caller can do a refused one in parts. */
   readonly isDivisible?: boolean;
+  /** Whether the interceptors are not shown this work, because they have seen the request that needs it. */
+  readonly isIntercepted?: boolean;
   /** Reports progress of a long call, which extends the server's timeout for it. */
   readonly onProgress?: () => void;
   /**

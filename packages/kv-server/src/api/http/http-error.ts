@@ -10,6 +10,7 @@ const STATUS: Readonly<Record<HttpErrorCode, number>> = {
   changed_twice: 400,
   unauthenticated: 401,
   permission_denied: 403,
+  refused: 403,
   key_not_found: 404,
   user_not_found: 404,
   role_not_found: 404,

@@ -5,7 +5,7 @@ import type { Context } from 'hono';
 import type { RequestMemory } from '../../admission/request-memory.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { checked, parseJson } from '../shared/input.ts';
-import { callerIn, requireRoot } from './dispatch.ts';
+import { callerIn, refused, requireRoot } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
 import * as schemas from './member-schemas.ts';
 import { readBody } from './read-body.ts';
@@ -49,11 +49,13 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
     const what = `member-${request.type}`;
     if (request.type !== 'list') await requireRoot(service, context, what);
     try {
-      const done = await change(request);
-      if (request.type !== 'list') service.privileges.noteDone(callerIn(context), what, nameIn(request));
+      if (request.type === 'list') return await change(request);
+      const [caller, name] = [callerIn(context), nameIn(request)];
+      const done = await service.privileges.intercept(caller, what, name, () => change(request));
+      service.privileges.noteDone(caller, what, name);
       return done;
     } catch (error) {
-      if (!(error instanceof MembershipError)) throw error;
+      if (!(error instanceof MembershipError)) return refused(error);
       const code = error.code in CODES ? CODES[error.code as ChangeRefusal] : 'internal';
       throw new HttpError(code, error.message);
     }
@@ -123,7 +125,8 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
 }
 
 /** The member or address that a change affects, for the audit log. */
-function nameIn(change: Change): string {
+/** The member or address that a change concerns. */
+export function nameIn(change: Change): string {
   return 'id' in change
     ? change.id
     : 'address' in change

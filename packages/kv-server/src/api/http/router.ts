@@ -14,7 +14,13 @@ export interface Route extends RouteConfig {
   readonly errors?: readonly HttpErrorCode[];
 }
 
-const COMMON_ERRORS: readonly HttpErrorCode[] = ['invalid_request', 'busy', 'shutting_down', 'internal'];
+const COMMON_ERRORS: readonly HttpErrorCode[] = [
+  'invalid_request',
+  'refused',
+  'busy',
+  'shutting_down',
+  'internal',
+];
 
 /** The OpenAPI error responses, grouped by status. */
 function errorAnswers(errors: readonly HttpErrorCode[]): RouteConfig['responses'] {

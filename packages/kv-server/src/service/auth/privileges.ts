@@ -3,6 +3,7 @@ import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 import { encodeAccess, whyInvalid, type AccessChange } from '../../machine/access/changes.ts';
 import type { Sender } from '../../machine/access/sender.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
+import type { Interception } from '../intercept/interception.ts';
 import { NOT_CURRENT, refusal } from '../refusals.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { Audit, AuditedPart } from './audit.ts';
@@ -32,6 +33,8 @@ export interface PrivilegesOptions {
  * `ErrorReply`.
  */
 export class Privileges {
+  /** @internal Null if the server has no interceptors. */
+  interception: Interception | null = null;
   readonly #options: PrivilegesOptions;
 
   constructor(options: PrivilegesOptions) {
@@ -41,6 +44,11 @@ export class Privileges {
   /** @internal */
   get guard(): AccessGuard {
     return this.#options.guard;
+  }
+
+  /** @internal */
+  get audit(): Audit | null {
+    return this.#options.audit;
   }
 
   get passwords(): Passwords {
@@ -97,6 +105,18 @@ export class Privileges {
     this.#options.audit?.note(caller, what, partsOf(what, name), DONE);
   }
 
+  /** @internal Audits an action that was refused. */
+  noteRefused(caller: Caller, what: string, name: string, why: ErrorReply): void {
+    this.#options.audit?.note(caller, what, partsOf(what, name), { ok: false, refusal: why });
+  }
+
+  /** @internal Carries out the action `what` on `subject` within the server's interceptors, which may refuse it. */
+  intercept<Value>(caller: Caller, what: string, subject: string, act: () => Promise<Value>): Promise<Value> {
+    // A cluster without a leader must remain repairable, so nothing here waits for one.
+    const request = { caller, name: what, subject, operations: [], isLocal: true };
+    return this.interception?.around(request, act) ?? act();
+  }
+
   /**
    * Resolves if the caller has the root role; `what` names the action for the audit log. With `serializable`,
    * uses this replica's state and needs no leader.
@@ -125,6 +145,10 @@ export class Privileges {
 
   /** Changes users, roles or tokens if the caller is allowed to, both now and when the change is applied. */
   async request(caller: Caller, change: AccessChange): Promise<void> {
+    await this.intercept(caller, change.do, subjectOf(change), () => this.#request(caller, change));
+  }
+
+  async #request(caller: Caller, change: AccessChange): Promise<void> {
     const { guard } = this.#options;
     const takesCertificates = this.#options.takesCertificates();
     await this.#write(caller, change, (respond) =>

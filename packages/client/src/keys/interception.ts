@@ -1,0 +1,92 @@
+import { formatMs, isError, messageOf, SeaworthyError } from '../errors.ts';
+import { MAX_TIMER_MS, type CallOptions, type Settings } from '../options.ts';
+import { callAborted } from '../system/timeouts.ts';
+import { warn } from '../system/warn.ts';
+import { onAbort } from '../util/abort.ts';
+import { InterceptorChain } from '../util/interceptor-chain.ts';
+import type { Action, Transaction } from '../wire/index.ts';
+
+/** Keeps a byte order mark, as the keys of results do. */
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** Runs the calls of one client through its interceptors. A client without interceptors has none of these. */
+export class Interception {
+  readonly #settings: Settings;
+  readonly #end: AbortSignal;
+  #hasWarned = false;
+
+  /** `end` is aborted when the client is closed. */
+  constructor(settings: Settings, end: AbortSignal) {
+    this.#settings = settings;
+    this.#end = end;
+  }
+
+  /** Calls `begin` if the interceptors agree, with the milliseconds that they took, and returns its outcome. */
+  async run<Result>(
+    name: string,
+    keys: readonly Uint8Array[],
+    options: CallOptions | undefined,
+    begin: (waitedMs: number) => Promise<Result>,
+  ): Promise<Result> {
+    const { interceptors, ports } = this.#settings;
+    const beganAt = ports.clock.monotonicNow();
+    const chain = new InterceptorChain<Result>({
+      proceed: () => begin(ports.clock.monotonicNow() - beganAt),
+      refuse: (message) => new SeaworthyError('refused', message),
+      fail: (cause) => new SeaworthyError('refused', `an interceptor failed: ${textOf(cause)}`, { cause }),
+      onLateError: (error) => this.#warnOnce(name, error),
+    });
+    const texts = Object.freeze(keys.map((key) => decoder.decode(key)));
+    const cancels = this.#limit(chain, options);
+    try {
+      return await chain.run(interceptors, Object.freeze({ name, keys: texts, refuse: chain.refuse }));
+    } finally {
+      for (const cancel of cancels) cancel();
+    }
+  }
+
+  /** An interceptor that hangs must not outlast the call's timeout, its signal or the client. */
+  #limit<Result>(chain: InterceptorChain<Result>, options: CallOptions | undefined): (() => void)[] {
+    const cancels: (() => void)[] = [];
+    const abandonAt = (signal: AbortSignal, errorOf: () => Error): void => {
+      if (signal.aborted) void Promise.resolve().then(() => chain.abandon(errorOf));
+      else cancels.push(onAbort(signal, () => chain.abandon(errorOf)));
+    };
+    abandonAt(this.#end, () => new SeaworthyError('closed', 'the client is closed'));
+    // The call itself reports invalid options.
+    const { signal, timeoutMs: given } = options ?? {};
+    if (typeof signal?.addEventListener === 'function') abandonAt(signal, () => callAborted(signal));
+    const timeoutMs = typeof given === 'number' && given > 0 ? given : this.#settings.timeoutMs;
+    const tooLate = (): Error =>
+      new SeaworthyError('timeout', `an interceptor did not call next() within ${formatMs(timeoutMs)}`);
+    if (timeoutMs <= MAX_TIMER_MS)
+      cancels.push(this.#settings.ports.clock.schedule(timeoutMs, () => chain.abandon(tooLate)));
+    return cancels;
+  }
+
+  #warnOnce(name: string, error: unknown): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    warn(
+      'SEAWORTHY_INTERCEPTOR',
+      `an interceptor threw too late to affect a call of ${name}: ${textOf(error)}`,
+    );
+  }
+}
+
+/** The keys of the conditions and of both branches, at any depth. */
+export function keysOfTransaction(transaction: Transaction): Uint8Array[] {
+  const actions = [...transaction.then, ...transaction.else];
+  return [...transaction.if.map(({ range }) => range.key), ...actions.flatMap(keysOfAction)];
+}
+
+function keysOfAction(action: Action): Uint8Array[] {
+  if (action.do === 'choose') return keysOfTransaction(action);
+  if ('range' in action) return [action.range.key];
+  return 'key' in action ? [action.key] : [];
+}
+
+/** Not every object can be converted to a string. */
+function textOf(thrown: unknown): string {
+  return isError(thrown) || typeof thrown !== 'object' ? messageOf(thrown) : 'it threw an object';
+}

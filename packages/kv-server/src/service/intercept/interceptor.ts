@@ -1,0 +1,90 @@
+import { RaftError } from '@seaworthy/core';
+
+import type { Caller } from '../auth/caller.ts';
+
+/** One operation of a request. It has the same form in every API, and within a transaction. */
+export interface ServerOperation {
+  /**
+   * Only `put`, `append` and `increment` change a value. `compare` is a condition, and `touch` is a put that keeps the
+   * key's value. `grant`, `renew`, `revoke`, `lease` and `leases` concern leases.
+   */
+  readonly name:
+    | 'get'
+    | 'watch'
+    | 'compare'
+    | 'put'
+    | 'append'
+    | 'increment'
+    | 'touch'
+    | 'delete'
+    | 'grant'
+    | 'renew'
+    | 'revoke'
+    | 'lease'
+    | 'leases'
+    | 'compact';
+  /** The key, or the first key of a range, as text. Bytes that are not UTF-8 appear as U+FFFD. */
+  readonly key?: string;
+  /** Of a range: the first key after it, or an empty text if the range has no end. */
+  readonly end?: string;
+  /** A new copy of the bytes of `key`. */
+  readonly keyBytes?: Uint8Array;
+  /** A new copy of the bytes of `end`. */
+  readonly endBytes?: Uint8Array;
+  /** Of `put` and `append`: a new copy of the bytes to write. */
+  readonly value?: Uint8Array;
+  /** Of `increment`: the number to add. */
+  readonly by?: number;
+  /** The lease that the operation names, if any. */
+  readonly lease?: number;
+  /** Of `grant`: the lease's time to live. */
+  readonly ttlMs?: number;
+  /** Of `compact`: the first revision to keep. */
+  readonly revision?: number;
+}
+
+/** A request, as the interceptors of the node that receives it see it. */
+export interface ServerCall {
+  /**
+   * The name of its only operation, or else `transaction`. An administrative request has its name in the audit log, such
+   * as `set-user` or `member-remove`.
+   */
+  readonly name: string;
+  /** The `key` of every operation that has one. */
+  readonly keys: readonly string[];
+  /** All operations that the request may carry out. Of a transaction: its conditions and both branches, at any depth. */
+  readonly operations: readonly ServerOperation[];
+  /** Of an administrative request: the user, role, token, member or alarm that it concerns, if any. */
+  readonly subject?: string;
+  readonly caller: {
+    /** The authenticated user; null while access control is off. */
+    readonly user: string | null;
+    /** Address and port. */
+    readonly from: string;
+    /** The API that received the request. */
+    readonly api: Caller['door'];
+  };
+  /** Answers the request with the code `refused` and this message, and throws. Call it before `next`. */
+  readonly refuse: (message: string) => never;
+}
+
+/**
+ * Wraps a request after authentication and before anything is proposed. `next` runs the remaining interceptors and the
+ * request. It resolves with the store's revision, which is 0 for an administrative request and the start of a watch, or
+ * rejects with an error that has a `code`. What the interceptor does after `next` does not change the answer.
+ */
+export type ServerInterceptor = (
+  call: ServerCall,
+  next: () => Promise<{ readonly revision: number }>,
+) => unknown;
+
+/** Returns a copy of the option. Throws `invalid_argument` unless it is an array of functions. */
+export function checkInterceptors(given: unknown = []): readonly ServerInterceptor[] {
+  const copy: unknown[] | null = Array.isArray(given) ? [...(given as unknown[])] : null;
+  if (copy?.every((each) => typeof each === 'function') !== true)
+    throw new RaftError(
+      'invalid_argument',
+      'expected interceptors to be an array of functions (call, next) => …',
+    );
+  return copy as ServerInterceptor[];
+}
