@@ -1,13 +1,7 @@
 import type { Entry, StateMachine } from '@seaworthy/core';
 import { floorAbove, Sessions } from '@seaworthy/replica/internal';
-import {
-  CommandReader,
-  decodeLoggedTransaction,
-  WireError,
-  type Answer,
-  type Reply,
-  type Transaction,
-} from '@seaworthy/client/wire';
+import { CommandReader, decodeLoggedTransaction, WireError } from '@seaworthy/client/wire';
+import type { Answer, Reply, Transaction } from '@seaworthy/client/wire';
 
 import { Access } from './access/access.ts';
 import { whyCommandRefused, whyChangeRefused } from './access/admit.ts';
@@ -179,6 +173,11 @@ export class KvStateMachine implements StateMachine<Replies> {
   /** The user for whom a session was opened; undefined where there is no such session. */
   ownerOf(session: number): string | null | undefined {
     return this.#sessions.get(session)?.owner;
+  }
+
+  /** @internal Whether a session remembers its answer to a write, which is therefore never applied again. */
+  hasAnswered(session: number, sequence: number): boolean {
+    return this.#sessions.get(session)?.answerTo(sequence) !== undefined;
   }
 
   /** The store, for reading ranges and changes. */

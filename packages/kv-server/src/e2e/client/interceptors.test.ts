@@ -100,20 +100,26 @@ it('shows a transaction function once, and the keys of each of its steps', async
   expect(seen).toEqual(['transaction', ...attempt, ...attempt]);
 });
 
-it('shows a retried write once, whose outcome is unknown if the server applies it and refuses the retry', async () => {
+it('shows a retried write once, and returns its result although the server refuses the retry', async () => {
   onServer = (_, next) => {
     onServer = ({ refuse }) => refuse('no');
     cluster.cutOff(kv);
     return next().then(() => cluster.heal(kv));
   };
-  await expect(kv.append('twice', 'x')).rejects.toMatchObject({
-    outcome: 'unknown',
-    cause: { code: 'refused' },
-  });
+  await kv.append('twice', 'x');
   expect(seen).toEqual(['append twice']);
   onServer = (_, next) => next();
   await kv.append('twice', 'y');
   expect((await kv.get('twice'))?.text).toBe('xy');
+});
+
+it('reports an unknown outcome for a refused retry whose first attempt may still be applied', async () => {
+  onServer = () => {
+    onServer = ({ refuse }) => refuse('no');
+    cluster.cutOff(kv);
+    cluster.heal(kv);
+  };
+  await expect(kv.put('lost', 'x')).rejects.toMatchObject({ outcome: 'unknown', cause: { code: 'refused' } });
 });
 
 it('writes what the arguments held when the call was made', async () => {

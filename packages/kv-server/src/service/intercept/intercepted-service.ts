@@ -165,11 +165,26 @@ class InterceptedService extends KvService {
       ...shown,
       proceed: (report) => (turn === undefined ? submit(report) : turn.take((done) => submit(report, done))),
       stop: (why) => {
-        this.#waiting--;
         turn?.leave();
-        this.#refuse(this.refused(why), encoded, respond, context);
+        const end = (isApplied: boolean): void => {
+          this.#waiting--;
+          // The session repeats its first answer, and writes nothing.
+          if (isApplied) super.execute(encoded, respond, context);
+          else this.#refuse(this.refused(why), encoded, respond, context);
+        };
+        const mayBeRetry = why.code === 'refused' && shown.isWrite && retried === undefined;
+        if (mayBeRetry) this.#findOutIfApplied(encoded, end);
+        else end(false);
       },
     });
+  }
+
+  /** A refusal says that nothing was done, which is untrue of a retry whose first attempt was allowed, here or elsewhere. */
+  #findOutIfApplied(encoded: Uint8Array, done: (isApplied: boolean) => void): void {
+    const { session, sequence } = decodeCommand(encoded);
+    if (session === 0) return done(false);
+    const look = (): void => done(this.#options.stateMachine.hasAnswered(session, sequence));
+    void this.privileges.catchUp().then(look, look);
   }
 
   #orderOf(caller: Caller): WriteOrder {
