@@ -1,106 +1,132 @@
-// Restarts a service with each habit that an earlier release allowed, on each runtime, after a stop and after a kill.
-import { spawnSync } from 'node:child_process';
-import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
+// Restarts a service with each habit that an earlier release allowed. It must have its rows afterwards, or stop with its data intact.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
 import { freePort, TestProcess } from '@seaworthy/test-support';
 import { build } from 'esbuild';
-import { describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url));
+import {
+  EVENTS,
+  HABITS_OF_APPLY,
+  HABITS_OF_RESTORE,
+  serviceOf,
+  type Habit,
+  type Report,
+  type RestartEvent,
+  type Service,
+} from './replica-habits.test.support.ts';
+
+const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url));
 const HAS_BUN = spawnSync('bun', ['--version']).status === 0;
-
-interface Habit {
-  /** The body of `apply`. `late` is declared after the start, and `isRestart` before it. */
-  readonly apply: string;
-  /** Whether the state is whole when the start resolves. */
-  readonly isWhole?: boolean;
-  /** Whether each command is applied once. */
-  readonly isOnce?: boolean;
-  readonly options?: string;
-  /** The runtimes on which the restart ends the process with the program's error. */
-  readonly stopsOn?: readonly string[];
-}
-
-const ASYNCHRONOUS = 'this.total += amount; queueMicrotask(() => late.unit);';
-const HABITS: Readonly<Record<string, Habit>> = {
-  'follows the manual': { apply: 'return (this.total += amount);', isWhole: true, isOnce: true },
-  'catches a harmless error': {
-    apply: 'this.total += amount; try { late.told++; } catch {}',
-    isWhole: true,
-    isOnce: true,
-  },
-  'changes the shape of its results': { apply: 'this.total += amount; return isRestart;', isWhole: true },
-  'throws on a later constant': { apply: 'this.total += amount * late.unit;' },
-  'catches that error': { apply: 'try { this.total += amount * late.unit; } catch {}' },
-  'uses it asynchronously': { apply: ASYNCHRONOUS, isWhole: true, stopsOn: ['bundled', 'bun'] },
-  'does so, and says when to replay': { apply: ASYNCHRONOUS, options: "replay: 'after'", isOnce: true },
-};
-
+const RELEASES = { '0.4.0': '5534170e', '0.5.0': 'aa376fd8' };
+const PACKAGES = ['core', 'transport-ws', 'storage-fs', 'replica'];
+const BUNDLE = { bundle: true, format: 'esm', platform: 'node', packages: 'external' } as const;
 const RUNTIMES = {
   node: [process.execPath, 'service.mjs'],
   inspected: [process.execPath, '--inspect=127.0.0.1:0', 'service.mjs'],
   bundled: [process.execPath, 'bundle.mjs'],
   bun: ['bun', 'service.mjs'],
 } as const;
+type Runtime = keyof typeof RUNTIMES;
 
-const serviceOf = ({ apply, options = '' }: Habit, port: number): string => `
-import { setTimeout } from 'node:timers/promises';
-import { startReplica } from '@seaworthy/replica';
-import { inspectStorage } from '@seaworthy/storage-fs';
-const end = process.argv[2];
-const isRestart = end === 'restart';
-let calls = 0;
-const stateMachine = {
-  total: 0,
-  apply(amount) { calls++; ${apply} },
-  snapshot() { return this.total; },
-  restore(total) { this.total = total; },
-};
-const replica = await startReplica({ id: 'a', cluster: { a: '127.0.0.1:${port}' }, dataDirectory: 'data', stateMachine, ${options} });
-const late = { unit: 1, told: 0 };
-const atStart = stateMachine.total;
-if (!isRestart) for (const amount of [1, 2, 3]) await replica.propose(amount, { timeoutMs: 60000 });
-if (end === 'kill') {
-  // Only what the member has marked as committed is replayed before the start resolves.
-  while (!(await inspectStorage('data')).note.text.includes('"index":' + replica.status().commit + '}')) await setTimeout(50);
-  process.kill(process.pid, 'SIGKILL');
-}
-const total = await replica.read((machine) => machine.total, { timeoutMs: 60000 });
-console.log(JSON.stringify({ atStart, total, calls }));
-await replica.stop();`;
+let root = '';
 
-describe.each(Object.entries(HABITS))('a service that %s', (_, habit) => {
-  for (const [runtime, [program, ...args]] of Object.entries(RUNTIMES))
-    it.skipIf(runtime === 'bun' && !HAS_BUN).for(['stop', 'kill'])(
-      `${runtime}, after a %s`,
-      async (end, { onTestFinished }) => {
-        const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-habits-'));
-        onTestFinished(() => rm(cwd, { recursive: true }));
-        await symlink(MODULES, join(cwd, 'node_modules'), 'junction');
-        await writeFile(join(cwd, 'service.mjs'), serviceOf(habit, await freePort()));
-        await build({
-          absWorkingDir: cwd,
-          entryPoints: ['service.mjs'],
-          outfile: 'bundle.mjs',
-          bundle: true,
-          format: 'esm',
-          platform: 'node',
-          packages: 'external',
-        });
-        await new TestProcess(program, [...args, end], { cwd }).exited({ timeoutMs: 120_000 });
-        const restart = new TestProcess(program, [...args, 'restart'], { cwd });
-        const code = await restart.exited({ timeoutMs: 120_000 });
-        const stops = habit.stopsOn?.includes(runtime) === true;
-        expect(code, restart.output).toBe(stops ? 1 : 0);
-        if (!stops)
-          expect(JSON.parse(restart.stdout)).toMatchObject({
-            total: 6,
-            ...(habit.isWhole && { atStart: 6 }),
-            ...(habit.isOnce && { calls: 3 }),
-          });
-      },
-    );
+beforeAll(async () => {
+  root = await mkdtemp(join(tmpdir(), 'seaworthy-habits-'));
+  await symlink(join(REPOSITORY, 'node_modules'), join(root, 'node_modules'), 'junction');
+  for (const [release, commit] of Object.entries(RELEASES)) await bundleRelease(release, commit);
 });
+afterAll(() => rm(root, { recursive: true }));
+
+/** Makes one module of the replica library of a release, from its sources in the history. */
+async function bundleRelease(release: string, commit: string): Promise<void> {
+  const folder = join(root, release);
+  await mkdir(folder);
+  const sources = PACKAGES.map((name) => `packages/${name}/src`);
+  execFileSync('git', ['archive', '-o', join(folder, 'src.tar'), commit, ...sources], { cwd: REPOSITORY });
+  execFileSync('tar', ['-xf', 'src.tar'], { cwd: folder });
+  const alias = Object.fromEntries(
+    PACKAGES.map((name) => [`@seaworthy/${name}`, `./packages/${name}/src/index.ts`]),
+  );
+  const entryPoints = ['packages/replica/src/index.ts'];
+  await build({ ...BUNDLE, absWorkingDir: folder, entryPoints, outfile: 'replica.mjs', alias });
+}
+
+/** Half of the cases replay from a snapshot, and the others from the beginning of the log. */
+const takesSnapshot = (habit: Habit, hasResults: boolean): boolean =>
+  hasResults && habit.canRestore !== false;
+
+/** Runs the service up to `event`, and returns the function that restarts it. */
+async function runUntil(event: RestartEvent, habit: Habit, hasResults: boolean, runtime: Runtime) {
+  const cwd = await mkdtemp(join(root, 'service-'));
+  const [program, ...args] = RUNTIMES[runtime];
+  const service: Service = {
+    port: await freePort(),
+    library: '@seaworthy/replica',
+    end: event.includes('kill') ? 'kill' : 'stop',
+    hasResults,
+    hasSnapshot: takesSnapshot(habit, hasResults),
+    isLarge: event.includes('large'),
+    hasField: false,
+  };
+  async function run(changes: Partial<Service>, options = habit.options ?? '') {
+    await writeFile(join(cwd, 'service.mjs'), serviceOf({ ...habit, options }, { ...service, ...changes }));
+    if (runtime === 'bundled')
+      await build({ ...BUNDLE, absWorkingDir: cwd, entryPoints: ['service.mjs'], outfile: 'bundle.mjs' });
+    const child = new TestProcess(program, args, { cwd });
+    return { code: await child.exited({ timeoutMs: 120_000 }), stdout: child.stdout, output: child.output };
+  }
+  const release = /from (.+)/.exec(event)?.[1];
+  // The earlier releases start a new cluster alike with and without the option, which 0.4.0 refuses.
+  const first = await (release === undefined
+    ? run({})
+    : run({ library: pathToFileURL(join(root, release, 'replica.mjs')).href }, ''));
+  expect(first.output).not.toContain('Error');
+  return (options?: string) => run({ end: 'restart', hasField: event.includes('field') }, options);
+}
+
+async function expectRestart(event: RestartEvent, habit: Habit, hasResults: boolean, runtime: Runtime) {
+  const restart = await runUntil(event, habit, hasResults, runtime);
+  const { code, stdout, output } = await restart();
+  const crashes = habit.crashesOn?.includes(runtime) === true;
+  expect(code, output).toBe(crashes ? 1 : 0);
+  if (crashes) return;
+  const report = JSON.parse(stdout) as Report;
+  const isDeployed = event.includes('field');
+  if (isDeployed && habit.stopsAtDeployment === true) {
+    expect(report.error).toMatch(/data are intact.*option replay/);
+    const declared = await restart(`replay: '${habit.firstReplay === undefined ? 'before' : 'after'}'`);
+    expect(JSON.parse(declared.stdout)).toMatchObject({ rows: '1a 2b 3c 4d', warnings: [] });
+    return;
+  }
+  const isUncovered = event.includes('0.4.0') || (event.includes('large') && !hasResults && !habit.isBinary);
+  if (isUncovered && habit.options === undefined && (habit.firstReplay === undefined || habit.needsDigest))
+    expect(report.warnings).toEqual(['replay_unverified']);
+  // Nothing can show that this replay went wrong, so the warning is all that the member has to offer.
+  if (isUncovered && habit.needsDigest === true) return;
+  expect(report.rows).toBe('1a 2b 3c 4d');
+  if (habit.firstReplay !== 'wrong' && habit.options === undefined) expect(report.atStart).toBe('1a 2b 3c');
+  if (habit.firstReplay !== undefined || isDeployed) return;
+  expect(report.calls).toBe(takesSnapshot(habit, hasResults) ? 3 : 4);
+  if (!isUncovered) expect(report.warnings).toEqual([]);
+}
+
+describe.each(Object.entries({ ...HABITS_OF_APPLY, ...HABITS_OF_RESTORE }))(
+  'a service that %s',
+  (name, habit) => {
+    for (const hasResults of [true, false])
+      it.concurrent.for(EVENTS)(
+        `restarts after %s, if apply returns ${hasResults ? 'the row' : 'nothing'}`,
+        (event) => expectRestart(event, habit, hasResults, 'node'),
+      );
+    for (const runtime of name in HABITS_OF_APPLY ? (['inspected', 'bundled', 'bun'] as const) : [])
+      it.skipIf(runtime === 'bun' && !HAS_BUN).concurrent.for(['a stop', 'a kill'] as const)(
+        `restarts after %s (${runtime})`,
+        (event) => expectRestart(event, habit, false, runtime),
+      );
+  },
+);

@@ -37,9 +37,9 @@ import { LeaderWork } from './leader-work.ts';
 import { PostponedReplay, untilLed, type DoubtfulReplay } from './postponed-replay.ts';
 import { ReplayCheck } from './replay-check.ts';
 import { ReplayGate } from './replay-gate.ts';
+import { postponedReplay, UNVERIFIED_REPLAY } from './replay-messages.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, memberOptionsOf, type ReplicaSettings } from './settings.ts';
-import { stateDigestOf } from './state-digest.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 import type { Leadership, Replica, ReplicaMember } from './types.ts';
 import { interceptUncaught } from './uncaught-errors.ts';
@@ -97,7 +97,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#machine = machine;
     this.#hold = hold;
     this.#check = settings.replay === undefined ? new ReplayCheck(machine, clock) : null;
-    this.#postponed = first && this.#check ? new PostponedReplay(this.#check, first) : null;
+    this.#postponed = first && this.#check ? new PostponedReplay(this.#check, first, clock) : null;
     this.#pauses = new PauseAnnouncer(clock);
     this.#member = new Member(options, this.#program());
     this.#calls = new Calls({
@@ -255,26 +255,30 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   async replayNow(): Promise<DoubtfulReplay<Machine> | null> {
     const [check, initial] = [this.#check, this.#initial];
     this.#initial = null;
-    const why =
-      this.node !== null && this.node.status().applied < this.#gate.limit ? await this.#replayHeld() : null;
-    if (why === null) {
+    const isBehind = this.node !== null && this.node.status().applied < this.#gate.limit;
+    const thrown = isBehind ? await this.#replayHeld() : null;
+    const canCompare = isBehind && thrown === null && this.#failure === null;
+    const comparison = canCompare ? await check?.compare() : undefined;
+    if (comparison === 'uncovered') this.#events.emit(UNVERIFIED_REPLAY);
+    if (thrown === null && comparison !== 'differs') {
+      // The task that the replay has left for this may have run too early, on a test's clock or during the comparison.
+      if (isBehind) this.#releaseEventsSoon();
       this.#gate.open();
       return null;
     }
     await (this.#stopped ??= this.#close());
     if (check === null) throw this.#failure as Error;
-    const [machine, stored] = [this.#machine, this.#member.storedDigest];
-    const after = this.#failure === null ? stateDigestOf(machine) : undefined;
     return {
-      why,
+      why: thrown ?? 'it has not given the state and the results that this member had',
       initial,
-      machine,
+      machine: this.#machine,
       hold: this.#hold,
       through: check.through,
       before: check.base,
-      after,
-      results: machine.ownResults,
-      stored,
+      hasThrown: thrown !== null,
+      isComplete: this.#failure === null,
+      results: this.#machine.ownResults,
+      stored: check.stored,
     };
   }
 
@@ -283,7 +287,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     return this.#postponed?.finished ?? this.#gate.opened;
   }
 
-  /** Returns why the state cannot be trusted. */
+  /** Returns the message of an error that the state machine has thrown. */
   async #replayHeld(): Promise<string | null> {
     let why: string | null = null;
     this.#events.hold();
@@ -295,10 +299,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#releaseEventsSoon();
     await settled;
     stopIntercepting?.();
-    // A test's clock may have run the first task too early.
-    this.#releaseEventsSoon();
     const error = this.#failure;
-    if (error === null) return why ?? this.#check?.doubt(this.#member.storedDigest) ?? null;
+    if (error === null) return why;
     const isOfMachine =
       error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code);
     return isOfMachine ? messageOf(error.cause ?? error) : null;
@@ -323,8 +325,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       if (this.node !== null)
         await untilLed(this.node, this.#clock, POSTPONED_ELECTIONS * electionTimeoutMs, hasEnded);
       if (hasEnded()) return;
-      const message = `the replay before startReplica() resolved may be wrong, so the state machine is reset and the log is applied again: ${why}. Set the option replay to 'after' if apply() uses what the program sets up after that call, and otherwise to 'before'`;
-      if (why !== undefined) this.#events.emit({ type: 'warning', code: 'replay_postponed', message });
+      if (why !== undefined) this.#events.emit(postponedReplay(why));
       await this.#postponed?.reset();
       this.#gate.open();
     };

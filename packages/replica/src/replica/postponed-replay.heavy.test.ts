@@ -125,10 +125,7 @@ it.each([false, true])(
   },
 );
 
-it.each([
-  { hasSnapshot: true, hasDigest: true },
-  { hasSnapshot: false, hasDigest: false },
-])(
+it.each([{ hasSnapshot: true }, { hasSnapshot: false }])(
   'hands out the first replay of a machine with other results, and then repeats it (%o)',
   async (variant) => {
     const start = await withThreeItems(variant);
@@ -147,9 +144,13 @@ it.each([
   },
 );
 
+/** These return nothing, so their results differ from the stored ones. */
 const FORWARD_ONLY = {
   'merges the snapshot into its state': () => ({
     ...jsonList(quiet),
+    apply(item: number): void {
+      this.items.push(item);
+    },
     restore(items: number[]): void {
       Object.assign(this.items, items);
     },
@@ -168,44 +169,58 @@ for (const [habit, machine] of Object.entries(FORWARD_ONLY))
   it.each([false, true])(
     `stores nothing of a second replay if restore ${habit} (snapshot: %s)`,
     async (hasSnapshot) => {
-      const start = await withThreeItems({ hasDigest: false, hasSnapshot });
+      const start = await withThreeItems({ hasSnapshot });
       await using stopped = await start('a', machine(), { snapshotEveryEntries: 1 });
-      await expect(stopped.closed).rejects.toThrow('must replace the whole state');
+      await expect(stopped.read(({ items }) => items, LONG)).rejects.toThrow('must replace the whole state');
+      await expect(stopped.closed).rejects.toThrow('option replay');
       await using replica = await start('a', machine(), { replay: 'before' });
       expect(replica.stateMachine.items).toEqual([1, 2, 3]);
     },
   );
 
-it('stops after a second replay if restore merges a snapshot that holds the time', async () => {
-  const start = await withThreeItems();
-  const machine = {
-    ...jsonList(quiet),
-    snapshot() {
-      return { items: this.items, savedAt: performance.now() };
-    },
-    restore({ items }: { items?: number[] }): void {
-      Object.assign(this.items, items);
-    },
-  };
-  await using stopped = await start('a', machine);
-  await expect(stopped.read(({ items }) => items, LONG)).rejects.toThrow();
-  await expect(stopped.closed).rejects.toThrow('must replace the whole state');
+it('replays once if no digest covers the log, and warns only at that start', async () => {
+  const start = await withThreeItems({ hasDigest: false });
+  const onEvent = vi.fn<(event: ReplicaEvent) => void>();
+  for (const _ of [1, 2]) {
+    await using replica = await start('a', FORWARD_ONLY['keeps an index of its items'](), { onEvent });
+    expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3]);
+  }
+  const warnings = onEvent.mock.calls
+    .map((call) => JSON.stringify(call))
+    .filter((line) => line.includes('replay'));
+  expect(warnings).toEqual([expect.stringMatching(/replay_unverified.*option replay/)]);
 });
 
-it.each([true, false])(
-  'accepts a second replay although the snapshot holds the time (digest: %s)',
-  async (hasDigest) => {
-    const start = await withThreeItems({ hasDigest });
-    const list = catchingList((item) => item * rates.unit);
-    await using replica = await start('a', {
-      apply: (item: number) => list.apply(item),
-      snapshot: () => ({ items: list.items, savedAt: performance.now() }),
-      restore: ({ items = [] }: { items?: number[] }) => list.restore(items),
-    });
-    const rates = { unit: 1 };
-    expect(await replica.read(() => list.items, LONG)).toEqual([1, 2, 3]);
-  },
-);
+/** Its snapshot differs at each call. */
+const timedList = (list: Pick<ReturnType<typeof catchingList>, 'items' | 'apply' | 'restore'>) => ({
+  apply: (item: number) => list.apply(item),
+  snapshot: () => ({ items: list.items, savedAt: performance.now() }),
+  restore: ({ items = [] }: { items?: number[] }) => list.restore(items),
+});
+
+it('takes a snapshot that holds the time as no evidence of a wrong replay', async () => {
+  const start = await withThreeItems();
+  const convert = vi.fn((item: number) => item);
+  await using replica = await start('a', timedList(catchingList(convert)));
+  await replica.ready(LONG);
+  expect(convert).toHaveBeenCalledTimes(3);
+});
+
+it('accepts a second replay although the snapshot holds the time', async () => {
+  const start = await withThreeItems();
+  const list = catchingList((item) => item * rates.unit);
+  await using replica = await start('a', timedList(list));
+  const rates = { unit: 1 };
+  expect(await replica.read(() => list.items, LONG)).toEqual([1, 2, 3]);
+});
+
+it('stops if no digest covers the log, and the second replay gives other results than the first began with', async () => {
+  const start = await withThreeItems({ hasDigest: false });
+  let nextId = 1;
+  const list = jsonList(() => void replica.status());
+  await using replica = await start('a', { ...list, apply: (item: number) => (list.apply(item), nextId++) });
+  await expect(replica.read(() => nextId, LONG)).rejects.toThrow('the results matched neither');
+});
 
 it('replays once if the member had committed more than it had applied', async () => {
   const start = await withThreeItems();
@@ -278,8 +293,8 @@ it.each([{ snapshotEveryEntries: 1_000 }, { snapshotEveryEntries: 1 }])(
     const start = await withThreeItems();
     const machine = catchingList((item) => item * rates.unit);
     await using replica = await start('a', machine, options);
-    const rates = { unit: 10 };
-    expect(await replica.read(({ items }) => items, LONG)).toEqual([10, 20, 30]);
+    const rates = { unit: 1 };
+    expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3]);
   },
 );
 
@@ -287,7 +302,7 @@ it('postpones only the replays that need it when several replicas start together
   const [one, two, three] = await Promise.all([withThreeItems(), withThreeItems(), withThreeItems()]);
   async function startLate(start: typeof one) {
     const replica = await start('a', () => catchingList((item) => item * rates.unit));
-    const rates = { unit: 10 };
+    const rates = { unit: 1 };
     return replica;
   }
   const [a, b, c] = await Promise.all([
@@ -300,7 +315,7 @@ it('postpones only the replays that need it when several replicas start together
   ]);
   for (const replica of [a, b, c.replica]) onTestFinished(() => replica.stop());
   expect(c.items).toEqual([1, 3]);
-  for (const replica of [a, b]) expect(await replica.read(({ items }) => items, LONG)).toEqual([10, 20, 30]);
+  for (const replica of [a, b]) expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3]);
 });
 
 it.each<[string, (use: () => void) => void]>([

@@ -1,14 +1,19 @@
+// The second replay, for a first one that threw or differs from the stored digest (replay-check.ts). The machine is reset with
+// `restore`, and the log is applied again once the program has set itself up.
+//
+// A `restore` may keep part of the later state, such as a counter of ids or a set of seen requests. So the second replay counts only
+// if it repeats a known outcome: that which the member had stored, or that of the first replay, as after a deployment. Otherwise the
+// member stops. It stores no snapshot and no digest until that is decided, so its data stay intact.
 import type { Clock, Entry, RaftNode, SnapshotBytes, SnapshotStore, StateMachine } from '@seaworthy/core';
 
-import { invalidMachine } from '../machine/check-machine.ts';
 import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.ts';
 import { chunksOf } from '../machine/snapshot.ts';
 import type { StateHold } from '../machine/state-hold.ts';
 import type { AnyStateMachine } from '../machine/types.ts';
-import type { AppliedDigest } from '../membership/member-record.ts';
 import { pause } from '../util/pause.ts';
-import { hasResults, type ReplayCheck } from './replay-check.ts';
-import { stateDigestOf } from './state-digest.ts';
+import type { ReplayCheck, StoredOutcome } from './replay-check.ts';
+import { untrustedReplay } from './replay-messages.ts';
+import { isRepeatable, stateDigestOf } from './state-digest.ts';
 
 const CHECK_MS = 5;
 
@@ -21,33 +26,43 @@ export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachin
   readonly through: number;
   /** Null if the member has a snapshot on its disk. */
   readonly initial: Uint8Array | null;
-  /** The digests of the state before and after that replay; the latter only if it ended without an error. */
+  /** The digest of the state before that replay, if it was taken. */
   readonly before: string | undefined;
-  readonly after: string | undefined;
-  /** The checksum of that replay's results. */
+  /** Whether an error ended that replay, or escaped from work that it had begun. */
+  readonly hasThrown: boolean;
+  /** False if an error ended that replay. */
+  readonly isComplete: boolean;
+  /** The checksum of that replay's results, as far as it came. */
   readonly results: number;
-  readonly stored: AppliedDigest | undefined;
+  readonly stored: StoredOutcome | undefined;
 }
 
 /** Leaves the state of the first replay to the program until {@link reset}, after which the node applies the log again. */
 export class PostponedReplay implements StateMachine<Outcome> {
   readonly #machine: ReplayCheck;
   readonly #first: DoubtfulReplay;
+  readonly #clock: Clock;
+  /** The index at which the second replay is judged. */
+  readonly #end: number;
   /** Reads the snapshot to which the log is applied. Null once another has replaced the first replay. */
   #base: (() => AsyncIterable<Uint8Array>) | null = null;
   #skipsRestore = false;
   #resetting: Promise<unknown> = Promise.resolve();
-  /** The digest of the state after the reset, if the replays can be compared. */
-  #afterReset: string | undefined;
+  /** The digests of the state around the reset. Null if this machine's states cannot be compared. */
+  #states: { readonly ofFirst: string | undefined; readonly afterReset: string } | null = null;
+  /** Whether the results have matched those of a first replay that ended early. */
+  #hasMatchedFirstPart = false;
   #resolve: () => void = () => undefined;
   #finished: Promise<void> | null = new Promise((resolve) => (this.#resolve = resolve));
 
-  constructor(machine: ReplayCheck, first: DoubtfulReplay) {
+  constructor(machine: ReplayCheck, first: DoubtfulReplay, clock: Clock) {
     this.#machine = machine;
     this.#first = first;
+    this.#clock = clock;
+    this.#end = first.stored?.index ?? first.through;
   }
 
-  /** Null once the second replay has come as far as the first. Until then, nothing may be stored of its state. */
+  /** Null once the second replay has been accepted. Until then, nothing may be stored of its state. */
   get finished(): Promise<void> | null {
     return this.#finished;
   }
@@ -61,16 +76,14 @@ export class PostponedReplay implements StateMachine<Outcome> {
   }
 
   apply(entries: readonly Entry[]): readonly Outcome[] {
-    const end =
-      this.#finished === null ? 0 : entries.findIndex(({ index }) => index >= this.#first.through) + 1;
-    if (end === 0) return this.#machine.apply(entries);
-    const outcomes = this.#machine.apply(entries.slice(0, end));
-    if (this.#hasResetFailed())
-      throw invalidMachine(
-        "a second replay has given another state, and restore() seems not to have undone the first. It must replace the whole state. The data are intact: with the option replay: 'before' or 'after', the log is applied once",
-      );
+    if (this.#finished === null) return this.#machine.apply(entries);
+    const count = entries.findIndex(({ index }) => index >= this.#end) + 1;
+    if (count === 0) return this.#replay(entries);
+    const outcomes = this.#replay(entries.slice(0, count));
+    if (!this.#hasKnownResults()) throw untrustedReplay('results');
+    if (!this.#hasKnownState()) throw untrustedReplay('state');
     this.#finish();
-    return end === entries.length ? outcomes : [...outcomes, ...this.#machine.apply(entries.slice(end))];
+    return count === entries.length ? outcomes : [...outcomes, ...this.#machine.apply(entries.slice(count))];
   }
 
   snapshot(): SnapshotBytes {
@@ -92,24 +105,42 @@ export class PostponedReplay implements StateMachine<Outcome> {
 
   async reset(): Promise<void> {
     if (this.#base === null) return;
-    const { machine, after } = this.#first;
-    // A snapshot that holds the time has another digest at each call.
-    const isComparable = after !== undefined && after === stateDigestOf(machine);
+    const { machine } = this.#first;
+    const ofFirst = stateDigestOf(machine);
     const restoring = this.#machine.restore(this.#base());
     this.#resetting = restoring.catch(() => undefined);
     await restoring;
-    if (isComparable) this.#afterReset = stateDigestOf(machine);
+    const afterReset = stateDigestOf(machine);
+    if (afterReset !== undefined && (await isRepeatable(afterReset, machine, this.#clock)))
+      this.#states = { ofFirst, afterReset };
   }
 
-  /** A `restore` that only adds to the state serves every other purpose, since it otherwise gets only later states. */
-  #hasResetFailed(): boolean {
-    const { machine, before = this.#afterReset, after, results, stored } = this.#first;
-    if (after === undefined) return false;
-    // Where the states cannot be compared, only the loss of the stored results is evidence.
-    if (this.#afterReset === undefined) return hasResults(stored, results) && machine.ownResults !== results;
-    if (this.#machine.doubt(stored) === null) return false;
-    const now = stateDigestOf(machine);
-    return now !== after && (this.#afterReset !== before || this.#afterReset === now);
+  #replay(entries: readonly Entry[]): readonly Outcome[] {
+    const { machine, results, isComplete, stored } = this.#first;
+    if (isComplete || stored !== undefined) return this.#machine.apply(entries);
+    // The first replay ended at an unknown command, so the checksum is compared before each one.
+    return entries.flatMap((entry) => {
+      this.#hasMatchedFirstPart ||= machine.ownResults === results;
+      return this.#machine.apply([entry]);
+    });
+  }
+
+  #hasKnownResults(): boolean {
+    const { machine, results, isComplete, stored } = this.#first;
+    const asFirst = isComplete ? machine.ownResults === results : this.#hasMatchedFirstPart;
+    return asFirst || machine.ownResults === stored?.results;
+  }
+
+  /** Results alone do not show a failed reset, since `apply` may return nothing. */
+  #hasKnownState(): boolean {
+    if (this.#states === null) return true;
+    const { machine, results, before, hasThrown, isComplete, stored } = this.#first;
+    const { ofFirst, afterReset } = this.#states;
+    const state = stateDigestOf(machine);
+    if (state === stored?.state || (isComplete && state === ofFirst)) return true;
+    // If the first replay was wrong and no state was stored, only the reset itself can be checked.
+    const isFirstWrong = hasThrown || machine.ownResults !== results;
+    return isFirstWrong && stored?.state === undefined && (before === undefined || before === afterReset);
   }
 
   #finish(): void {

@@ -1,26 +1,47 @@
+// A restart applies the log to the user's state machine again. Without the option `replay`, that happens before `startReplica`
+// resolves. It goes wrong if `apply` uses something that the program sets up after that call, and `apply` may catch the error.
+//
+// So a running member stores a digest of what it has applied: always the checksum of the results, and the digest of the state
+// where that is cheap. This file takes those digests, and compares the first replay with the stored one.
+//
+// The remedy for a wrong replay is a second one (postponed-replay.ts). That asks `restore` to go back in time, which Raft itself never
+// does and many machines cannot do. It therefore needs evidence: an error, or a digest that differs. A missing digest is not evidence.
 import type { Clock, Entry, LogPosition, SnapshotBytes, StateMachine } from '@seaworthy/core';
 
+import type { Answer } from '../machine/answer.ts';
 import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.ts';
 import type { AppliedDigest } from '../membership/member-record.ts';
-import { stateDigestOf } from './state-digest.ts';
+import { isRepeatable, stateDigestOf } from './state-digest.ts';
 
 /** A digest blocks the event loop, so that of a state which is larger, or slower twice in a row, is taken only at a stop. */
 const SMALL = { bytes: 1_048_576, ms: 20 };
+
+/** What a member had when it stored an {@link AppliedDigest}. */
+export interface StoredOutcome {
+  readonly index: number;
+  /** The checksum of the results. */
+  readonly results: number;
+  /** Undefined if the state was too large, or has no digest. */
+  readonly state: string | undefined;
+}
 
 /** Follows what the node applies, gives the digests that the member stores, and compares a replay with the last of them. */
 export class ReplayCheck implements StateMachine<Outcome> {
   /** The index of the last entry that the machine was given. */
   through = 0;
-  /** The digest of the state to which the replay was applied, if that is known. */
+  /** The digest of the state to which the replay was applied. Taken only if no stored digest of the state could judge a second replay. */
   base: string | undefined;
-  #takeBase: (() => string | undefined) | null = null;
+  #needsBase = false;
   readonly #machine: ReplicatedMachine;
   readonly #clock: Clock;
   /** Undefined after a restore, and after a command that failed. */
   #applied: LogPosition | undefined;
   #latest: AppliedDigest | undefined;
+  #stored: StoredOutcome | undefined;
   /** Whether a command of the user has run since the start or the last restore. */
   #hasCommands = false;
+  /** Whether a command has returned anything. Otherwise, the checksum of the results confirms nothing. */
+  #hasResults = false;
   #isSmall = true;
   #lastCostMs = 0;
 
@@ -29,19 +50,26 @@ export class ReplayCheck implements StateMachine<Outcome> {
     this.#clock = clock;
   }
 
-  /** Call before a first replay. A large state gets a {@link base} only if a second replay is certain. */
+  /** What the replay is compared with. */
+  get stored(): StoredOutcome | undefined {
+    return this.#stored;
+  }
+
+  /** Call before a first replay. */
   beforeReplay(stored: AppliedDigest | undefined): void {
-    this.#takeBase = () => (this.#isSmall || stored === undefined ? stateDigestOf(this.#machine) : undefined);
+    this.#stored = stored && outcomeOf(stored);
+    this.#needsBase = this.#stored?.state === undefined;
   }
 
   apply(entries: readonly Entry[]): readonly Outcome[] {
-    if (this.through === 0) this.base = this.#takeBase?.();
+    if (this.through === 0 && this.#needsBase) this.base = stateDigestOf(this.#machine);
     const { term, index } = entries.at(-1) as Entry;
     this.through = index;
     this.#applied = undefined;
     const outcomes = this.#machine.apply(entries);
     this.#applied = { term, index };
-    this.#hasCommands ||= outcomes.some((outcome) => typeof outcome === 'object' && outcome !== null);
+    this.#hasCommands ||= outcomes.some(isAnswer);
+    this.#hasResults ||= outcomes.some((outcome) => isAnswer(outcome) && outcome.type !== 'undefined');
     return outcomes;
   }
 
@@ -59,36 +87,53 @@ export class ReplayCheck implements StateMachine<Outcome> {
     }
     [this.#applied, this.#hasCommands] = [undefined, false];
     await this.#machine.restore(counted());
-    this.#isSmall &&=
-      bytes <= SMALL.bytes || this.#machine.user.digest !== undefined || this.#machine.isStreamed;
+    this.#isSmall &&= bytes <= SMALL.bytes || this.#machine.user.digest !== undefined;
   }
 
-  /** The digest of the state and of all results. Undefined if there is none, or if it would take long and is not `atAnyCost`. */
+  /** The digest to store. It includes a large state only `atAnyCost`. Undefined if nothing is known to be applied. */
   capture(atAnyCost: boolean): AppliedDigest | undefined {
-    const applied = this.#applied;
+    const [applied, latest] = [this.#applied, this.#latest];
     if (applied === undefined) return undefined;
-    if (this.#latest?.index === applied.index) return this.#latest;
-    if (!this.#isSmall && !atAnyCost) return undefined;
+    if (latest?.index === applied.index && (!atAnyCost || outcomeOf(latest).state !== undefined))
+      return latest;
+    const state = this.#isSmall || atAnyCost ? this.#timedDigest(atAnyCost) : undefined;
+    const value = `${this.#machine.ownResults}${state === undefined ? '' : ` ${state}`}`;
+    if (latest?.index === applied.index && latest.value === value) return latest;
+    return (this.#latest = { ...applied, value });
+  }
+
+  /** Compares the replay, which has just ended, with the stored digest. */
+  async compare(): Promise<'agrees' | 'differs' | 'uncovered'> {
+    const [stored, machine] = [this.#stored, this.#machine];
+    if (!this.#hasCommands) return 'agrees';
+    if (stored?.index !== this.through) return 'uncovered';
+    if (machine.ownResults !== stored.results) return 'differs';
+    // A binary machine has no digest of its state at any start, and the warning is not meant to come back.
+    if (stored.state === undefined)
+      return this.#hasResults || machine.kind === 'binary' ? 'agrees' : 'uncovered';
+    const { state } = outcomeOf(this.capture(true) as AppliedDigest);
+    if (state === undefined || state === stored.state) return 'agrees';
+    return (await isRepeatable(state, machine, this.#clock)) ? 'differs' : 'agrees';
+  }
+
+  /** The digest of the state. Notes whether the next one is affordable. */
+  #timedDigest(atAnyCost: boolean): string | undefined {
     const start = this.#clock.monotonicNow();
     const state = stateDigestOf(this.#machine, atAnyCost ? Infinity : SMALL.bytes);
     const costMs = this.#clock.monotonicNow() - start;
     this.#isSmall &&= state !== undefined && Math.min(costMs, this.#lastCostMs) <= SMALL.ms;
     this.#lastCostMs = costMs;
-    if (state === undefined) return undefined;
-    return (this.#latest = { ...applied, value: `${this.#machine.ownResults} ${state}` });
-  }
-
-  /** Why the replay may have gone wrong; null if it has given the state and the results that the member had. */
-  doubt(stored: AppliedDigest | undefined): string | null {
-    if (!this.#hasCommands || (stored !== undefined && this.capture(true)?.value === stored.value))
-      return null;
-    return stored === undefined
-      ? 'no stored digest covers it'
-      : 'it has not given the state and the results that this member had';
+    return state;
   }
 }
 
-/** Whether a digest of {@link ReplayCheck.capture} has this checksum of the results, whatever its state. */
-export function hasResults(digest: AppliedDigest | undefined, results: number): boolean {
-  return digest?.value.startsWith(`${results} `) === true;
+function isAnswer(outcome: Outcome): outcome is Answer {
+  return typeof outcome === 'object' && outcome !== null;
+}
+
+function outcomeOf({ index, value }: AppliedDigest): StoredOutcome {
+  const space = value.indexOf(' ');
+  return space === -1
+    ? { index, results: Number(value), state: undefined }
+    : { index, results: Number(value.slice(0, space)), state: value.slice(space + 1) };
 }

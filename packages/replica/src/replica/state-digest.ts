@@ -1,23 +1,25 @@
-import { hashOf, textOf } from '../digest/digest-of-machine.ts';
+import type { Clock } from '@seaworthy/core';
+
+import { textOf } from '../digest/digest-of-machine.ts';
 import { jsonChecksumInPieces } from '../machine/json-checksum.ts';
 import { PIECE_SIZE } from '../machine/json-splitter.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
+import { pause } from '../util/pause.ts';
+
+/** Long enough for `Date.now()` to change. */
+const REPEAT_AFTER_MS = 5;
 
 /**
- * The digest by which a member compares its state with its own earlier one, computed at once. Unlike between members, the bytes of a
- * snapshot count, since a needless difference only costs a replay. Undefined if the state is larger than `mostBytes`, or the machine throws.
+ * The digest by which a member compares its state with its own earlier one, computed at once.
+ *
+ * Undefined if the state is larger than `mostBytes`, or if the machine throws. Also undefined for a binary machine without
+ * `digest()`, since equal states can have different bytes.
  */
-export function stateDigestOf(
-  { user, kind, isStreamed }: ReplicatedMachine,
-  mostBytes = Infinity,
-): string | undefined {
+export function stateDigestOf({ user, kind }: ReplicatedMachine, mostBytes = Infinity): string | undefined {
   try {
     if (user.digest !== undefined) return textOf(user.digest());
-    if (isStreamed) return 'streamed';
-    const snapshot = user.snapshot();
-    if (kind === 'binary')
-      return snapshot instanceof Uint8Array && snapshot.length <= mostBytes ? hashOf(snapshot) : undefined;
-    const work = jsonChecksumInPieces(snapshot);
+    if (kind === 'binary') return undefined;
+    const work = jsonChecksumInPieces(user.snapshot());
     for (let bytes = 0; bytes <= mostBytes; bytes += PIECE_SIZE) {
       const step = work.next();
       if (step.done === true) return String(step.value);
@@ -26,4 +28,14 @@ export function stateDigestOf(
   } catch {
     return undefined;
   }
+}
+
+/** Whether the unchanged state gives `digest` again a moment later. A snapshot that holds the time does not, so it proves nothing. */
+export async function isRepeatable(
+  digest: string,
+  machine: ReplicatedMachine,
+  clock: Clock,
+): Promise<boolean> {
+  await pause(clock, REPEAT_AFTER_MS);
+  return stateDigestOf(machine) === digest;
 }

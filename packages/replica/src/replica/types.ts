@@ -37,8 +37,9 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   /** In its initial state; or a function that makes one. */
   readonly stateMachine: Machine | (() => Machine);
   /**
-   * Whether a restart applies the log `before` `startReplica` resolves, or `after` it, for an `apply` that uses what the program sets
-   * up next. Default: before, and once more afterwards unless a stored digest confirms the result.
+   * When a restart applies the log. Use `'before'`: the state is then whole when `startReplica` resolves. Use `'after'` only if
+   * `apply` needs what the program sets up after that call. Without the option, the log is applied before, and a second time
+   * afterwards if `apply` threw or a stored digest differs.
    */
   readonly replay?: 'before' | 'after' | undefined;
   /** Members and directories with another cluster id are refused. Default `default`. */
