@@ -64,6 +64,38 @@ describe('parseFaultPlan', () => {
     expect(parseFaultPlan('plan', plan, ['kill'])).toEqual(plan);
   });
 
+  it.each([
+    { kind: 'kill', target: 'the database' },
+    { kind: 'pause', target: { service: 'db' } },
+    { kind: 'truncate', target: TARGET, file: 'wal.log' },
+    { kind: 'latency', target: TARGET, on: 'db' },
+  ])("reads the action of a user's fault that is also named $kind", (action) => {
+    const plan = planWith(action);
+    expect(parseFaultPlan('plan', plan)).toEqual(plan);
+    expect(parseFaultPlan('plan', plan, [action.kind])).toEqual(plan);
+    expect(() => parseFaultPlan('plan', plan, [])).toThrow('plan.faults.0.action.');
+  });
+
+  it.each([
+    { kind: 'kill', target: { prefer: 'anybody', node: 'n2' } },
+    { kind: 'pause', target: { node: 'n2' } },
+    { kind: 'partition-leader', target: { prefer: 'leader' } },
+    { kind: 'partition-one-way', target: TARGET },
+    { kind: 'latency', on: 'all', shape: { delayMs: 50 } },
+    { kind: 'partition-links', on: [{ from: 'n1', to: 'n2' }] },
+  ])('accepts an edited $kind without the fields that it can do without', (action) => {
+    const plan = planWith(action);
+    expect(parseFaultPlan('plan', plan)).toEqual(plan);
+    expect(parseFaultPlan('plan', plan, [])).toEqual(plan);
+  });
+
+  it.each([
+    ['target.draw', { kind: 'kill', target: { prefer: 'leader' } }],
+    ['target', { kind: 'latency', on: 'link', shape: { delayMs: 50 } }],
+  ])('refuses an action that needs %s to pick a node', (path, action) => {
+    expect(() => parseFaultPlan('plan', planWith(action), [])).toThrow(`plan.faults.0.action.${path}: `);
+  });
+
   it("leaves the fields of a user's fault alone", () => {
     const plan = planWith({ kind: 'sequence-of-mine', target: 'the database', draw: 'n/a' });
     expect(parseFaultPlan('plan', plan, [])).toEqual(plan);

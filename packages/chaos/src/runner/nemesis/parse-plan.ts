@@ -1,37 +1,46 @@
 import { z } from 'zod';
 
 import { parseDefinition } from '../../util/parse-definition.ts';
-import { actionSchemaOf, targetSchema } from './faults/action-schemas.ts';
+import { actionSchemaOf, preferSchema, targetSchema } from './faults/action-schemas.ts';
 import { FAULTS } from './faults/index.ts';
 import { faultPlanSchema, type FaultPlan } from './interface/fault-plan.ts';
 
 const BUILT_IN: ReadonlySet<string> = new Set([...FAULTS.map(({ fault }) => fault.name), 'partition-links']);
 
+type Action = FaultPlan['faults'][number]['action'];
+type Issue = z.core.$ZodIssue;
+
 /** Recognises a target that a user's fault got from `context.target()`. */
 const withOurTarget = z.object({
-  target: targetSchema
-    .pick({ prefer: true })
-    .loose()
-    .refine((target) => 'draw' in target),
+  target: z.looseObject({ prefer: preferSchema }).refine((target) => 'draw' in target),
 });
 
 /**
  * Validates a stored or edited plan. Throws `bad_arguments`, with `source` in the message.
  *
  * @param ownKinds the names of the faults that the test brings itself. Such a fault may have the name of a built-in one and
- *   other fields. So a missing field is a mistake only once these names are known.
+ *   other fields. So until these names are known, an action of another form than the built-in one is no mistake.
  */
 export function parseFaultPlan(source: string, given: unknown, ownKinds?: readonly string[]): FaultPlan {
-  const schemaOf = (action: { readonly kind: string }): z.ZodObject | undefined => {
-    if (!BUILT_IN.has(action.kind) || ownKinds?.includes(action.kind) === true)
-      return withOurTarget.safeParse(action).success ? z.object({ target: targetSchema }) : undefined;
-    const schema = actionSchemaOf(action.kind);
-    return ownKinds === undefined ? schema?.partial() : schema;
-  };
   const schema = faultPlanSchema.superRefine(({ faults }, context) => {
     for (const [at, { action }] of faults.entries())
-      for (const { path, message } of schemaOf(action)?.safeParse(action).error?.issues ?? [])
+      for (const { path, message } of mistakesIn(action, ownKinds))
         context.addIssue({ code: 'custom', path: ['faults', at, 'action', ...path], message });
   });
   return parseDefinition(source, schema, given);
+}
+
+function mistakesIn(action: Action, ownKinds: readonly string[] | undefined): readonly Issue[] {
+  if (BUILT_IN.has(action.kind) && ownKinds?.includes(action.kind) !== true) {
+    const issues = actionSchemaOf(action.kind)?.safeParse(action).error?.issues ?? [];
+    if (ownKinds !== undefined || !issues.some((issue) => showsOtherForm(issue, action))) return issues;
+  }
+  if (!withOurTarget.safeParse(action).success) return [];
+  return z.object({ target: targetSchema }).safeParse(action).error?.issues ?? [];
+}
+
+/** Whether the action lacks a field of the built-in fault, or has a plain value where that fault has an object. */
+function showsOtherForm(issue: Issue, action: Action): boolean {
+  const found = issue.path.reduce<unknown>((part, key) => Reflect.get(Object(part) as object, key), action);
+  return found === undefined || (issue.code === 'invalid_type' && issue.expected === 'object');
 }

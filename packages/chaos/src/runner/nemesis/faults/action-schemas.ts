@@ -1,7 +1,8 @@
 // What the `action` of a built-in fault may hold in a stored or edited plan. The faults rely on these values: with a
 // `draw` that is no number, a fault would pick no node, long after the run has begun.
 //
-// A field that is not listed passes, because another release may have written it.
+// A field that is not listed passes, because another release may have written it. A field that a fault can do
+// without is optional, because people leave it out when they edit a plan.
 import { z } from 'zod';
 
 import { trafficOptionsSchema } from './network/choose-links.ts';
@@ -12,15 +13,31 @@ const milliseconds = z.number().nonnegative();
 const flag = z.boolean().optional();
 const order = z.array(z.string());
 
-export const targetSchema: z.ZodObject = z.object({
-  prefer: z.enum(['leader', 'follower', 'anybody']),
-  draw,
+export const preferSchema: z.ZodType<string> = z.enum(['leader', 'follower', 'anybody']);
+
+const targetFields = z.object({
+  prefer: preferSchema.optional(),
+  draw: draw.optional(),
   node: z.string().optional(),
 });
 
+export const targetSchema: z.ZodObject = targetFields.refine(
+  (target) => target.draw !== undefined || target.node !== undefined,
+  { path: ['draw'], error: 'expected a number, because the target names no node' },
+);
+
 const aimed = z.object({ target: targetSchema });
 const { on, port } = trafficOptionsSchema.shape;
-const onLinks = aimed.extend({ on, port, peerDraw: draw.optional() });
+
+/** A fault on all links, or on listed ones, picks no node. */
+function onLinks(fields: z.ZodRawShape = {}): z.ZodObject {
+  return z
+    .object({ ...fields, target: targetSchema.optional(), on, port, peerDraw: draw.optional() })
+    .refine((action) => action.target !== undefined || action.on === 'all' || Array.isArray(action.on), {
+      path: ['target'],
+      error: "expected a target, unless `on` is 'all' or a list of links",
+    });
+}
 
 const shape = z.object({
   delayMs: milliseconds.optional(),
@@ -58,13 +75,13 @@ const SCHEMAS: readonly (readonly [kinds: RegExp, schema: z.ZodObject])[] = [
   [/^member-add$/, z.object({ draw, stays: flag, maxNodes: z.int().positive().optional() })],
   [/^((kill|pause|power-loss)-(minority|majority)|partition-bridge)$/, aimed.extend({ order })],
   [/^rolling-restart$/, z.object({ order, isPaced: flag })],
-  [/^partition-leader$/, aimed.partial()],
+  [/^partition-leader$/, z.object({ target: targetFields.optional() })],
   [/^partition-(halves|majorities-ring)$/, aimed.partial().extend({ order, hitsLeader: flag })],
-  [/^partition-one-way$/, aimed.extend({ way: z.enum(['deaf', 'mute']) })],
+  [/^partition-one-way$/, aimed.extend({ way: z.enum(['deaf', 'mute']).optional() })],
   [/^partition-flapping$/, aimed.extend({ cutMs: milliseconds, healedMs: milliseconds })],
-  [/^(partition-links|dns-failure)$/, onLinks],
-  [/^connection-reset$/, onLinks.extend({ everyMs: milliseconds.optional() })],
-  [/^(latency|jitter|loss|narrow|duplicate)$/, onLinks.extend({ shape })],
+  [/^(partition-links|dns-failure)$/, onLinks()],
+  [/^connection-reset$/, onLinks({ everyMs: milliseconds.optional() })],
+  [/^(latency|jitter|loss|narrow|duplicate)$/, onLinks({ shape })],
   [/^client-latency$/, aimed.extend({ delayMs: milliseconds })],
   [/^clock-(jump|drift)$/, aimed.extend({ setting })],
   [/^clock-shift$/, aimed.extend({ seconds: z.number() })],
