@@ -83,7 +83,7 @@ function* work<S, I, O>(
   const start = settings.now();
   const partitions = partitionBy(model, operations);
   const { outcomes, peakBytes } = yield* decideAll(model, partitions, settings, start);
-  const results = yield* report(model, partitions, outcomes, settings);
+  const results = yield* report(model, partitions, outcomes, settings, start);
   const verdict = conclude(results);
   return {
     verdict,
@@ -105,10 +105,13 @@ function* report<S, I, O>(
   partitions: readonly Partition<I, O>[],
   outcomes: readonly Outcome<I, O>[],
   settings: Settings<I, O>,
+  start: number,
 ): Generator<void, PartitionResult<I, O>[]> {
   const deadline = settings.now() + settings.explainTimeLimit;
   // Half of the time is kept for the explanations themselves.
-  const watchDeadline = Number.isFinite(deadline) ? deadline - settings.explainTimeLimit / 2 : deadline;
+  const halfway = Number.isFinite(deadline) ? deadline - settings.explainTimeLimit / 2 : deadline;
+  // A caller who wants no explanation relies on the time limit for the whole call.
+  const watchDeadline = settings.explain ? halfway : Math.min(halfway, start + settings.timeLimit);
   const results: PartitionResult<I, O>[] = [];
   for (const [i, partition] of partitions.entries()) {
     const outcome = outcomes[i]!;

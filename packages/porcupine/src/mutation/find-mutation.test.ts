@@ -148,6 +148,20 @@ describe('a step that changes its state', () => {
     expect(renderPicture(CORRECT, result, { model })).toMatch(WARNING);
   });
 
+  it('is looked for only within the time limit if no explanation was asked for', () => {
+    let time = 0;
+    const model = pure(
+      (on) => ({ on }),
+      () => time++,
+    );
+    const sets = Array.from({ length: 100 }, (_, i) => operation(i, 'set', true, 2 * i, 2 * i + 1));
+    const history = [...sets, operation(100, 'get', false, 200, 201)];
+    const result = check(history, model, { explain: false, timeLimit: 250, now: () => time });
+    expect(result.verdict).toBe('invalid');
+    // The report then takes each step of the longest order once more.
+    expect(result.stats.elapsed).toBeLessThan(260 + sets.length);
+  });
+
   it.each(['1', '2'])('is reported by the command with --workers %s', async (workers) => {
     const model = String(moduleOf(new URL('./mutating-model.test.support.ts', import.meta.url)));
     const history = [
