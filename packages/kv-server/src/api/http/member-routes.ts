@@ -124,7 +124,6 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
   );
 }
 
-/** The member or address that a change affects, for the audit log. */
 /** The member or address that a change concerns. */
 export function nameIn(change: Change): string {
   return 'id' in change
