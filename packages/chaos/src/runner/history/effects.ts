@@ -26,6 +26,8 @@ export const EFFECTS = [
   'restarts-with-skew',
   /** The fault has several steps, each of which comes while the system recovers from the one before. */
   'interrupts-recovery',
+  /** The steps of the fault were drawn by lot, and overlap. */
+  'overlaps-at-random',
   'resets-connections',
   /** The nodes of the fault come back under their names, but at other addresses. */
   'changes-address',

@@ -124,6 +124,7 @@ export function followPlan(source: PlanSource): Nemesis {
         failover: reacts ? new FailoverWatch(context) : undefined,
         untilMs: timeLimitMs + (policy.extendsTime ? openEndedOvertimeMs : overtimeMs),
         ...(policy.endsAtLimit && { lastStartMs: timeLimitMs }),
+        fillsUntilMs: timeLimitMs,
         callTimeoutMs,
       });
     },

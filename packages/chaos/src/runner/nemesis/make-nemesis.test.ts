@@ -293,7 +293,9 @@ describe('nemesis()', () => {
     expect(plan.leftOut.filter(({ lacksTime }) => lacksTime)).toEqual([]);
     expect(plan.faults.at(-1)?.stopMs).toBeGreaterThan(6 * 3600_000 - 20_000);
     const again = await planOf({ plan: JSON.parse(JSON.stringify(plan)) as FaultPlan }, shaping(), 1, 99);
-    expect([JSON.stringify(again.faults), again.required]).toEqual([JSON.stringify(plan.faults), required]);
+    // A stored plan is played whole, so it has no fillers.
+    const whole = plan.faults.map(({ isFiller: _, ...fault }) => fault);
+    expect([JSON.stringify(again.faults), again.required]).toEqual([JSON.stringify(whole), required]);
   });
 
   it.each([

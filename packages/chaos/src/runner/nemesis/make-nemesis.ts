@@ -7,16 +7,18 @@ import { guessesLeader } from '../environment/ask-status.ts';
 import type { Environment } from '../environment/environment.ts';
 import { reachesMajority } from '../history/effects.ts';
 import { faultsNamed } from './faults/index.ts';
+import { randomRound } from './faults/random/random-round.ts';
 import { followPlan } from './follow-plan.ts';
 import type { ListedFault } from './interface/define-fault.ts';
 import { toPlay, type FaultPlan } from './interface/fault-plan.ts';
 import { parseFaultPlan } from './parse-plan.ts';
-import type { Fault } from './interface/fault.ts';
+import { asPlanned, type Fault } from './interface/fault.ts';
 import type { Nemesis, RunParameters } from './interface/nemesis.ts';
 import { peersOf, targetsOf } from './interface/nodes.ts';
 import type { NemesisMode, Policy } from './interface/policy.ts';
 import { withDependenciesLast } from './planning/dependencies-last.ts';
 import { fitPlan, type FittedPlan } from './planning/fit-plan.ts';
+import { roundsOfRun } from './planning/rounds-of-run.ts';
 import { NOT_CHOSEN, scheduleFromGoals } from './planning/schedule.ts';
 import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from './planning/select-faults.ts';
 
@@ -98,9 +100,13 @@ export function makeNemesis(
     names: faults.map(({ name }) => name),
     // The group `single` must not change how the nodes store data or read clocks. Nor must a sequence that can do without the disk.
     facilities: listsFaults
-      ? facilitiesOf([...named, ...groups.flat()])
+      ? facilitiesOf([
+          ...named,
+          ...groups.flat(),
+          ...(faults.length === 1 && named.includes(randomRound) ? selection.partsOfRounds : []),
+        ])
       : facilitiesOf(faults).filter((facility) => facility !== 'disk' || !except.includes('disk')),
-    faults,
+    faults: [...new Set([...faults, randomRound])],
     faultsIn,
     repeats: REPEATS,
     reacts: true,
@@ -136,17 +142,28 @@ export function makeNemesis(
       const needed = listsFaults
         ? faults
         : await withoutFallbacks(faultsIn(environment, run), environment, run?.callTimeoutMs);
-      const allowed = needed.map((fault) => {
+      const suitable = needed.map((fault) => {
         const obstacle = selection.harsh.includes(fault)
           ? obstacleOfDefault(fault, environment, policy.keepsMajority)
           : undefined;
         return obstacle === undefined ? fault : { ...fault, unsupported: () => obstacle };
       });
-      const fitted = await fitPlan(allowed, environment, planner, (some) => scheduleFromGoals(some, planner));
-      const optional = listsFaults ? [] : optionalKinds(selection, fitted, environment, policy);
+      const facts = { environment, run, options: planner, selection, suitable };
+      const { faults: allowed, rounds } = await roundsOfRun(facts);
+      // The planner finds the faults that the test names by their identity.
+      const inRun = (some: readonly Fault[]): Fault[] =>
+        some.map((one) => allowed[needed.indexOf(one)] ?? one);
+      const fitted = await fitPlan(allowed, environment, planner, (some) =>
+        scheduleFromGoals(some, { ...planner, named: planner.named.map(inRun), rounds }),
+      );
+      const optional = [
+        ...(listsFaults ? [] : optionalKinds(selection, fitted, environment, policy)),
+        ...(named.includes(randomRound) ? [] : [randomRound.name]),
+      ];
       const limitMs = policy.endsAtLimit ? planner.durationMs : undefined;
       const ordered =
-        run?.withUnseenWork && withDependenciesLast(fitted.faults, run.withUnseenWork, allowed, limitMs);
+        run?.withUnseenWork &&
+        withDependenciesLast(fitted.faults, run.withUnseenWork, [...allowed, randomRound], limitMs);
       return {
         faults: (ordered ?? fitted.faults).map((fault) => ({
           ...fault,
@@ -218,7 +235,7 @@ function replay({ faults: planned, isThorough }: FaultPlan, given: readonly Faul
   return followPlan({
     planningMode: { faults: 'stored', mustRecover: true, isThorough },
     names,
-    facilities: facilitiesOf(faults),
+    facilities: facilitiesOf(planned.flatMap(({ action }) => asPlanned(faults, action) ?? [])),
     faults,
     repeats: REPEATS,
     reacts: true,

@@ -4,6 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { actionSchemaOf } from './faults/action-schemas.ts';
 import { FAULTS } from './faults/index.ts';
 import { partition } from './faults/network/partition-links.ts';
+import { KINDS, SHAPES } from './faults/random/draw-round.ts';
+import { randomRoundWithin } from './faults/random/random-round.ts';
 import type { Fault } from './interface/fault.ts';
 import { parseFaultPlan } from './parse-plan.ts';
 
@@ -36,7 +38,17 @@ function spoil(value: unknown, path: string): (readonly [path: string, spoilt: u
 }
 
 describe('parseFaultPlan', () => {
-  for (const fault of [...FAULTS.map((listing) => listing.fault), partition()])
+  const round = randomRoundWithin({
+    kinds: KINDS,
+    shapes: SHAPES,
+    shares: ['majority', 'all'],
+    losesPower: true,
+    groups: [{ node: 'n1', reach: 'majority' }],
+  }) as Fault;
+  for (const fault of [
+    ...FAULTS.map(({ fault }) => (fault.name === round.name ? round : fault)),
+    partition(),
+  ])
     it(`accepts what ${fault.name} plans, and refuses a wrong value in each field`, () => {
       const kind = fault.name;
       expect(actionSchemaOf(kind)).toBeDefined();

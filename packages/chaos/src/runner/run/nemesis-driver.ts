@@ -6,7 +6,7 @@ import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
-import type { FaultPlan } from '../nemesis/interface/fault-plan.ts';
+import type { FaultPlan, ScheduledFault } from '../nemesis/interface/fault-plan.ts';
 import {
   OVERTIME_MS,
   type Nemesis,
@@ -45,7 +45,7 @@ export class NemesisDriver {
   /** The kinds of faults of which the user was told that they cannot be injected. */
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
-  /** The plan of a run that ends at its time limit, wherever the plan is by then. */
+  /** A plan of which the run may not reach all faults before its time is over. */
   #cutShort: FaultPlan | undefined;
   #start = 0;
   #haltedAt: number | undefined;
@@ -78,6 +78,7 @@ export class NemesisDriver {
     const parameters = {
       isOpenEnded: extendsTime,
       keepsMajority,
+      demandsAvailability: (this.#experiment.availability ?? 0) > 0,
       seed,
       timeLimitSeconds,
       callTimeoutMs,
@@ -88,8 +89,9 @@ export class NemesisDriver {
     if (extendsTime) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
     progress.timeLimitSeconds = this.timeLimitSeconds;
     // Such a run does not reach the end of its plan, so the time shows its progress.
-    if (endsAtLimit) this.#cutShort = plan;
-    progress.plan = endsAtLimit ? [] : (plan?.faults ?? []);
+    const hasFillers = plan?.faults.some(({ isFiller }) => isFiller) === true;
+    if (endsAtLimit || hasFillers) this.#cutShort = plan;
+    progress.plan = endsAtLimit || hasFillers ? [] : (plan?.faults ?? []);
     progress.lacksGaps = extendsTime && depth !== undefined;
     this.leftOut = plan?.leftOut ?? [];
     this.#announceUnsupported(
@@ -145,13 +147,17 @@ export class NemesisDriver {
     return this.#problems.filter(({ code }) => code !== 'fault_without_effect' || !end.aborted);
   }
 
-  /** A stored plan is played whole, so it must end where the run did. */
+  /** A stored plan is played whole, so it must end where the run did, and lack the fillers that came too late. */
   async #storeReached(): Promise<void> {
-    const { view, folder } = this.#parts;
+    const { view, folder, policy } = this.#parts;
     const plan = this.#cutShort;
-    const last = plan?.faults.findLastIndex(({ id }) => view.faults.get(id) !== undefined) ?? -1;
-    if (plan !== undefined && last >= 0)
-      await folder.writeJson('plan', { ...plan, faults: plan.faults.slice(0, last + 1) });
+    const hasBegun = ({ id }: ScheduledFault): boolean => view.faults.get(id) !== undefined;
+    const last = plan?.faults.findLastIndex(hasBegun) ?? -1;
+    if (plan === undefined || last < 0) return;
+    const faults = (policy.endsAtLimit ? plan.faults.slice(0, last + 1) : plan.faults)
+      .filter((fault) => fault.isFiller !== true || hasBegun(fault))
+      .map(({ isFiller: _, ...fault }) => fault);
+    await folder.writeJson('plan', { ...plan, faults });
   }
 
   get #elapsedMs(): number {

@@ -10,6 +10,7 @@ import type { CheckReport, Survival } from './results.ts';
 
 /** A fault is in the first class whose effect it has. */
 const CLASSES: readonly (readonly [Effect, string])[] = [
+  ['overlaps-at-random', 'random rounds'],
   ['interrupts-recovery', 'quick sequences'],
   ['changes-members', 'changes of members'],
   ['loses-unsynced-data', 'power losses'],
@@ -28,8 +29,9 @@ const CLASSES: readonly (readonly [Effect, string])[] = [
 ];
 
 function classIn({ run, application }: RunView, fault: FaultRecord): string {
-  const [effect, name = 'other faults'] = CLASSES.find(([one]) => hasEffect(fault, one)) ?? [];
-  const isOfMajority = run?.nodes.length !== 1 && reachesMajority(fault) && effect !== 'interrupts-recovery';
+  const [, name = 'other faults'] = CLASSES.find(([one]) => hasEffect(fault, one)) ?? [];
+  const isOfMajority =
+    run?.nodes.length !== 1 && reachesMajority(fault) && !hasEffect(fault, 'interrupts-recovery');
   if (!isOfMajority) return name;
   return `${name} of ${application !== undefined && fault.reach === 'all' ? 'all services' : 'a majority'}`;
 }

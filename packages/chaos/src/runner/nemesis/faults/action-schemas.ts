@@ -6,6 +6,7 @@
 import { z } from 'zod';
 
 import { trafficOptionsSchema } from './network/choose-links.ts';
+import { CRASH_POINTS, KINDS, SHAPES } from './random/draw-round.ts';
 
 const draw = z.number().min(0).lt(1);
 const probability = z.number().min(0).max(1);
@@ -67,6 +68,24 @@ const sequence = aimed.extend({
   without: z.array(z.string()).optional(),
 });
 
+const strike = aimed.extend({
+  afterMs: milliseconds,
+  lengthMs: z.number().positive(),
+  share: z.enum(['majority', 'all']).optional(),
+  losesPower: flag,
+  crashPoint: z.enum(CRASH_POINTS).optional(),
+  shape: z.enum(SHAPES).optional(),
+  byMs: z.number().optional(),
+});
+
+const round = aimed.extend({
+  reach: z.enum(['node', 'minority', 'majority']),
+  strikes: z
+    .partialRecord(z.enum(KINDS), z.array(strike).min(1))
+    .refine((strikes) => Object.keys(strikes).length > 0, 'expected at least one kind of strike'),
+  without: z.array(z.string()).optional(),
+});
+
 const SCHEMAS: readonly (readonly [kinds: RegExp, schema: z.ZodObject])[] = [
   [/^(kill|power-loss)-all$/, z.object({})],
   [/^(kill|vanish)$/, aimed.extend({ isIdle: flag })],
@@ -89,6 +108,7 @@ const SCHEMAS: readonly (readonly [kinds: RegExp, schema: z.ZodObject])[] = [
   [/^disk-(slow|freeze)$/, aimed.extend({ cycle: cycle.optional() })],
   [/^(bit-flip|truncate)$/, aimed.extend({ file: draw, damage })],
   [/^sequence-/, sequence],
+  [/^random-round$/, round],
 ];
 
 /** The schema for the action of the built-in fault with this name. */

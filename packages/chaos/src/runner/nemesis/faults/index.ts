@@ -37,6 +37,7 @@ import { gracefulStop, rollingRestart } from './process/deployments.ts';
 import { kill } from './process/kill.ts';
 import { pause } from './process/pause.ts';
 import { killAll, onRole, onShare } from './process/several-processes.ts';
+import { randomRound } from './random/random-round.ts';
 import {
   sequenceClock,
   sequenceDelays,
@@ -142,6 +143,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: sequenceClockRestarts, isOfThoroughRuns: true, steps: [clockJump] },
   { fault: vanish, isOfThoroughRuns: true, isOfApplications: true },
   { fault: sequenceSlowClock, isOfOwnRuns: true, steps: [partitionLeader, clockDrift] },
+  { fault: randomRound },
 ];
 
 /** The name of the single faults together, which were the default of 0.2.0. */

@@ -11,6 +11,8 @@ export interface ScheduledFault {
   readonly goal?: string | undefined;
   /** Set if the run can be valid although it has no effect. */
   readonly isOptional?: boolean | undefined;
+  /** @internal Set if it only fills the time of the run, and is dropped if that is over. A stored plan has only those that began. */
+  readonly isFiller?: boolean | undefined;
 }
 
 /** A kind of fault that a plan does not have. */

@@ -21,6 +21,7 @@ export type OptionalStep =
   | 'cuts'
   | 'one-way-cuts'
   | 'restarts'
+  | 'pauses'
   | 'crash-points'
   | 'power-losses'
   | 'clock-jumps'
@@ -100,6 +101,8 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   /** Why it cannot be injected here; undefined if it can. Called once the nodes run. */
   unsupported?(environment: Environment): string | undefined | Promise<string | undefined>;
   plan(context: PlanContext): Plan;
+  /** @internal Set if these fields depend on what the plan has drawn. Read them through {@link asPlanned}. */
+  traitsOf?(plan: Plan): Pick<Fault, 'effects' | 'reach' | 'facilities' | 'optionalSteps'>;
   /** Fits a drawn plan to the environment. Not called for a plan that was written or stored. */
   adapt?(plan: Plan, environment: Environment): Plan;
   /** Picks the nodes when the fault is due, and changes nothing. If it throws, the fault is skipped with that reason. */
@@ -123,4 +126,10 @@ export interface TargetPlan {
 
 export function isSequence({ effects = [] }: Fault): boolean {
   return effects.includes('interrupts-recovery');
+}
+
+/** The one of `faults` that this action of a plan names, with the traits that it has there. */
+export function asPlanned(faults: readonly Fault[], action: { readonly kind: string }): Fault | undefined {
+  const fault = faults.find(({ name }) => name === action.kind);
+  return fault?.traitsOf === undefined ? fault : { ...fault, ...fault.traitsOf(action) };
 }

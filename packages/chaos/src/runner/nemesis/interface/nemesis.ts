@@ -76,6 +76,8 @@ export interface RunParameters {
   readonly isOpenEnded?: boolean;
   /** @internal Why a majority of the nodes must keep running, if it must. */
   readonly keepsMajority?: string | undefined;
+  /** @internal Set if the test says how many of its operations must succeed. */
+  readonly demandsAvailability?: boolean;
   /** @internal */
   readonly application?: Application | undefined;
   /** @internal Set if the runner cannot see which jobs of this application are done. */

@@ -23,6 +23,8 @@ export interface Policy {
   readonly hasEveryKind: boolean;
   /** Whether sequences are repeated, and every node is killed and isolated. */
   readonly hasRepetitions: boolean;
+  /** Whether random rounds fill the time that is left after the goals. A test that sets the length of faults has none. */
+  readonly hasRandomRounds: boolean;
   /** Which of the harsher default faults must take effect. On a slow machine, a time limit may come before the slow ones. */
   readonly requiredHarshFaults: 'none' | 'quick' | 'all';
   /** After a fault. `short`: until the system serves again. `interval`: as long as a usual fault. */
@@ -64,6 +66,7 @@ export function policyOf(
     hasEveryGoal: isDefault,
     hasEveryKind: mustRecover || !isDefault,
     hasRepetitions: !(mustRecover && schedule === 'paced'),
+    hasRandomRounds: (isThorough || isDefault) && !hasInterval,
     requiredHarshFaults: !mustRecover ? 'none' : isOpenEnded ? 'all' : 'quick',
     gaps: isStored || schedule === 'spread' ? 'usual' : needsGaps ? 'interval' : 'short',
     awaitsRecovery: isOpenEnded || isThorough,

@@ -11,7 +11,7 @@ import {
 import type { Effect } from '../../history/effects.ts';
 import { roleOfFault } from '../faults/index.ts';
 import type { ScheduledFault } from '../interface/fault-plan.ts';
-import type { Fault, Target } from '../interface/fault.ts';
+import { asPlanned, type Fault, type Target } from '../interface/fault.ts';
 
 const RESTARTING: readonly Effect[] = ['stops', 'shuts-down', 'restarts', 'restarts-in-turn'];
 
@@ -82,12 +82,7 @@ export function withDependenciesLast(
   faults: readonly Fault[],
   limitMs = Infinity,
 ): ScheduledFault[] {
-  const placeIn = (one: ScheduledFault): number =>
-    placeOf(
-      application,
-      one,
-      faults.find(({ name }) => name === one.action.kind),
-    );
+  const placeIn = (one: ScheduledFault): number => placeOf(application, one, asPlanned(faults, one.action));
   const groups = groupOverlapping(planned);
   const rankOf = ({ faults: together }: Group): number => Math.min(...together.map(placeIn));
   const ordered: ScheduledFault[] = [];

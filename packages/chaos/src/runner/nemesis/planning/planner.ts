@@ -1,6 +1,6 @@
 // Chooses the faults of a run from its goals and its seed. Each goal gets a fault whose effects can meet it, and every other
 // kind of fault comes once. If time is short, those of the highest priority are chosen. They run from mild to harsh, and time
-// that is left goes to further rounds of all kinds.
+// that is left goes to random rounds or, in a run without those, to further passes over all kinds.
 import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../../util/random.ts';
@@ -10,6 +10,7 @@ import { reachesMajority, type Reach } from '../../history/effects.ts';
 import { isSequence, type Fault, type Target } from '../interface/fault.ts';
 import type { Policy } from '../interface/policy.ts';
 import { shuffle } from '../interface/shuffle.ts';
+import { fillers, type Rounds } from './fillers.ts';
 import { goalsOf, nameOfGoal, type Goal, type KnownLeadership } from './goals.ts';
 import { INTERVAL_MS, SHORTEST_MS, slotsOf } from './lengths.ts';
 import { mayOverlap } from './occupancy.ts';
@@ -24,6 +25,7 @@ export interface GoalOptions {
   /** Lists of kinds, each of which comes once before anything else is chosen. */
   readonly named: readonly (readonly Fault[])[];
   readonly policy: Policy;
+  readonly rounds?: Rounds | undefined;
 }
 
 export type PlannerOptions = TimetableOptions & GoalOptions;
@@ -39,7 +41,7 @@ const REACHES: Readonly<Record<Exclude<Goal['on'], object | 'any node'> | 'one n
   'all nodes': ['all'],
 };
 
-/** As many rounds of faults as the duration has time for, in their order. */
+/** As many faults as the duration has time for, in their order. */
 export function chooseForDuration(
   faults: readonly Fault[],
   options: PlannerOptions,
@@ -55,7 +57,13 @@ export function chooseForDuration(
   while (round.length > 0) {
     unscheduled.push(...fromMildToHarsh(round, random));
     leftMs -= sum(round.map(usualCost));
+    if (options.rounds !== undefined) break;
     round = choose(shuffle(faults, random).map(asUnscheduled), leftMs, usualCost);
+  }
+  for (const filler of options.rounds === undefined ? [] : fillers(faults, options, random)) {
+    leftMs -= usualCost(filler);
+    if (leftMs < 0) break;
+    unscheduled.push(filler);
   }
   return unscheduled;
 }

@@ -8,7 +8,7 @@ import { lackingTime, listLeftOut, scheduleBy, type Planner, type Schedule } fro
 import { pacedSlots, spreadSlots } from './lengths.ts';
 import { windowsOf } from './paced-order.ts';
 import { chooseForDuration, chooseForOpenRun, timeForGoals, type PlannerOptions } from './planner.ts';
-import { thoroughWindows } from './thorough-plan.ts';
+import { thoroughDuration, thoroughWindows } from './thorough-plan.ts';
 import { assignTimes, hasNodesFor } from './timetable.ts';
 import { takeTurns } from './turns.ts';
 import { joinEverySecond, type Window } from './windows.ts';
@@ -44,7 +44,11 @@ export function scheduleFromGoals(among: readonly Fault[], options: PlannerOptio
   const unplanned = among
     .map(({ name }) => name)
     .filter((name) => faults.every(({ action }) => action.kind !== name));
-  const endMs = faults.reduce((latest, { stopMs }) => Math.max(latest, stopMs), 0);
+  const endMs = faults.reduce(
+    (latest, { stopMs, isFiller }) =>
+      Math.max(latest, isFiller === true ? thoroughDuration(options) : stopMs),
+    0,
+  );
   return {
     faults,
     // An application gets only what its goals need, so no seed would have the other kinds.

@@ -4,9 +4,10 @@ import type { Environment } from '../../environment/environment.ts';
 import { isCluster, isReplicated, type Application } from '../../history/application.ts';
 import type { Effect, Reach } from '../../history/effects.ts';
 import { FAULTS, faultsNamed } from '../faults/index.ts';
+import { randomRound } from '../faults/random/random-round.ts';
 import { findUnsupported } from '../interface/call-fault.ts';
 import { defineFault, type FaultDefinition, type ListedFault } from '../interface/define-fault.ts';
-import type { Fault } from '../interface/fault.ts';
+import { isSequence, type Fault } from '../interface/fault.ts';
 import { servicesOf } from './services-of.ts';
 
 /** The faults that the options of a nemesis stand for. */
@@ -18,6 +19,10 @@ export interface FaultSelection {
   readonly groups: readonly (readonly Fault[])[];
   /** The default faults that a correct system may not feel, or not recover from by itself. */
   readonly harsh: readonly Fault[];
+  /** False if the test excludes random rounds, or a sequence, whose steps a round may make by chance. */
+  readonly allowsRounds: boolean;
+  /** The faults from which random rounds are made: the other ones, or the default faults if the test lists only the rounds. */
+  readonly partsOfRounds: readonly Fault[];
 }
 
 /** Throws `bad_arguments` for an unknown name or an invalid fault. */
@@ -28,6 +33,7 @@ export function selectFaults(
 ): FaultSelection {
   const excepted = faultsNamed(except);
   const isAllowed = (fault: Fault): boolean => !excepted.some((one) => one === fault || isPartOf(one, fault));
+  const allowsRounds = !excepted.some(isSequence) && !isSwitchedOff(randomRound.name);
   if (given === undefined) {
     const listed = FAULTS.filter(
       ({ fault, isSingle, isHarsh, isOfThoroughRuns = false, isOfOwnRuns = false }) =>
@@ -43,6 +49,8 @@ export function selectFaults(
       named: [],
       groups: [],
       harsh: harsh.map(({ fault }) => fault),
+      allowsRounds,
+      partsOfRounds: listed.map(({ fault }) => fault),
     };
   }
   const names = given.map((each) => (typeof each === 'string' ? each : each.name));
@@ -55,7 +63,16 @@ export function selectFaults(
   const faults = listed.filter(
     (fault) => isAllowed(fault) || names.includes(fault.name) || groups.flat().includes(fault),
   );
-  return { faults, named: faults.filter(({ name }) => names.includes(name)), groups, harsh: [] };
+  const others = faults.filter((fault) => fault !== randomRound);
+  const hasOnlyRounds = others.length === 0 && faults.length > 0;
+  return {
+    faults,
+    named: faults.filter(({ name }) => names.includes(name)),
+    groups,
+    harsh: [],
+    allowsRounds,
+    partsOfRounds: hasOnlyRounds ? selectFaults(undefined, except).faults : others,
+  };
 }
 
 /** By each effect on a process: those that include it. */

@@ -52,7 +52,7 @@ export function assignTimes(
         startMs: Math.round(atMs + depth * nestingMs.before),
         stopMs: Math.round(atMs + lengthMs - depth * nestingMs.after),
         action: decide(entry, options, random),
-        ...definedOf({ goal: entry.goal }),
+        ...definedOf({ goal: entry.goal, isFiller: entry.isFiller }),
       });
     atMs += lengthMs + gapMs;
   }

@@ -1,5 +1,6 @@
 // Which of the chosen faults are in force together.
 import type { Random } from '../../../util/random.ts';
+import type { ScheduledFault } from '../interface/fault-plan.ts';
 import type { Fault, PlanContext, Target } from '../interface/fault.ts';
 import { shuffle } from '../interface/shuffle.ts';
 import type { Goal } from './goals.ts';
@@ -21,6 +22,7 @@ export interface UnscheduledFault {
   readonly stage?: Goal['stage'];
   readonly isInMidWork?: boolean | undefined;
   readonly isSlowedDown?: boolean | undefined;
+  readonly isFiller?: ScheduledFault['isFiller'];
   /** The faults that overlap it because they have no time of their own. */
   readonly joined?: readonly Fault[];
 }

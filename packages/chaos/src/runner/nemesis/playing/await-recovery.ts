@@ -28,7 +28,8 @@ export async function awaitRecovery(
   const timeoutMs = RECOVERY_FACTOR * run.recoveryMs + (services?.extraMs ?? 0);
   // An application's operations that began during the fault may not have failed yet.
   if (services !== undefined && run.view.service.hasWrites) await awaitWrite(run, run.idleMs / 2);
-  const failing = run.policy.awaitsRecovery ? await findFailing(options, timeoutMs) : undefined;
+  const wasRound = run.view.faults.all.at(-1)?.effects?.includes('overlaps-at-random') === true;
+  const failing = run.policy.awaitsRecovery || wasRound ? await findFailing(options, timeoutMs) : undefined;
   if (failing === undefined) return (await services?.awaitWork(timeoutMs)) ?? true;
   if (signal.aborted) return false;
   if (services?.reportFailures !== undefined) await services.reportFailures(failing, timeoutMs);

@@ -9,7 +9,7 @@ import { Cuts } from '../faults/network/cuts.ts';
 import { callFault, findUnsupported } from '../interface/call-fault.ts';
 import { deprecatedFaultFields } from '../interface/deprecated-fields.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
-import type { Fault, FaultContext, FaultState } from '../interface/fault.ts';
+import { asPlanned, type Fault, type FaultContext, type FaultState } from '../interface/fault.ts';
 import { indeterminate, type Evidence, type Measured } from '../interface/injection.ts';
 import type { LiveRun } from '../interface/nemesis.ts';
 import { awaitGuess, chooseNode } from '../interface/nodes.ts';
@@ -85,12 +85,14 @@ export class Injector {
   }
 
   faultOf({ action }: FaultToPlay): Fault | undefined {
-    return this.#options.faults.find(({ name }) => name === action.kind);
+    return asPlanned(this.#options.faults, action);
   }
 
   /** Finds out which of these faults cannot be injected. */
   async check(planned: readonly FaultToPlay[]): Promise<void> {
-    const faults = [...new Set(planned.flatMap((one) => this.faultOf(one) ?? []))];
+    const faults = this.#options.faults.filter(({ name }) =>
+      planned.some(({ action }) => action.kind === name),
+    );
     this.#unsupported = await findUnsupported(faults, this.#options.environment, this.#options.callTimeoutMs);
   }
 

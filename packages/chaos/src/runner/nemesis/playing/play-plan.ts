@@ -14,6 +14,8 @@ export interface PlayerOptions extends InjectorOptions, WaitOptions {
   readonly untilMs?: number;
   /** The plan ends with the faults that are in force at this time. */
   readonly lastStartMs?: number;
+  /** A filler that could not end by this time is dropped. */
+  readonly fillsUntilMs?: number;
 }
 
 /** Between the end of a fault and the next one, at the least. A system may also accept later what it has just refused. */
@@ -38,6 +40,9 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
         const { fault, what } = step;
         const active = activeOf(fault);
         if (what === 'stop' && active === undefined) continue;
+        const endMs = Math.max(elapsedMs(), fault.startMs) + fault.stopMs - fault.startMs;
+        if (what === 'start' && fault.isFiller === true && endMs > (options.fillsUntilMs ?? Infinity))
+          continue;
         const restMs = dueMsOf(step, injector.active, quietUntilMs) - elapsedMs();
         if (restMs > 0 && !signal.aborted) await wait(restMs, signal);
         if (signal.aborted) return;

@@ -37,7 +37,7 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
     run?.policy.awaitsRecovery === true && findUnmetGoals(run.view).some((one) => nameOfGoal(one) === goal);
 
   yield options.plan.faults;
-  const faults = leaveOutUnfit(options, injector);
+  const faults = leaveOutUnfit(options, injector).filter(({ isFiller }) => isFiller !== true);
   for (let repeat = 1; repeat <= repeats; repeat++) {
     for (const fault of new Map(faults.map((each) => [each.action.kind, each])).values())
       if (fault.need === 'required' && !hasWorked(fault) && injector.mayWork(fault))
@@ -55,9 +55,7 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
   }
   if (!mayHaveRepaired) return;
   const ofDependencies = faults.filter((fault) => is(hitsDependency, fault) && hasWorked(fault));
-  // The later rounds of a thorough plan only repeat the faults that have a goal.
-  const ofGoals = ofDependencies.filter(({ goal }) => goal !== undefined);
-  for (const fault of options.policy?.depth === 'thorough' ? ofGoals : ofDependencies) yield again(fault);
+  for (const fault of ofDependencies) yield again(fault);
 }
 
 /** The faults of a stored plan that have not been injected, in any attempt. */

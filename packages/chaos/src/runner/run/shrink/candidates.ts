@@ -2,7 +2,7 @@
 import { sum } from '../../../util/sum.ts';
 import { FAULTS } from '../../nemesis/faults/index.ts';
 import type { FaultPlan, ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
-import type { OptionalStep } from '../../nemesis/interface/fault.ts';
+import { asPlanned, type OptionalStep } from '../../nemesis/interface/fault.ts';
 import { keepFaults } from '../../nemesis/planning/keep-faults.ts';
 import type { Failure, PlayedFault } from './failure.ts';
 
@@ -60,7 +60,7 @@ export function simplerThan({ faults, times }: Candidate): Candidate[] {
 
 /** A single sequence repeats its own rounds, and so only lasts longer. */
 export function planOf({ faults: played, times }: Candidate, original: FaultPlan): FaultPlan {
-  const faults = played.map(({ lastedMs: _, goal: __, ...fault }) => fault);
+  const faults = played.map(({ lastedMs: _, goal: __, isFiller: ___, ...fault }) => fault);
   const [first] = faults;
   if (first === undefined)
     return { ...original, faults, leftOut: [], timeLimitSeconds: (times * FILL_MS) / 1000 };
@@ -93,7 +93,10 @@ function describeFault(fault: ScheduledFault): string {
 }
 
 function optionalStepsOf({ action }: ScheduledFault): readonly OptionalStep[] | undefined {
-  return FAULTS.find(({ fault }) => fault.name === action.kind)?.fault.optionalSteps;
+  return asPlanned(
+    FAULTS.map(({ fault }) => fault),
+    action,
+  )?.optionalSteps;
 }
 
 function omittedOf({ action }: ScheduledFault): readonly OptionalStep[] {

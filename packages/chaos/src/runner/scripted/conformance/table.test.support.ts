@@ -5,6 +5,8 @@ import { clockJump } from '../../nemesis/faults/clock/clock-jump.ts';
 import { diskSlow } from '../../nemesis/faults/disk/disk-slow.ts';
 import * as faults from '../../nemesis/faults/factories.ts';
 import { clientLatency, clientPartition } from '../../nemesis/faults/network/client-links.ts';
+import type { RoundPlan, Strike } from '../../nemesis/faults/random/draw-round.ts';
+import { randomRound } from '../../nemesis/faults/random/random-round.ts';
 import type { Fault } from '../../nemesis/interface/fault.ts';
 import type { FaultTarget } from '../aim-fault.ts';
 import { PLACES, type Place } from './places.test.support.ts';
@@ -35,6 +37,15 @@ const CLOCK = { refusedIn: ['compose', 'stdio'] } as const;
 const MEMBERS = { ...NODE, felt: [], refusedIn: PLACES };
 const N2_ALONE = feel.cuts(/^n1>n2 n2>n1 n2>n3 n3>n2$/);
 const VICTIM = { files: /victim$/, nodes: 'all' } as const;
+
+const strikeAt = (draw: number, lengthMs: number): Strike[] => [
+  { afterMs: 100, lengthMs, target: { prefer: 'anybody', draw } },
+];
+const PAUSED_AND_KILLED: RoundPlan = {
+  target: { prefer: 'anybody', draw: 0 },
+  reach: 'majority',
+  strikes: { pause: strikeAt(0, 60_000), kill: strikeAt(0.5, 200) },
+};
 
 export const ROWS: Readonly<Record<string, Row>> = {
   'partition-one': { ...NODE, felt: [N2_ALONE] },
@@ -138,6 +149,10 @@ export const ROWS: Readonly<Record<string, Row>> = {
   'sequence-bare-majority': { felt: [feel.silence(1), feel.restarts('some')] },
   'sequence-slow-elections': { felt: [feel.silence(1), feel.restarts(0)] },
   'sequence-clock-restarts': { ...CLOCK, felt: [feel.skew('wallMs', -119_000), feel.restarts('some')] },
+  'random-round': {
+    fault: { ...randomRound, plan: () => PAUSED_AND_KILLED },
+    felt: [feel.silence(1), feel.restarts('some')],
+  },
 };
 
 /** Two rows, and what is felt under both. Once either is healed, the other is felt as if it were alone. */

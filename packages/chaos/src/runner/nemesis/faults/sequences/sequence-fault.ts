@@ -16,7 +16,7 @@ interface SequencePlan extends TargetPlan {
   readonly rounds: readonly Round[];
   /** Set if the run has had this sequence, so that it needs no least number of rounds. */
   readonly isRepeat?: boolean;
-  /** How many rounds it makes at the least, if not as usual. */
+  /** How many rounds it makes at the least. The thorough plans of 0.5.0 have it. */
   readonly repetitions?: number;
   /** The kinds of steps that shrinking has left out. */
   readonly without?: readonly OptionalStep[];
@@ -44,8 +44,6 @@ interface Sequence extends Pick<
   readonly effects: readonly Effect[];
   /** The fault is held until this many rounds are done. Default 1. */
   readonly leastRounds?: number;
-  /** The same for each time that a thorough run repeats it. */
-  readonly thoroughRounds: number;
   /** `rounds` ends when the fault is due to. */
   play(steps: SequenceSteps, rounds: Iterable<Round>, isRepeat: boolean): Promise<void>;
 }
@@ -69,7 +67,6 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
     isSlow: true,
     plan: (context) => ({
       ...(context.preset?.['isRepeat'] === true && { isRepeat: true }),
-      ...(context.preset?.['isCounted'] === true && { isRepeat: true, repetitions: sequence.thoroughRounds }),
       target: context.target(1),
       rounds: Array.from({ length: DRAWN_ROUNDS }, (_, round) => ({
         draw: context.random.fraction(),

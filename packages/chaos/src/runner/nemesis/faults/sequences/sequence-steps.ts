@@ -244,10 +244,18 @@ export class SequenceSteps {
 
   /** Starts a node that was killed, and waits until it answers. */
   async start(node: string): Promise<void> {
-    const { environment } = this.context;
-    await environment.restart(node);
+    await this.launch(node);
+    await this.awaitAnswer(node);
+  }
+
+  async launch(node: string): Promise<void> {
+    await this.context.environment.restart(node);
     this.#down.delete(node);
     if (this.#cuts.any) await this.#cuts.apply();
+  }
+
+  async awaitAnswer(node: string): Promise<void> {
+    const { environment } = this.context;
     // Some servers answer only once they have found a peer, which a cut may prevent.
     await this.#poll(
       this.#cuts.any ? this.#lengthOf(3) : this.#patienceMs,
@@ -284,7 +292,9 @@ export class SequenceSteps {
     if (!this.has('clock-jumps')) return;
     this.#skewed.add(node);
     await this.context.environment.setClock(node, { offsetMs, rate: 1, clocks: 'wall' });
-    this.note(`wall clock of ${node} off by ${formatDuration(Math.abs(offsetMs))}`);
+    this.note(
+      `wall clock of ${node} set ${formatDuration(Math.abs(offsetMs))} ${offsetMs < 0 ? 'back' : 'ahead'}`,
+    );
   }
 
   async setClockRate(nodes: readonly string[], rate: number): Promise<void> {

@@ -27,7 +27,6 @@ export const MAX_DELAY_MS = 3000;
 export const sequenceLeaders: Fault = sequenceFault({
   name: 'sequence-leaders',
   description: 'each new leader cut off as it appears',
-  thoroughRounds: 12,
   leastRounds: 5,
   optionalSteps: ['delays', 'one-way-cuts'],
   extraMs: 10_000,
@@ -70,7 +69,6 @@ export const sequenceLeaders: Fault = sequenceFault({
 export const sequenceLagging: Fault = sequenceFault({
   name: 'sequence-lagging',
   description: 'a node falls behind, another restarts, and the leader is cut off',
-  thoroughRounds: 6,
   optionalSteps: ['delays', 'restarts'],
   leastRounds: 2,
   repeatMs: 5000,
@@ -115,7 +113,6 @@ async function restartWhileOthersLag(
 export const sequenceRestarts: Fault = sequenceFault({
   name: 'sequence-restarts',
   description: 'the leader and other nodes restarted at once, again and again',
-  thoroughRounds: 6,
   repeatMs: 6000,
   effects: ['restarts'],
   reach: 'majority',
@@ -135,7 +132,6 @@ export const sequenceRestarts: Fault = sequenceFault({
 export const sequencePowerLosses: Fault = sequenceFault({
   name: 'sequence-power-losses',
   description: 'nodes crash or lose power in the middle of their writes, and restart at once',
-  thoroughRounds: 12,
   optionalSteps: ['cuts', 'power-losses', 'crash-points'],
   effects: ['restarts', 'loses-unsynced-data'],
   reach: 'majority',
@@ -176,7 +172,6 @@ export const sequencePowerLosses: Fault = sequenceFault({
 export const sequenceMessages: Fault = sequenceFault({
   name: 'sequence-messages',
   description: 'the messages to or from the leader are lost, and it restarts',
-  thoroughRounds: 6,
   optionalSteps: ['restarts', 'delays', 'one-way-cuts'],
   leastRounds: 2,
   repeatMs: 6000,
@@ -206,7 +201,6 @@ export const sequenceMessages: Fault = sequenceFault({
 export const sequencePauses: Fault = sequenceFault({
   name: 'sequence-pauses',
   description: 'each new leader paused until it is replaced',
-  thoroughRounds: 8,
   leastRounds: 3,
   effects: ['pauses'],
   reach: 'minority',
@@ -231,7 +225,6 @@ export const sequencePauses: Fault = sequenceFault({
 export const sequenceClock: Fault = sequenceFault({
   name: 'sequence-clock',
   description: 'the leader cut off while its wall clock goes back',
-  thoroughRounds: 2,
   optionalSteps: ['clock-jumps'],
   leastRounds: 2,
   effects: ['cuts-links', 'moves-clocks'],
@@ -267,7 +260,6 @@ const SLOW_RATE = 0.1;
 export const sequenceSlowClock: Fault = sequenceFault({
   name: 'sequence-slow-clock',
   description: 'the leader cut off with a minority, whose clocks run slowly',
-  thoroughRounds: 4,
   leastRounds: 2,
   effects: ['cuts-links', 'moves-clocks'],
   reach: 'minority',
@@ -298,7 +290,6 @@ export const sequenceSlowClock: Fault = sequenceFault({
 export const sequenceDelays: Fault = sequenceFault({
   name: 'sequence-delays',
   description: 'one node after another gets its answers too late',
-  thoroughRounds: 8,
   leastRounds: 2,
   effects: ['degrades-links'],
   reach: 'minority',

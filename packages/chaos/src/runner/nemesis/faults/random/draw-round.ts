@@ -1,0 +1,141 @@
+// Draws the plan of a random round. All chance is used here, so a stored round strikes in the same way when it is replayed.
+import type { Random } from '../../../../util/random.ts';
+import type { CrashPoint } from '../../../environment/controls/disk/disks.ts';
+import type { OptionalStep, PlanContext, Target, TargetPlan } from '../../interface/fault.ts';
+import type { RoundGroup, RoundScope } from './round-scope.ts';
+
+export const KINDS = ['kill', 'pause', 'partition', 'delay', 'clock'] as const;
+export type StrikeKind = (typeof KINDS)[number];
+
+/** How a partition cuts its node off. `links` cuts links of the whole group by lot. */
+export const SHAPES = ['both', 'deaf', 'mute', 'links'] as const;
+export type Shape = (typeof SHAPES)[number];
+
+/** One injection within a round. */
+export interface Strike {
+  /** The wait since the end of the previous strike of this kind. A partition with 0 replaces the previous one without a heal. */
+  readonly afterMs: number;
+  readonly lengthMs: number;
+  readonly target: Target;
+  /** Of a kill: how many nodes it hits, if more than one. */
+  readonly share?: 'majority' | 'all';
+  readonly losesPower?: boolean;
+  /** Of a kill: the moment in the node's writes for which it waits. */
+  readonly crashPoint?: CrashPoint;
+  readonly shape?: Shape;
+  /** Of a delay: how late the node receives. Of a clock: how far it jumps. */
+  readonly byMs?: number;
+}
+
+/** `target` chooses the role whose nodes the round hits. */
+export interface RoundPlan extends TargetPlan {
+  /** With `minority`, all strikes together never take a majority of that role away. */
+  readonly reach: RoundGroup['reach'];
+  /** The strikes of each kind. A list begins again if the round outlasts it. */
+  readonly strikes: Readonly<Partial<Record<StrikeKind, readonly Strike[]>>>;
+  /** The kinds of steps that shrinking has left out. */
+  readonly without?: readonly OptionalStep[];
+}
+
+export const ROUND_MS = 10_000;
+
+/** The times suit an election timeout of up to a second, and grow with a longer one. */
+const RANGES_MS = {
+  first: [100, 2000],
+  after: [200, 3000],
+  length: [200, 5000],
+  clockJump: [100, 60_000],
+  /** A longer delay would only break the connections. */
+  delay: [5, 1500],
+} as const;
+const LEADER_SHARE = 1 / 2;
+const NO_HEAL_SHARE = 0.4;
+export const CRASH_POINTS = [
+  'append',
+  'write',
+  'stall',
+  'replacement',
+] as const satisfies readonly CrashPoint[];
+
+export function drawRound(scope: RoundScope, context: PlanContext): RoundPlan {
+  const { random } = context;
+  const { node, reach } = random.pick(scope.groups);
+  const kinds = drawKinds(scope, reach, random);
+  // A round either has power losses or has none, like any other kind.
+  const within = { ...scope, losesPower: scope.losesPower && random.chance(1 / 2) };
+  return {
+    target: { prefer: 'anybody', draw: 0, node },
+    reach,
+    strikes: Object.fromEntries(kinds.map((kind) => [kind, drawStrikes(kind, within, reach, context)])),
+  };
+}
+
+/** One fault may undo what another has begun, so each round lacks some kinds (Groce et al., "Swarm Testing", 2012). */
+function drawKinds({ kinds }: RoundScope, reach: RoundGroup['reach'], random: Random): StrikeKind[] {
+  const isStrong = (kind: StrikeKind): boolean => kind !== 'delay' && kind !== 'clock';
+  for (;;) {
+    const drawn = kinds.filter(() => random.chance(1 / 2));
+    // A service may exit by design if it starts without its dependencies.
+    const mayStartAlone = reach === 'node' && drawn.includes('kill') && drawn.includes('partition');
+    if (!mayStartAlone && (kinds.some(isStrong) ? drawn.some(isStrong) : drawn.length > 0)) return drawn;
+  }
+}
+
+function drawStrikes(
+  kind: StrikeKind,
+  scope: RoundScope,
+  reach: RoundGroup['reach'],
+  context: PlanContext,
+): Strike[] {
+  const { random, electionTimeoutMs } = context;
+  const scale = Math.max(1, electionTimeoutMs / 1000);
+  const strikes: Strike[] = [];
+  for (let atMs = 0; atMs < scale * ROUND_MS;) {
+    const skipsHeal = kind === 'partition' && atMs > 0 && random.chance(NO_HEAL_SHARE);
+    const afterMs = skipsHeal ? 0 : between(RANGES_MS[atMs === 0 ? 'first' : 'after'], random, scale);
+    const lengthMs = between(RANGES_MS.length, random, scale);
+    strikes.push({
+      afterMs,
+      lengthMs,
+      target: context.target(LEADER_SHARE),
+      ...drawSize(kind, scope, reach, random),
+    });
+    atMs += afterMs + lengthMs;
+  }
+  return strikes;
+}
+
+function drawSize(
+  kind: StrikeKind,
+  { shares, shapes, losesPower }: RoundScope,
+  reach: RoundGroup['reach'],
+  random: Random,
+): Partial<Strike> {
+  switch (kind) {
+    case 'kill': {
+      const share = reach === 'majority' && shares.length > 0 && random.chance(1 / 3) && random.pick(shares);
+      const isPowerLoss = losesPower && random.chance(2 / 3);
+      const hasCrashPoint = losesPower && share === false && random.chance(1 / 2);
+      return {
+        ...(share && { share }),
+        ...(isPowerLoss && { losesPower: true }),
+        ...(hasCrashPoint && { crashPoint: random.pick(CRASH_POINTS) }),
+      };
+    }
+    case 'partition':
+      return {
+        shape: random.pick(['both', ...shapes.filter((shape) => shape !== 'links' || reach === 'majority')]),
+      };
+    case 'delay':
+      return { byMs: between(RANGES_MS.delay, random) };
+    case 'clock':
+      return { byMs: random.pick([-1, 1]) * between(RANGES_MS.clockJump, random) };
+    case 'pause':
+      return {};
+  }
+}
+
+/** On a logarithmic scale, since nobody knows whether a bug needs a tenth of a second or a minute. */
+function between([low, high]: readonly [number, number], random: Random, scale = 1): number {
+  return Math.round(scale * low * (high / low) ** random.fraction());
+}

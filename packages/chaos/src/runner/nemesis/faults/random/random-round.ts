@@ -1,0 +1,130 @@
+// A random round looks for the bugs that no goal and no sequence was written for. It draws some kinds of faults, and each kind then
+// strikes again and again, whatever the others are doing. At its end everything is healed, and the system must recover.
+//
+// To the player, the report and shrinking, a round is one fault with steps, like a sequence. round-scope.ts says what the rounds of a
+// run may do, draw-round.ts makes the plan of one round, and round-player.ts plays it.
+import { ChaosError } from '../../../../errors.ts';
+import type { Effect } from '../../../history/effects.ts';
+import type { Fault, FaultState, OptionalStep } from '../../interface/fault.ts';
+import { awaitAnswers, peersOf, targetsOf } from '../../interface/nodes.ts';
+import { SequenceSteps } from '../sequences/sequence-steps.ts';
+import { drawRound, KINDS, ROUND_MS, type RoundPlan, type StrikeKind } from './draw-round.ts';
+import { RoundPlayer } from './round-player.ts';
+import type { RoundScope } from './round-scope.ts';
+
+interface RoundState extends FaultState {
+  readonly plan: RoundPlan;
+  readonly steps: SequenceSteps;
+  readonly player: RoundPlayer;
+  playing?: Promise<void>;
+}
+
+/** For each kind: its effect, what a description calls it, and the step by which shrinking leaves it out. */
+const TRAITS: Readonly<Record<StrikeKind, { effect: Effect; noun: string; step: OptionalStep }>> = {
+  kill: { effect: 'restarts', noun: 'kills', step: 'restarts' },
+  pause: { effect: 'pauses', noun: 'pauses', step: 'pauses' },
+  partition: { effect: 'cuts-links', noun: 'partitions', step: 'cuts' },
+  delay: { effect: 'degrades-links', noun: 'delays', step: 'delays' },
+  clock: { effect: 'moves-clocks', noun: 'clock jumps', step: 'clock-jumps' },
+};
+/** What a paced plan gives every fault with steps. */
+const USUAL_MS = 3000;
+
+/** It plays any stored round. Only {@link randomRoundWithin} can draw one. */
+export const randomRound: Fault<RoundPlan, RoundState> = {
+  name: 'random-round',
+  effects: ['interrupts-recovery', 'overlaps-at-random'],
+  occupies: ['*'],
+  colour: '#6b4fa8',
+  extraMs: ROUND_MS - USUAL_MS,
+  timeoutMs: 300_000,
+  plan: () => {
+    throw new ChaosError(
+      'fault_unsupported',
+      'only `nemesis()` can plan it, from the other faults of its run',
+    );
+  },
+  traitsOf,
+  prepare: async (plan, context) => {
+    const { environment } = context;
+    const { node } = await context.choose(plan.target);
+    const nodes = peersOf(environment, node).filter((peer) => targetsOf(environment).includes(peer));
+    const steps = new SequenceSteps(context, nodes, node, plan.without);
+    const nouns = kindsOf(plan).flatMap((kind) => [
+      TRAITS[kind].noun,
+      ...(kind === 'kill' && losesPower(plan) ? ['power losses'] : []),
+    ]);
+    const where = nodes.length < environment.nodes.length ? ` on ${nodes.join(', ')}` : '';
+    const description = `random ${new Intl.ListFormat('en-GB').format(nouns)}${where}`;
+    return { nodes, description, plan, steps, player: new RoundPlayer(steps, plan) };
+  },
+  start: (state, context) => {
+    context.begins();
+    state.playing = state.player.play(kindsOf(state.plan));
+    // `evidence` reports the failure.
+    state.playing.catch(() => undefined);
+    return Promise.resolve();
+  },
+  finishSteps,
+  evidence: async ({ plan, steps, player, playing }, { signal }) => {
+    player.end();
+    await playing?.catch((cause: unknown) => {
+      // A node that has crashed ends the round, and the strikes before may be the cause.
+      const isRefused = cause instanceof ChaosError && cause.code === 'fault_refused';
+      if (!signal.aborted && !(isRefused && steps.hasBegun)) throw cause;
+    });
+    // One kind that the system has felt is enough: a cut of a node that is down loses no traffic.
+    const kinds = kindsOf(plan);
+    const hitsProcesses = kinds.includes('kill') || kinds.includes('pause');
+    return await steps.evidence(hitsProcesses ? [] : kinds.slice(0, 1).map((kind) => TRAITS[kind].effect));
+  },
+  stop: async (state) => {
+    await finishSteps(state);
+    await state.steps.undo();
+  },
+  leftOver: (_, context) => awaitAnswers(context),
+};
+
+/** The fault with which a run plans its rounds. */
+export function randomRoundWithin(scope: RoundScope): Fault<RoundPlan, RoundState> {
+  return { ...randomRound, plan: (context) => drawRound(scope, context) };
+}
+
+async function finishSteps({ player, playing }: RoundState): Promise<void> {
+  player.end();
+  await playing?.catch(() => undefined);
+}
+
+function kindsOf({ strikes, without = [] }: RoundPlan): StrikeKind[] {
+  return KINDS.filter((kind) => strikes[kind] !== undefined && !without.includes(TRAITS[kind].step));
+}
+
+function losesPower(plan: RoundPlan): boolean {
+  const { strikes, without = [] } = plan;
+  const isDrawn = strikes.kill?.some((strike) => strike.losesPower === true) === true;
+  return isDrawn && kindsOf(plan).includes('kill') && !without.includes('power-losses');
+}
+
+function traitsOf(plan: RoundPlan): ReturnType<NonNullable<Fault['traitsOf']>> {
+  const kinds = kindsOf(plan);
+  const kills = kinds.includes('kill') ? (plan.strikes.kill ?? []) : [];
+  const hasCrashPoints = kills.some(({ crashPoint }) => crashPoint !== undefined);
+  return {
+    effects: [
+      ...kinds.map((kind) => TRAITS[kind].effect),
+      ...(losesPower(plan) ? (['loses-unsynced-data'] as const) : []),
+      ...(randomRound.effects ?? []),
+    ],
+    reach: plan.reach,
+    facilities: [
+      ...(losesPower(plan) || hasCrashPoints ? (['disk'] as const) : []),
+      ...(kinds.includes('clock') ? (['clock'] as const) : []),
+    ],
+    // The last kind stays, since a round without strikes is no fault.
+    optionalSteps: [
+      ...(kinds.length > 1 ? kinds.map((kind) => TRAITS[kind].step) : []),
+      ...(losesPower(plan) ? (['power-losses'] as const) : []),
+      ...(hasCrashPoints ? (['crash-points'] as const) : []),
+    ],
+  };
+}

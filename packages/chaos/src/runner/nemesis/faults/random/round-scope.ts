@@ -1,0 +1,86 @@
+// What the random rounds of a run may do. A round only combines faults that the run may also inject one by one, so it respects the
+// test's list of faults, its `except` and `waive`, and what the environment supports.
+import type { Environment } from '../../../environment/environment.ts';
+import { isBackend, isCluster, serviceOf, type Application } from '../../../history/application.ts';
+import { reachesMajority } from '../../../history/effects.ts';
+import type { Fault } from '../../interface/fault.ts';
+import { peersOf, targetsOf } from '../../interface/nodes.ts';
+import type { Shape, StrikeKind } from './draw-round.ts';
+
+/** The nodes of one role, named by one of them. */
+export interface RoundGroup {
+  readonly node: string;
+  /** `node`: a service of an application that is no cluster, and so has no majority to lose. */
+  readonly reach: 'node' | 'minority' | 'majority';
+}
+
+export interface RoundScope {
+  readonly kinds: readonly StrikeKind[];
+  readonly shapes: readonly Shape[];
+  /** What a kill may hit instead of one node. */
+  readonly shares: readonly ('majority' | 'all')[];
+  readonly losesPower: boolean;
+  readonly groups: readonly RoundGroup[];
+}
+
+export interface ScopeFacts {
+  readonly environment: Environment;
+  /** The faults that the test allows. */
+  readonly allowed: readonly Fault[];
+  /** Those of them that can be injected. */
+  readonly fitting: readonly Fault[];
+  readonly keepsMajority: boolean;
+  readonly application?: Application | undefined;
+  /** Set if a restart of a worker could hide that it was stuck. */
+  readonly hasUnseenWork?: boolean;
+}
+
+/** Undefined if a round would have nothing to do. */
+export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
+  const { allowed, fitting, keepsMajority } = facts;
+  const fits = (...names: string[]): boolean => fitting.some(({ name }) => names.includes(name));
+  // Overlapping strikes soon take a majority away, which only a test with such a fault has asked for.
+  const mayLoseMajority = !keepsMajority && fitting.some(reachesMajority);
+  const shares = [
+    ...(fits('kill-majority', 'power-loss-majority', 'kill-all') ? (['majority'] as const) : []),
+    ...(fits('kill-all') ? (['all'] as const) : []),
+  ];
+  const has: Record<StrikeKind, boolean> = {
+    // A system that needs its majority may keep its data in memory. It needs time between restarts, and a strike gives it none.
+    kill: fits('kill') && mayLoseMajority,
+    pause: fits('pause'),
+    partition: fits('partition-one') && allowed.some(({ name }) => name === 'partition-leader'),
+    delay: fits('latency'),
+    clock: fits('clock-jump'),
+  };
+  const kinds = (Object.keys(has) as StrikeKind[]).filter((kind) => has[kind]);
+  const groups = groupsOf(facts, mayLoseMajority);
+  if (kinds.length === 0 || groups.length === 0) return undefined;
+  const isOneWay = fits('partition-one-way');
+  return {
+    kinds,
+    shapes: [
+      'both',
+      ...(isOneWay ? (['deaf', 'mute'] as const) : []),
+      ...(isOneWay && fits('partition-bridge') ? (['links'] as const) : []),
+    ],
+    shares,
+    losesPower: fits('power-loss-all'),
+    groups,
+  };
+}
+
+/** One entry for each node, so that a larger role gets more rounds. */
+function groupsOf(
+  { environment, application, hasUnseenWork }: ScopeFacts,
+  mayLoseMajority: boolean,
+): RoundGroup[] {
+  return targetsOf(environment).flatMap((node): RoundGroup[] => {
+    const service = application && serviceOf(application, node);
+    if (application === undefined || service === undefined)
+      return [{ node, reach: mayLoseMajority ? 'majority' : 'minority' }];
+    if (hasUnseenWork === true && !isBackend(application, service)) return [];
+    const hasQuorum = isCluster(application, service) && peersOf(environment, node).length >= 3;
+    return [{ node, reach: !hasQuorum ? 'node' : mayLoseMajority ? 'majority' : 'minority' }];
+  });
+}

@@ -1,0 +1,26 @@
+// The faults that fill the time which is left once every goal and every kind has had its turn.
+import type { Random } from '../../../util/random.ts';
+import type { Fault } from '../interface/fault.ts';
+import { shuffle } from '../interface/shuffle.ts';
+import type { UnscheduledFault } from './windows.ts';
+
+/** The random rounds of a run. */
+export interface Rounds {
+  readonly fault: Fault;
+  /** The names of the faults that are repeated between the rounds, because these cannot stand in for them. */
+  readonly repeats: readonly string[];
+}
+
+/** Random rounds without end, in turn with the faults that they cannot replace. A run without rounds repeats all its faults. */
+export function* fillers(
+  faults: readonly Fault[],
+  { rounds }: { readonly rounds?: Rounds | undefined },
+  random: Random,
+): Generator<UnscheduledFault> {
+  const repeated = faults.filter(({ name }) => rounds?.repeats.includes(name) ?? true);
+  if (rounds === undefined && repeated.length === 0) return;
+  for (;;)
+    for (const other of repeated.length > 0 ? shuffle(repeated, random) : [undefined])
+      for (const fault of [rounds?.fault, other])
+        if (fault !== undefined) yield { fault, extraMs: fault.extraMs ?? 0, isFiller: true };
+}

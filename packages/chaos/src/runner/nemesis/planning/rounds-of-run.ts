@@ -1,0 +1,58 @@
+// Decides whether a run has random rounds, and what they may do.
+import type { Environment } from '../../environment/environment.ts';
+import { FAULTS } from '../faults/index.ts';
+import { randomRound, randomRoundWithin } from '../faults/random/random-round.ts';
+import { scopeOf } from '../faults/random/round-scope.ts';
+import { findUnsupported } from '../interface/call-fault.ts';
+import type { Fault } from '../interface/fault.ts';
+import type { RunParameters } from '../interface/nemesis.ts';
+import type { Rounds } from './fillers.ts';
+import type { PlannerOptions } from './planner.ts';
+import type { FaultSelection } from './select-faults.ts';
+import { hasNodesFor } from './timetable.ts';
+
+interface RoundFacts {
+  readonly environment: Environment;
+  readonly run: RunParameters | undefined;
+  readonly options: PlannerOptions;
+  readonly selection: FaultSelection;
+  /** The faults of the run, less the default ones that do not suit the system. */
+  readonly suitable: readonly Fault[];
+}
+
+interface RoundsOfRun {
+  /** `suitable`, in which a listed `random-round` can now be planned, or says why not. */
+  readonly faults: readonly Fault[];
+  /** Undefined if no rounds fill the time of the run. */
+  readonly rounds: Rounds | undefined;
+}
+
+export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
+  const { environment, run, options, selection, suitable } = facts;
+  const { policy, listsFaults = false } = options;
+  // A test that demands a share of successful operations has measured that share with one fault at a time.
+  const fills = policy.hasRandomRounds && selection.allowsRounds && run?.demandsAvailability !== true;
+  if (!fills && !suitable.includes(randomRound)) return { faults: suitable, rounds: undefined };
+  // A fault of the test's own may have the name of a built-in one.
+  const parts = (listsFaults ? selection.partsOfRounds : suitable).filter(
+    (part) => FAULTS.some(({ fault }) => fault === part) && hasNodesFor(part, options),
+  );
+  const unsupported = await findUnsupported(parts, environment, run?.callTimeoutMs);
+  const scope = scopeOf({
+    environment,
+    allowed: selection.partsOfRounds,
+    fitting: parts.filter(({ name }) => !unsupported.has(name)),
+    keepsMajority: policy.keepsMajority !== undefined,
+    application: run?.application ?? run?.withUnseenWork,
+    hasUnseenWork: run?.withUnseenWork !== undefined,
+  });
+  const fault: Fault =
+    scope === undefined
+      ? { ...randomRound, unsupported: () => 'the run has no other fault from which a round can be made' }
+      : randomRoundWithin(scope);
+  const faults = suitable.map((one) => (one === randomRound ? fault : one));
+  if (!fills || scope === undefined) return { faults, rounds: undefined };
+  const others = suitable.filter((one) => one !== randomRound).map(({ name }) => name);
+  const repeats = listsFaults ? others : scope.kinds.includes('kill') ? [] : ['kill'];
+  return { faults, rounds: { fault, repeats } };
+}

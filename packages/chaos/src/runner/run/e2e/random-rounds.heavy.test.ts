@@ -1,0 +1,173 @@
+import { readFileSync } from 'node:fs';
+
+import { describe, expect, it } from 'vitest';
+
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { RoundPlan, Strike } from '../../nemesis/faults/random/draw-round.ts';
+import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
+import type { RunParameters } from '../../nemesis/interface/nemesis.ts';
+import { nemesis, thoroughNemesis, type NemesisOptions } from '../../nemesis/make-nemesis.ts';
+import { addressOf } from '../../nemesis/testing/scripted-environment.test.support.ts';
+import type { Experiment } from '../setup/experiment.ts';
+import { candidateOf, simplerThan } from '../shrink/candidates.ts';
+import { Cluster, run } from '../testing/scripted-cluster.test.support.ts';
+
+useVirtualTime();
+
+type Round = FaultPlan['faults'][number] & { readonly action: RoundPlan };
+
+function clusterOf(size: number, cluster = new Cluster()): Cluster {
+  cluster.nodes = Array.from({ length: size }, (_, at) => addressOf(`n${at + 1}`));
+  cluster.leader = 'n1';
+  return cluster;
+}
+
+async function planOf(options: NemesisOptions = {}, more: Partial<RunParameters> = {}, size = 3) {
+  const made = options.faults === undefined ? nemesis(options) : thoroughNemesis(nemesis(options));
+  const parameters = { seed: 1, timeLimitSeconds: 3600, ...more };
+  const plan = (await made.planIn?.(clusterOf(size), parameters)) as FaultPlan;
+  const rounds = plan.faults.filter(({ action }) => action.kind === 'random-round') as Round[];
+  const kinds = new Set(rounds.flatMap(({ action }) => Object.keys(action.strikes)));
+  const strikes = (kind: keyof RoundPlan['strikes']): Strike[] =>
+    rounds.flatMap(({ action }) => action.strikes[kind] ?? []);
+  return { plan, rounds, kinds: [...kinds].sort(), strikes };
+}
+
+/** The fields of a run that plays only these rounds. */
+function playing(plan: FaultPlan, rounds: readonly Round[]): Partial<Experiment> {
+  const faults = rounds.map((round, at) => ({ ...round, startMs: 1000 + 11_000 * at, stopMs: 11_000 * (at + 1) }));
+  return { nemesis: nemesis({ plan: { ...plan, faults } }), timeLimitSeconds: 10, ratePerSecond: 4, isOpenEnded: false };
+}
+
+/** Calls `look` after each change of the cluster. */
+function watch(cluster: Cluster, look: () => void): void {
+  for (const method of ['kill', 'pause', 'cut', 'restart', 'resume'] as const) {
+    const act = cluster[method].bind(cluster) as (argument: unknown) => Promise<void>;
+    cluster[method] = (argument: unknown) => act(argument).then(look);
+  }
+}
+
+describe('the plan of a run with a time limit', () => {
+  it('fills the time after the goals with as many rounds as fit, which follow from the seed', async () => {
+    const { plan, rounds } = await planOf();
+    expect(plan.faults.slice(-rounds.length)).toEqual(rounds);
+    expect(rounds.length).toBeGreaterThan(250);
+    expect((await planOf()).rounds).toEqual(rounds);
+    expect((await planOf({}, { seed: 2 })).rounds).not.toEqual(rounds);
+  });
+
+  it('draws subsets of the kinds, sizes on a logarithmic scale, and the leader for half of the strikes', async () => {
+    const { rounds, strikes } = await planOf();
+    const shareOf = <Item>(items: readonly Item[], test: (item: Item) => boolean): number =>
+      items.filter(test).length / items.length;
+    expect(new Set(rounds.map(({ action }) => Object.keys(action.strikes).join())).size).toBe(14);
+    // The geometric mean of 100 ms and a minute.
+    expect(shareOf(strikes('clock'), ({ byMs = 0 }) => Math.abs(byMs) < 2450)).toBeCloseTo(0.5, 1);
+    expect(shareOf(strikes('kill'), ({ target }) => target.prefer === 'leader')).toBeCloseTo(0.5, 1);
+    expect(strikes('partition').some(({ afterMs }) => afterMs === 0)).toBe(true);
+  });
+
+  it.each<[NemesisOptions, string[]]>([
+    [{ except: ['sequence-lagging'] }, []],
+    [{ except: ['random-round'] }, []],
+    [{ except: ['pause', 'clock-jump'] }, ['kill', 'partition']],
+    [{ except: ['kill'] }, ['clock', 'partition', 'pause']],
+    [{ except: ['partition-leader'] }, ['clock', 'kill', 'pause']],
+    [{ intervalMs: 5000 }, []],
+    [{ faults: ['pause', 'partition'] }, ['partition', 'pause']],
+    [{ faults: ['kill', 'kill-all'] }, ['kill']],
+    [{ faults: ['kill'] }, []],
+  ])('gives the rounds of %j the kinds %j', async (options, expected) => {
+    const { kinds, plan } = await planOf(options);
+    expect(kinds).toEqual(expected);
+    expect(plan.faults.at(-1)?.stopMs).toBeGreaterThan(3_570_000);
+  });
+
+  it('kills no majority and cuts no link one way if the test excludes that', async () => {
+    const { strikes } = await planOf({ except: ['kill-majority', 'partition-one-way'] });
+    expect(strikes('kill').filter(({ share }) => share !== undefined)).toEqual([]);
+    expect(new Set(strikes('partition').map(({ shape }) => shape))).toEqual(new Set(['both']));
+  });
+
+  it('has no rounds if the test demands a share of successful operations', async () => {
+    expect((await planOf({}, { demandsAvailability: true })).rounds).toEqual([]);
+  });
+
+  it('repeats single kills between the rounds if a majority must keep running', async () => {
+    const { plan, kinds } = await planOf({}, { keepsMajority: 'it has no disk' });
+    expect(kinds).not.toContain('kill');
+    expect(plan.faults.filter(({ action }) => action.kind === 'kill').length).toBeGreaterThan(100);
+  });
+
+  it('makes listed rounds of the other listed faults, or of the default ones if there are none', async () => {
+    expect((await planOf({ faults: ['random-round', 'pause'] })).kinds).toEqual(['pause']);
+    expect((await planOf({ faults: ['random-round'] })).kinds).toEqual(['clock', 'kill', 'partition', 'pause']);
+  });
+});
+
+describe('a random round', () => {
+  it.each([1, 2, 3, 5])('heals all that it has done to %i nodes', async (size) => {
+    const { plan, rounds } = await planOf({}, {}, size);
+    let cluster!: Cluster;
+    const setUp = (given: Cluster): unknown => (cluster = clusterOf(size, given));
+    const { results } = await run({ setUp }, playing(plan, rounds.slice(0, 8)));
+    expect(results.verdict).toBe('valid');
+    expect(results.faults.windows.map(({ status }) => status)).toEqual(Array(8).fill('installed'));
+    expect(cluster.isWhole).toBe(true);
+  });
+
+  it.each([3, 5])('leaves a majority of %i nodes connected if the test needs that', async (size) => {
+    const { plan, rounds } = await planOf({}, { keepsMajority: 'it has no disk' }, size);
+    const counts = new Set<number>();
+    let isPausedAndCut = false;
+    const setUp = (cluster: Cluster): void =>
+      watch(clusterOf(size, cluster), () => {
+        const isCut = (id: string, end: 'from' | 'to'): boolean =>
+          cluster.links.filter((link) => link[end] === id).length === size - 1;
+        const cut = cluster.nodes.map(({ id }) => id).filter((id) => isCut(id, 'from') || isCut(id, 'to'));
+        counts.add(new Set([...cut, ...cluster.paused, ...cluster.down]).size);
+        isPausedAndCut ||= cut.some((id) => cluster.paused.has(id));
+      });
+    await run({ setUp }, playing(plan, rounds.slice(0, 20)));
+    expect(Math.max(...counts)).toBe((size - 1) / 2);
+    expect(isPausedAndCut).toBe(true);
+  });
+
+  it('ends a run with a time limit if the system does not recover from it', async () => {
+    const { plan, rounds } = await planOf();
+    let isStuck = false;
+    const setUp = (cluster: Cluster): void =>
+      watch(cluster, () => void (isStuck ||= cluster.paused.size > 0 && cluster.links.length > 0));
+    const { results } = await run({ setUp, refuses: () => isStuck }, playing(plan, rounds.slice(0, 12)));
+    expect(results.verdict).toBe('invalid');
+    expect(results.faults.windows.length).toBeLessThan(12);
+    expect(results.faults.windows.at(-1)?.description).toMatch(/^random .*pauses.*partitions/);
+  });
+
+  it('is shrunk kind by kind, down to one', async () => {
+    const { rounds } = await planOf();
+    const round = rounds.find(({ action }) => Object.keys(action.strikes).join() === 'kill,pause') as Round;
+    const simpler = simplerThan(candidateOf([{ ...round, lastedMs: 10_000 }]));
+    expect(simpler.map(({ faults }) => (faults[0]?.action as RoundPlan | undefined)?.without)).toEqual([
+      ['restarts'],
+      ['pauses'],
+      undefined,
+    ]);
+    expect(simplerThan(simpler[0] as (typeof simpler)[0])).toHaveLength(1);
+  });
+});
+
+it('ends a thorough run after fifteen minutes although restarts are slow, and stores the rounds that it has played', async () => {
+  const setUp = (cluster: Cluster): void => {
+    const restart = cluster.restart.bind(cluster);
+    cluster.restart = (node) => new Promise((resolve) => setTimeout(() => resolve(restart(node)), 3000));
+  };
+  const begin = performance.now();
+  const { results, folder } = await run({ setUp }, { nemesis: thoroughNemesis(nemesis()), ratePerSecond: 2 });
+  const stored = JSON.parse(readFileSync(folder.file('plan'), 'utf8')) as FaultPlan;
+  const played = results.faults.windows.map(({ id }) => id).filter((id) => !id.includes('.'));
+  expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
+  expect(Math.abs((performance.now() - begin) / 60_000 - 15)).toBeLessThan(2);
+  expect(stored.faults.map(({ id }) => id)).toEqual(played);
+  expect(stored.faults.at(-1)?.action.kind).toBe('random-round');
+});
