@@ -97,7 +97,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#machine = machine;
     this.#hold = hold;
     this.#check = settings.replay === undefined ? new ReplayCheck(machine, clock) : null;
-    this.#postponed = first && this.#check ? new PostponedReplay(this.#check, first, clock) : null;
+    this.#postponed = first && this.#check ? new PostponedReplay(this.#check, first) : null;
     this.#pauses = new PauseAnnouncer(clock);
     this.#member = new Member(options, this.#program());
     this.#calls = new Calls({

@@ -41,7 +41,6 @@ export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachin
 export class PostponedReplay implements StateMachine<Outcome> {
   readonly #machine: ReplayCheck;
   readonly #first: DoubtfulReplay;
-  readonly #clock: Clock;
   /** The index at which the second replay is judged. */
   readonly #end: number;
   /** Reads the snapshot to which the log is applied. Null once another has replaced the first replay. */
@@ -55,10 +54,9 @@ export class PostponedReplay implements StateMachine<Outcome> {
   #resolve: () => void = () => undefined;
   #finished: Promise<void> | null = new Promise((resolve) => (this.#resolve = resolve));
 
-  constructor(machine: ReplayCheck, first: DoubtfulReplay, clock: Clock) {
+  constructor(machine: ReplayCheck, first: DoubtfulReplay) {
     this.#machine = machine;
     this.#first = first;
-    this.#clock = clock;
     this.#end = first.stored?.index ?? first.through;
   }
 
@@ -111,7 +109,7 @@ export class PostponedReplay implements StateMachine<Outcome> {
     this.#resetting = restoring.catch(() => undefined);
     await restoring;
     const afterReset = stateDigestOf(machine);
-    if (afterReset !== undefined && (await isRepeatable(afterReset, machine, this.#clock)))
+    if (afterReset !== undefined && (await isRepeatable(afterReset, machine)))
       this.#states = { ofFirst, afterReset };
   }
 

@@ -113,7 +113,7 @@ export class ReplayCheck implements StateMachine<Outcome> {
       return this.#hasResults || machine.kind === 'binary' ? 'agrees' : 'uncovered';
     const { state } = outcomeOf(this.capture(true) as AppliedDigest);
     if (state === undefined || state === stored.state) return 'agrees';
-    return (await isRepeatable(state, machine, this.#clock)) ? 'differs' : 'agrees';
+    return (await isRepeatable(state, machine)) ? 'differs' : 'agrees';
   }
 
   /** The digest of the state. Notes whether the next one is affordable. */

@@ -1,4 +1,4 @@
-import type { Clock } from '@seaworthy/core';
+import { systemClock } from '@seaworthy/core';
 
 import { textOf } from '../digest/digest-of-machine.ts';
 import { jsonChecksumInPieces } from '../machine/json-checksum.ts';
@@ -31,11 +31,8 @@ export function stateDigestOf({ user, kind }: ReplicatedMachine, mostBytes = Inf
 }
 
 /** Whether the unchanged state gives `digest` again a moment later. A snapshot that holds the time does not, so it proves nothing. */
-export async function isRepeatable(
-  digest: string,
-  machine: ReplicatedMachine,
-  clock: Clock,
-): Promise<boolean> {
-  await pause(clock, REPEAT_AFTER_MS);
+export async function isRepeatable(digest: string, machine: ReplicatedMachine): Promise<boolean> {
+  // A user's snapshot reads the real time, also where a test gives the replica another clock.
+  await pause(systemClock, REPEAT_AFTER_MS);
   return stateDigestOf(machine) === digest;
 }
