@@ -257,7 +257,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#initial = null;
     const isBehind = this.node !== null && this.node.status().applied < this.#gate.limit;
     const thrown = isBehind ? await this.#replayHeld() : null;
-    const comparison = isBehind && thrown === null && this.#failure === null ? await check?.compare() : undefined;
+    const comparison = isBehind && (thrown ?? this.#failure) === null ? await check?.compare() : undefined;
     if (comparison === 'uncovered') this.#events.emit(UNVERIFIED_REPLAY);
     if (thrown === null && comparison !== 'differs') {
       // The task that the replay has left for this may have run too early, on a test's clock or during the comparison.
