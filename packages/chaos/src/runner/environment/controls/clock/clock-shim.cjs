@@ -5,6 +5,8 @@
 // where sinceMs is the host's wall time when it was set. The program knows nothing of it. The shim cannot reach native
 // code that asks the system for the time; docs/reference/chaos-faults.md lists those clocks.
 
+const { AsyncResource } = require('node:async_hooks');
+
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 // The monotonic clock is continuous but for jumps forward: it shows shown + (host - since) * rate.
@@ -52,7 +54,10 @@ function createClocks(host, { setting, mono } = HOST_STATE) {
     arm() {
       if (this.inner !== undefined) host.clearTimeout(this.inner);
       const hostMs = Math.max(1, Math.ceil((this.dueMs - monotonicNow()) / mono.rate));
-      this.inner = host.setTimeout(() => this.fire(), Math.min(hostMs, MAX_DELAY_MS));
+      // A new setting arms every timer again, from the context of whichever request has noticed it.
+      this.inner = this.context.runInAsyncScope(() =>
+        host.setTimeout(() => this.fire(), Math.min(hostMs, MAX_DELAY_MS)),
+      );
       if (!this.referenced) this.inner.unref?.();
     }
 
@@ -71,6 +76,8 @@ function createClocks(host, { setting, mono } = HOST_STATE) {
     }
 
     refresh() {
+      // As in Node.js, only a timer that has ended takes the context of the code that starts it over.
+      if (!live.has(this) && !this.firing) this.context = new AsyncResource('Timeout');
       this.dueMs = monotonicNow() + this.delayMs;
       live.add(this);
       this.arm();

@@ -300,8 +300,8 @@ describe('a program with the shim preloaded', () => {
     const own = join(folder, 'own.json');
     await writeFile(own, shimSetting({ ...HOST_CLOCK, offsetMs: 864e5 }, 1, 0));
     const prelude = `const days = (ms) => String(Math.round(ms / 864e5));
-      const set = (offsetMs) => fs.writeFileSync(process.env.SEAWORTHY_CLOCK_FILE,
-        JSON.stringify({ ...${shimSetting(HOST_CLOCK, 2, 0)}, offsetMs }));`;
+      const set = (offsetMs, clocks = 'wall-and-monotonic') => fs.writeFileSync(process.env.SEAWORTHY_CLOCK_FILE,
+        JSON.stringify({ ...${shimSetting(HOST_CLOCK, 2, 0)}, offsetMs, clocks }));`;
     const env = { ...process.env, ...shimEnvironment(own, CLOCK_SHIM) };
     return execFileSync(process.execPath, ['-e', prelude + code], { env, timeout: 30_000 })
       .toString()
@@ -318,6 +318,28 @@ describe('a program with the shim preloaded', () => {
       new worker_threads.Worker('require("worker_threads").parentPort.postMessage(process.hrtime()[0])', { eval: true })
         .on('message', (seconds) => console.log(days(1000 * (seconds - process.hrtime()[0]))));`;
     expect(await printedBy(code)).toBe('0');
+  });
+
+  it.for([
+    ['while it is idle', '', 'wall'],
+    ['while it computes for another request', 'while (Date.now() >= begin);', 'wall'],
+    ['with its monotonic clock', 'while (Date.now() >= begin);', 'wall-and-monotonic'],
+  ] as const)('runs each timer in its own context after a clock was set %s', async ([, work, clocks]) => {
+    const code = `const tenant = new async_hooks.AsyncLocalStorage(), begin = Date.now() - 60_000;
+      const timer = tenant.run('ann', () => setInterval(() => {
+        if (Date.now() >= begin) return;
+        console.log(String(tenant.getStore()));
+        clearInterval(timer);
+      }, 5));
+      tenant.run('bob', () => { set(0, '${clocks}'); ${work} });`;
+    expect(await printedBy(code)).toBe('ann');
+  });
+
+  it('keeps the context of a waiting timer that another request starts over', async () => {
+    const code = `const tenant = new async_hooks.AsyncLocalStorage();
+      const timer = tenant.run('ann', () => setTimeout(() => console.log(String(tenant.getStore())), 1));
+      tenant.run('bob', () => timer.refresh());`;
+    expect(await printedBy(code)).toBe('ann');
   });
 
   it('keeps the globals that it gives to a context, and finds no further keys there', async () => {
