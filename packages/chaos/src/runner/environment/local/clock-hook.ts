@@ -1,16 +1,21 @@
-import type { NativeClocks } from '../controls/clock/native-clocks.ts';
+import { NativeClocks } from '../controls/clock/native-clocks.ts';
 import type { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
 import type { NodeHook } from './node-hook.ts';
+import { PreloadedClocks } from './preloaded-clocks.ts';
 
-/** Starts local nodes with libfaketime, and in a time namespace while their monotonic clock is shifted. */
-export function clockHook(clocks: NativeClocks | undefined, namespaces: TimeNamespaces): NodeHook {
+/** Starts local nodes with libfaketime or the module that stands in for it, and in a time namespace while their monotonic clock is shifted. */
+export function clockHook(
+  clocks: NativeClocks | PreloadedClocks | undefined,
+  namespaces: TimeNamespaces,
+): NodeHook {
   return {
     beforeStart: async (node) => {
       await clocks?.prepare(node.host.id, () => node.command());
       await namespaces.beforeStart(node.host.id);
     },
+    variables: ({ host }, own) => (clocks instanceof PreloadedClocks ? clocks.variables(host.id, own) : {}),
     wrapInside: ({ host }, argv) => {
-      const faked = clocks?.wrap(host.id, argv) ?? argv;
+      const faked = clocks instanceof NativeClocks ? clocks.wrap(host.id, argv) : argv;
       // A user namespace of its own must come last: from there, those of the network cannot be entered.
       return namespaces.isRoot ? faked : namespaces.wrap(host.id, faked);
     },

@@ -1,6 +1,7 @@
 // Runs each node as a tree of processes on this computer. The nodes reach each other through a
 // `LocalNetwork`, made of network namespaces or of proxies, in which links are cut. Signals kill and
-// pause a node. A preloaded module sets the clocks of a Node.js program, and libfaketime those of others.
+// pause a node. A preloaded module sets the clocks of a system with `runtime: 'node'`. Other systems get
+// libfaketime or, where that is missing, `PreloadedClocks`.
 import { rm } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 
@@ -14,9 +15,11 @@ import {
   CLOCK_SHIM,
   HOST_CLOCK,
   readShimmedClock,
+  readTakenSetting,
   shimSetting,
+  WALL_CLOCK_SHIM,
 } from '../controls/clock/clock-control.ts';
-import { NativeClocks, type ClockAccess } from '../controls/clock/native-clocks.ts';
+import { hasLibfaketime, NativeClocks, type ClockAccess } from '../controls/clock/native-clocks.ts';
 import { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
 import { cgroupLimiter } from '../controls/cpu/cgroup-limiter.ts';
 import { NodeCpus } from '../controls/cpu/node-cpus.ts';
@@ -52,6 +55,7 @@ import type { LocalNetwork } from './local-network.ts';
 import { LocalNode, type LocalCluster } from './local-node.ts';
 import { NodeFolders } from './node-folders.ts';
 import type { NodeHook } from './node-hook.ts';
+import { PreloadedClocks } from './preloaded-clocks.ts';
 import { replaceFile } from './replace-file.ts';
 
 const DISK_SHIM = fileURLToPath(
@@ -69,6 +73,7 @@ export async function createLocalEnvironment(
   options: EnvironmentOptions,
   why = 'as asked',
   choice: NetworkChoice = 'proxies',
+  findsLibfaketime: () => Promise<boolean> = hasLibfaketime,
 ): Promise<Environment> {
   const { system, firstPort } = options;
   await checkRequirements(LOCAL_SHELL, system.requires);
@@ -83,12 +88,23 @@ export async function createLocalEnvironment(
     const { kind, obstacle, ...chosen } = await createNetwork(choice, networkOptions, options.nodes);
     network = chosen.network;
     const modules = [CLOCK_SHIM, ...network.preloads, DISK_SHIM];
-    const preloads =
-      user === undefined ? modules : await Promise.all(modules.map((file) => folders.share(file)));
+    const share = async (file: string): Promise<string> =>
+      user === undefined ? file : await folders.share(file);
+    const preloads = await Promise.all(modules.map(share));
+    const wallClockShim =
+      needsLibfaketime(options) && !(await findsLibfaketime()) ? await share(WALL_CLOCK_SHIM) : undefined;
     const reasons = obstacle === undefined ? why : `${why}; ${obstacle}`;
     const processes = options.nodes.length === 1 ? '1 process' : `${options.nodes.length} processes`;
     const description = `local: ${processes} of this computer ${kind}, ${reasons}`;
-    return new LocalEnvironment(options, { description, network, folders, user, preloads, nodes });
+    return new LocalEnvironment(options, {
+      description,
+      network,
+      folders,
+      user,
+      preloads,
+      wallClockShim,
+      nodes,
+    });
   } catch (error) {
     await network?.stop();
     await folders.remove();
@@ -96,8 +112,14 @@ export async function createLocalEnvironment(
   }
 }
 
+function needsLibfaketime({ system, facilities = [], withheld = [] }: EnvironmentOptions): boolean {
+  return system.runtime !== 'node' && facilities.includes('clock') && !withheld.includes('clock');
+}
+
 interface LocalParts extends Pick<LocalCluster, 'network' | 'folders' | 'user' | 'preloads'> {
   readonly description: string;
+  /** Set if this module must stand in for libfaketime. */
+  readonly wallClockShim: string | undefined;
   /** Empty; the environment fills it. */
   readonly nodes: Map<string, LocalNode>;
 }
@@ -111,8 +133,8 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   readonly disks: NodeDisks;
   readonly cpu = new NodeCpus((node) => this.node(node).host, cgroupLimiter);
   readonly monotonic = new TimeNamespaces((node) => this.node(node).host, process.geteuid?.() === 0);
-  /** Undefined for a Node.js program, whose clocks a preloaded module sets. */
-  readonly #nativeClocks: NativeClocks | undefined;
+  /** Undefined for a system with `runtime: 'node'`, whose module sets both clocks. */
+  readonly #wallClocks: NativeClocks | PreloadedClocks | undefined;
   readonly startTimeoutMs?: number;
   readonly #cluster: LocalCluster;
   protected readonly network: LocalNetwork;
@@ -121,7 +143,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   readonly #strays = new StrayProcesses();
   #clockSequence = 0;
 
-  constructor(options: EnvironmentOptions, { description, nodes, ...parts }: LocalParts) {
+  constructor(options: EnvironmentOptions, { description, nodes, wallClockShim, ...parts }: LocalParts) {
     super();
     const { system, runId, nodes: peers } = options;
     this.description = description;
@@ -138,8 +160,18 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
       askClock: (node) => askClock(system, this.network.address(node)),
     };
     const hasShim = system.runtime === 'node' && options.withheld?.includes('clock') !== true;
-    this.#nativeClocks = hasShim ? undefined : new NativeClocks(options, access);
-    const hooks: NodeHook[] = [clockHook(this.#nativeClocks, this.monotonic)];
+    if (wallClockShim === undefined)
+      this.#wallClocks = hasShim ? undefined : new NativeClocks(options, access);
+    else
+      this.#wallClocks = new PreloadedClocks(options, {
+        ...access,
+        shim: wallClockShim,
+        scratch: parts.folders.scratch,
+        logFile: (node) => this.logFile(node),
+        isAwake: (node) => this.node(node).process.running && !this.node(node).process.paused,
+        servers: (node) => this.node(node).servers(),
+      });
+    const hooks: NodeHook[] = [clockHook(this.#wallClocks, this.monotonic)];
     this.#cluster = {
       ...parts,
       system,
@@ -162,11 +194,11 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   }
 
   get hasReplacedClocks(): boolean {
-    return this.#nativeClocks?.wasLoaded ?? true;
+    return this.#wallClocks?.wasLoaded ?? true;
   }
 
   get caveats(): readonly Caveat[] {
-    return this.#nativeClocks?.caveats ?? [];
+    return this.#wallClocks?.caveats ?? [];
   }
 
   get routes(): readonly Route[] {
@@ -185,7 +217,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
         await this.restart(node);
         if (node !== this.names.at(-1)) await this.#awaitListening(node);
       }
-    await this.#nativeClocks?.verify();
+    await this.#wallClocks?.verify();
   }
 
   capability(fault: FaultClass): Capability {
@@ -193,8 +225,8 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     if (fault === 'pause' && process.platform === 'win32') {
       return { available: false, reason: `Windows has no SIGSTOP; ${WINDOWS_REMEDY}` };
     }
-    if ((fault === 'clock-wall' || fault === 'clock-monotonic') && this.#nativeClocks !== undefined)
-      return this.#nativeClocks.capability(fault);
+    if ((fault === 'clock-wall' || fault === 'clock-monotonic') && this.#wallClocks !== undefined)
+      return this.#wallClocks.capability(fault);
     return { available: true };
   }
 
@@ -284,7 +316,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   }
 
   async setClock(node: string, setting: ClockSetting): Promise<void> {
-    if (this.#nativeClocks !== undefined) return await this.#nativeClocks.set(node, setting);
+    if (this.#wallClocks !== undefined) return await this.#wallClocks.set(node, setting);
     checkClockSetting(setting);
     const { clockFile, process } = this.node(node);
     const sinceMs = Date.now();
@@ -299,8 +331,9 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   }
 
   async readClock(node: string): Promise<ClockReading> {
-    return await (this.#nativeClocks?.read(node) ??
-      readShimmedClock(askClock(this.system, this.network.address(node)), this.node(node).clockFile));
+    if (this.#wallClocks !== undefined) return await this.#wallClocks.read(node);
+    const ask = askClock(this.system, this.network.address(node));
+    return await readShimmedClock(ask, () => readTakenSetting(this.node(node).clockFile));
   }
 
   async setDisk(node: string, fault: DiskFault | null): Promise<void> {

@@ -10,7 +10,7 @@ import { describeExit, type ExitReporter } from '../process/exits/exit-reporter.
 import { ServerWatch } from '../process/exits/server-watch.ts';
 import { findProgram, pathWithSbin } from '../find-program.ts';
 import { nodeActions, setUpNode } from '../node-actions.ts';
-import { nodeContext } from '../node-context.ts';
+import { nodeContext, tcpPortsOf } from '../node-context.ts';
 import { NodeProcess, type CommandExit, type NodeLaunch } from '../process/node-process.ts';
 import { HAS_PROC } from '../process/process-table.ts';
 import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
@@ -20,6 +20,7 @@ import type { NodeActions, NodeCommand, NodeContext, SystemUnderTest } from '../
 import type { LocalNetwork } from './local-network.ts';
 import type { NodeFolders } from './node-folders.ts';
 import type { HookedNode, NodeHook } from './node-hook.ts';
+import { findHolders } from './node-sockets.ts';
 
 /** What all nodes of a local cluster share. */
 export interface LocalCluster {
@@ -111,6 +112,14 @@ export class LocalNode implements HookedNode {
 
   get actions(): NodeActions {
     return nodeActions((argv) => this.#cluster.markAction(this.#enter(argv)), this.dataDir);
+  }
+
+  /** The processes that listen on its TCP ports; undefined if it has none of these ports, or the kernel does not tell. */
+  async servers(): Promise<readonly number[] | undefined> {
+    const { network, system } = this.#cluster;
+    const listeners = network.listeners(this.id);
+    if (listeners === undefined || tcpPortsOf(system, this.id).length === 0) return undefined;
+    return await findHolders(listeners, this.process.pids()).catch(() => undefined);
   }
 
   command(): NodeCommand {
@@ -215,10 +224,11 @@ export class LocalNode implements HookedNode {
   }
 
   #launch(): NodeLaunch {
-    const { system } = this.#cluster;
+    const { system, hooks } = this.#cluster;
     const { argv, env } = this.command();
     const isDescribed = system.ports !== undefined;
     const variables = { ...this.#variables(), ...(isDescribed && { PATH: pathWithSbin() }), ...env };
+    for (const hook of hooks) Object.assign(variables, hook.variables?.(this, env));
     return {
       argv,
       env: variables,

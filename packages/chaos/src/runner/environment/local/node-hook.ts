@@ -20,6 +20,8 @@ export interface NodeHook {
   prepare?(node: HookedNode): Promise<void>;
   /** Before each start, and before a wipe. */
   beforeStart?(node: HookedNode): Promise<void>;
+  /** Variables that replace those of the same name in `own`, the system's. */
+  variables?(node: HookedNode, own: NodeCommand['env']): Readonly<Record<string, string>>;
   /** Wraps the whole command, with the runner's rights. */
   wrapOutside?(node: HookedNode, argv: readonly string[]): readonly string[];
   /** Wraps the system's own command, in the node's network and as its user. */

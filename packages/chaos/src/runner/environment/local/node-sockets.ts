@@ -59,6 +59,15 @@ export async function listByLsof(pidsByNode: PidsByNode): Promise<NodeSocket[] |
   return sockets;
 }
 
+/** Those of `pids` that have one of the sockets open. Throws `environment_failed` if a process hides its sockets. */
+export async function findHolders(sockets: readonly SocketRow[], pids: readonly number[]): Promise<number[]> {
+  const holders = pids.map(async (pid) => {
+    const open = await findOwners(new Map([[`process ${pid}`, [pid]]]));
+    return sockets.some(({ inode }) => open.has(inode)) ? [pid] : [];
+  });
+  return (await Promise.all(holders)).flat();
+}
+
 /** The node of each socket, by inode. Processes and their files may vanish while they are read. */
 export async function findOwners(pidsByNode: PidsByNode): Promise<Map<string, string>> {
   const owners = new Map<string, string>();

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../../errors.ts';
@@ -13,6 +14,15 @@ import type { RuntimeClockReading } from './runtime-caveat.ts';
 export const CLOCK_SHIM: string = fileURLToPath(
   new URL('../../../../../src/runner/environment/controls/clock/clock-shim.cjs', import.meta.url),
 );
+
+/** The module that sets the wall clock alone. It loads {@link CLOCK_SHIM} from its own folder. */
+export const WALL_CLOCK_SHIM: string = join(dirname(CLOCK_SHIM), 'wall-clock-shim.cjs');
+
+/** The content of a shim's file. */
+export interface TakenSetting extends ClockSetting {
+  readonly sequence: number;
+  readonly sinceMs: number;
+}
 
 /** Both clocks as the host's. */
 export const HOST_CLOCK: ClockSetting = { offsetMs: 0, rate: 1, clocks: 'wall-and-monotonic' };
@@ -118,17 +128,22 @@ export async function awaitSetting(
   await poll(isSettled, { timeoutMs, intervalMs: POLL_MS });
 }
 
-/** What the node's `status` reports; if that has no clock, the setting that the shim has taken up from `file`. */
+/** The last setting that {@link CLOCK_SHIM} has taken up from `file`, if any. */
+export async function readTakenSetting(file: string): Promise<TakenSetting | undefined> {
+  const text = await readFile(`${file}.taken`, 'utf8').catch(() => undefined);
+  return text === undefined ? undefined : (JSON.parse(text) as TakenSetting);
+}
+
+/** What the node's `status` reports; if that has no clock, the setting that a shim has `taken` up. */
 export async function readShimmedClock(
   ask: Promise<ClockReading>,
-  file: string,
+  taken: () => Promise<TakenSetting | undefined>,
 ): Promise<RuntimeClockReading> {
   try {
     return await ask;
   } catch (cause) {
     if (!(cause instanceof ChaosError && cause.code === 'fault_unsupported')) throw cause;
-    const text = await readFile(`${file}.taken`, 'utf8').catch(() => shimSetting(HOST_CLOCK, 0, 0));
-    const { offsetMs, rate, clocks, sinceMs } = JSON.parse(text) as ClockSetting & { sinceMs: number };
+    const { offsetMs, rate, clocks, sinceMs } = (await taken()) ?? { ...HOST_CLOCK, sinceMs: 0 };
     const driftMs = Math.round((rate - 1) * (Date.now() - sinceMs));
     const monotonicOffsetMs = clocks === 'wall' ? 0 : Math.max(0, offsetMs) + driftMs;
     return {

@@ -173,11 +173,9 @@ function replaceDate(realm, clocks) {
     const target = new.target === Date ? RealDate : new.target;
     return Reflect.construct(RealDate, args.length === 0 ? [clocks.wallNow()] : args, target);
   }
-  inRealmOf(RealDate, Date).now = inRealmOf(RealDate, () => Math.floor(clocks.wallNow()));
-  Date.parse = RealDate.parse;
-  Date.UTC = RealDate.UTC;
-  Date.prototype = RealDate.prototype;
-  Object.defineProperty(Date, 'length', { value: 7 });
+  const now = () => Math.floor(clocks.wallNow());
+  Object.defineProperties(inRealmOf(RealDate, Date), Object.getOwnPropertyDescriptors(RealDate));
+  Date.now = inRealmOf(RealDate, now);
   Object.defineProperty(RealDate.prototype, 'constructor', {
     value: Date,
     writable: true,
@@ -262,6 +260,7 @@ function installWall(clocks) {
     return context;
   };
   replace(globalThis);
+  installInUuids(clocks);
   vm.createContext = (...args) => enter(createContext(...args));
   // `runInNewContext` makes its context without the exported function.
   vm.Script.prototype.runInContext = function (context, options) {
@@ -269,17 +268,17 @@ function installWall(clocks) {
   };
 }
 
-/** A worker continues the clocks of its parent, also if it has variables of its own. */
-function installInWorkers(threads, inheritance) {
-  const name = require('node:path').basename(module.filename);
+/** A worker continues the clocks of its parent, also if it has variables of its own. `shim`: the module that it must load. */
+function installInWorkers(threads, shim, inheritance) {
+  const name = require('node:path').basename(shim);
   threads.Worker = new Proxy(threads.Worker, {
     construct(Worker, [file, options], target) {
-      threads.setEnvironmentData(module.filename, inheritance());
+      threads.setEnvironmentData(shim, inheritance());
       const env = options?.env;
       // Node.js refuses a worker's NODE_OPTIONS with options for whole processes, unless they equal those of its parent.
       if (typeof env !== 'object' || env === null || String(env.NODE_OPTIONS).includes(name))
         return Reflect.construct(Worker, [file, options], target);
-      const NODE_OPTIONS = `--require ${JSON.stringify(module.filename)} ${env.NODE_OPTIONS ?? ''}`;
+      const NODE_OPTIONS = `--require ${JSON.stringify(shim)} ${env.NODE_OPTIONS ?? ''}`;
       return Reflect.construct(Worker, [file, { ...options, env: { ...env, NODE_OPTIONS } }], target);
     },
   });
@@ -353,10 +352,12 @@ async function* ticks(clocks, delayMs, value, options) {
   for (;;) yield await sleep(clocks, delayMs, value, options);
 }
 
-/** Returns `clocks` that follow the file. A half-written setting is read at the next poll. */
-function follow(path, clocks, host, threadId) {
-  const { readFileSync, renameSync, writeFileSync } = require('node:fs');
-  const draft = `${path}.${process.pid}.${threadId}`;
+/**
+ * Returns `clocks` that follow the file. A half-written setting is read at the next poll.
+ * `witness` gets the text of each setting, as the evidence for a node whose `status` reports no clock.
+ */
+function follow(path, clocks, host, witness) {
+  const { readFileSync } = require('node:fs');
   let last, readAtMs;
   const read = () => {
     readAtMs = host.wallNow();
@@ -365,9 +366,7 @@ function follow(path, clocks, host, threadId) {
       if (text === last) return;
       clocks.apply(JSON.parse(text));
       last = text;
-      // The evidence for a node whose `status` reports no clock.
-      writeFileSync(draft, text);
-      renameSync(draft, `${path}.taken`);
+      witness(text);
     } catch {
       // The file is missing or half-written, or its folder is read-only.
     }
@@ -387,29 +386,39 @@ function follow(path, clocks, host, threadId) {
   };
 }
 
-const threads = require('node:worker_threads');
-const parent = threads.getEnvironmentData(module.filename);
-const path = parent?.path ?? process.env.SEAWORTHY_CLOCK_FILE;
-if (path !== undefined && path !== '') {
-  const { performance, Date, setTimeout, clearTimeout, setInterval } = globalThis;
+/** The clocks and timers of Node.js. Call it before they are replaced. */
+function realHost() {
+  const { Date, setTimeout, clearTimeout, setInterval } = globalThis;
   const hrtime = process.hrtime.bigint;
-  const host = {
+  return {
     wallNow: () => Date.now(),
     monotonicNow: () => Number(hrtime()) / 1e6,
     setTimeout,
     clearTimeout,
     setInterval,
   };
-  const clocks = follow(path, createClocks(host, parent?.state), host, threads.threadId);
+}
+
+const threads = require('node:worker_threads');
+const parent = threads.getEnvironmentData(module.filename);
+const path = parent?.path ?? process.env.SEAWORTHY_CLOCK_FILE;
+if (path !== undefined && path !== '') {
+  const { renameSync, writeFileSync } = require('node:fs');
+  const { performance } = globalThis;
+  const host = realHost();
+  const draft = `${path}.${process.pid}.${threads.threadId}`;
+  const clocks = follow(path, createClocks(host, parent?.state), host, (text) => {
+    writeFileSync(draft, text);
+    renameSync(draft, `${path}.taken`);
+  });
   const origin = parent?.origin ?? {
     wallMs: performance.timeOrigin + clocks.wallOffsetAt(host.wallNow()),
     monotonicMs: clocks.monotonicNow() - performance.now(),
   };
   installWall(clocks);
-  installInUuids(clocks);
   installMonotonic(clocks, origin, host);
-  installInWorkers(threads, () => ({ path, origin, state: clocks.state() }));
+  installInWorkers(threads, module.filename, () => ({ path, origin, state: clocks.state() }));
   require('node:module').syncBuiltinESMExports();
 }
 
-module.exports = { createClocks };
+module.exports = { createClocks, follow, installInWorkers, installWall, realHost };

@@ -43,12 +43,17 @@ interface NodeClock {
 
 const FIND_LIBRARY = `for file in ${LIBFAKETIME_PATTERNS}; do [ -r "$file" ] && printf %s "$file" && break; done; true`;
 /** A node that does not listen in the time for its start, by default this, is taken to hang in libfaketime. */
-const START_MS = 15_000;
+export const START_MS = 15_000;
 const POLL_MS = 100;
 /** A node counts as deadlocked once it seemed so twice in a row, this far apart. */
 const DEADLOCK_CHECK_MS = 2000;
 /** libfaketime cannot change the rate of a running program without a jump, so a drift is a series of offsets. */
 const DRIFT_STEP_MS = 250;
+
+/** Whether libfaketime is installed on this computer. */
+export async function hasLibfaketime(): Promise<boolean> {
+  return (await runIn(LOCAL_SHELL, ['sh', '-c', FIND_LIBRARY]).catch(() => '')) !== '';
+}
 
 /**
  * Sets the wall clock of programs that ask the C library for it, through libfaketime. An environment passes each command

@@ -1,0 +1,202 @@
+// Where libfaketime is missing, a module sets the wall clock of programs that turn out to run on Node.js. The runner does not
+// read that from the command, which may be a script or `npm start`. It offers the module to every node through NODE_OPTIONS,
+// which other programs ignore, and then looks whether the process that listens has loaded it.
+import { chmod, mkdir, readdir, readFile } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+
+import { ChaosError } from '../../../errors.ts';
+import { poll } from '../../../util/retry.ts';
+import {
+  awaitSetting,
+  checkClockSetting,
+  readShimmedClock,
+  shimSetting,
+  WALL_CLOCK_SHIM,
+  type TakenSetting,
+} from '../controls/clock/clock-control.ts';
+import { programObstacle } from '../controls/clock/faketime-obstacle.ts';
+import { START_MS, type ClockAccess } from '../controls/clock/native-clocks.ts';
+import type { Capability, Caveat, ClockReading, ClockSetting, EnvironmentOptions } from '../environment.ts';
+import { readEnd } from '../process/exits/log-tail.ts';
+import { LOCAL_SHELL } from '../shell.ts';
+import type { NodeCommand } from '../system.ts';
+import { replaceFile } from './replace-file.ts';
+
+/** What {@link PreloadedClocks} needs of the local environment. */
+export interface PreloadAccess extends ClockAccess {
+  /** The path of {@link WALL_CLOCK_SHIM} for the nodes. */
+  readonly shim: string;
+  /** A folder that the nodes can enter. */
+  readonly scratch: string;
+  logFile(node: string): string;
+  /** Whether the node runs and is not paused. */
+  isAwake(node: string): boolean;
+  /** The processes that listen on the node's TCP ports; undefined if the kernel does not tell. */
+  servers(node: string): Promise<readonly number[] | undefined>;
+}
+
+interface NodeClock {
+  readonly folder: string;
+  readonly program: string;
+  /** The newest setting that a server of the node is known to have taken up. */
+  taken?: TakenSetting;
+}
+
+const REAL_TIME: ClockSetting = { offsetMs: 0, rate: 1, clocks: 'wall' };
+/** With these options, Node.js refuses to load a module that the command has not allowed. */
+const RESTRICTION = /--(?:experimental-)?(?:permission|policy)\b/;
+const POLL_MS = 100;
+/** A busy process may need this long to notice that it listens. */
+const EVIDENCE_MS = 5000;
+const SETTING_MS = 1000;
+const REMEDY =
+  process.platform === 'linux'
+    ? 'libfaketime is not installed: apt-get install libfaketime'
+    : 'libfaketime needs Linux: run the test there, after apt-get install libfaketime';
+
+/** The environment adds `variables` to each command, and calls `verify` once all nodes were started. */
+export class PreloadedClocks {
+  /** A system that cannot run with the module merely goes without clock faults, as it would without the offer. */
+  readonly caveats: readonly Caveat[] = [];
+  /** Whether a process has loaded the module. Known once `stop` has resolved. */
+  wasLoaded = false;
+  readonly #options: EnvironmentOptions;
+  readonly #access: PreloadAccess;
+  readonly #clocks = new Map<string, NodeClock>();
+  #obstacle: string | undefined;
+  #sequence = 0;
+
+  constructor(options: EnvironmentOptions, access: PreloadAccess) {
+    this.#options = options;
+    this.#access = access;
+  }
+
+  capability(fault: 'clock-wall' | 'clock-monotonic'): Capability {
+    const { name } = this.#options.system;
+    if (this.#obstacle !== undefined)
+      return { available: false, reason: `the clocks of ${name} cannot be set: ${this.#obstacle}` };
+    if (fault === 'clock-wall') return { available: true };
+    return { available: false, reason: `the monotonic clock of ${name} cannot be set while it runs` };
+  }
+
+  /** Call it before each start of a node. */
+  async prepare(node: string, command: () => NodeCommand): Promise<void> {
+    if (this.#obstacle !== undefined || this.#clocks.has(node)) return;
+    let own: NodeCommand;
+    try {
+      own = command();
+    } catch {
+      // The start of the node reports this mistake.
+      return;
+    }
+    const restriction = RESTRICTION.exec([...own.argv, nodeOptionsOf(own.env)].join(' '))?.[0];
+    if (restriction !== undefined) {
+      this.#obstacle ??= `${restriction} keeps the runner's module out of ${node}, and ${REMEDY}`;
+      return;
+    }
+    const folder = join(this.#access.scratch, `${node}.clock`);
+    await mkdir(folder);
+    // The node may run as another user, and writes its evidence here.
+    await chmod(folder, 0o777);
+    await this.#write(folder, REAL_TIME, Date.now());
+    this.#clocks.set(node, { folder, program: own.argv[0] ?? '' });
+  }
+
+  /** The variables that load the module, besides whatever the command's `own` ones or the runner's load. */
+  variables(node: string, own: NodeCommand['env']): Record<string, string> {
+    const clock = this.#clocks.get(node);
+    if (this.#obstacle !== undefined || clock === undefined) return {};
+    // Ours comes first, since another module may keep a reference to `Date`.
+    const options = `--require ${JSON.stringify(this.#access.shim)} ${nodeOptionsOf(own)}`;
+    return { NODE_OPTIONS: options.trimEnd(), CHAOS_CLOCK_FOLDER: clock.folder };
+  }
+
+  /** Finds out whether the module reaches the nodes, and starts those without it that have ended with it. */
+  async verify(): Promise<void> {
+    await Promise.all([...this.#clocks].map(([node, clock]) => this.#verify(node, clock)));
+  }
+
+  /** Sets the wall clock alone, whatever `setting.clocks` says. */
+  async set(node: string, { offsetMs, rate }: ClockSetting): Promise<void> {
+    const setting: ClockSetting = { offsetMs, rate, clocks: 'wall' };
+    checkClockSetting(setting);
+    const isReset = offsetMs === 0 && rate === 1;
+    // Nothing was set, so there is nothing to reset.
+    if (this.#obstacle !== undefined && isReset) return;
+    const clock = this.#clock(node);
+    const sinceMs = Date.now();
+    const written = await this.#write(clock.folder, setting, sinceMs);
+    if (this.#access.isAwake(node)) await awaitSetting(() => this.read(node), setting, sinceMs, SETTING_MS);
+    // A node that is down leaves no evidence, but cannot return with the wrong time.
+    if (isReset) clock.taken = written;
+  }
+
+  /** What the node's `status` reports; if that has no clock, the setting that its server has taken up. */
+  async read(node: string): Promise<ClockReading> {
+    const ask = this.#access.askClock(node);
+    const clock = this.#clocks.get(node);
+    return await (clock === undefined ? ask : readShimmedClock(ask, () => this.#taken(node, clock)));
+  }
+
+  async stop(): Promise<void> {
+    for (const clock of this.#clocks.values()) this.wasLoaded ||= await hasLoaded(clock);
+  }
+
+  async #verify(node: string, clock: NodeClock): Promise<void> {
+    const host = this.#access.host(node);
+    const look = async (): Promise<'listens' | 'ended' | undefined> => {
+      if (await this.#access.listens(node)) return 'listens';
+      return (await host.pids()).length === 0 ? 'ended' : undefined;
+    };
+    const timeoutMs = this.#options.startTimeoutMs ?? START_MS;
+    const outcome = await poll(look, { timeoutMs, intervalMs: POLL_MS });
+    const isLoaded = await hasLoaded(clock);
+    if (outcome === 'ended' && (isLoaded || this.#logNamesShim(node))) {
+      this.#obstacle = `${node} ended with the runner's module for Node.js and was started again without it, and ${REMEDY}`;
+      return await this.#access.relaunch(node);
+    }
+    const mayBeLate = isLoaded && (await this.#access.servers(node)) === undefined;
+    const waiting = { timeoutMs: mayBeLate ? EVIDENCE_MS : 0, intervalMs: POLL_MS };
+    if ((await poll(() => this.#taken(node, clock), waiting)) !== undefined) return;
+    // Nobody should install libfaketime for a program that it cannot reach.
+    const hopeless = await programObstacle(LOCAL_SHELL, clock.program, '').catch(() => undefined);
+    this.#obstacle ??=
+      hopeless ??
+      `the server of ${node} is not a Node.js program or has lost the runner's NODE_OPTIONS, and ${REMEDY}`;
+  }
+
+  #logNamesShim(node: string): boolean {
+    return readEnd(this.#access.logFile(node), 0).includes(basename(WALL_CLOCK_SHIM));
+  }
+
+  async #taken(node: string, clock: NodeClock): Promise<TakenSetting | undefined> {
+    for (const witness of (await this.#access.servers(node)) ?? ['server']) {
+      const text = await readFile(join(clock.folder, `taken-by-${witness}`), 'utf8').catch(() => undefined);
+      const taken = text === undefined ? undefined : (JSON.parse(text) as TakenSetting);
+      if (taken !== undefined && taken.sequence > (clock.taken?.sequence ?? 0)) clock.taken = taken;
+    }
+    return clock.taken;
+  }
+
+  async #write(folder: string, setting: ClockSetting, sinceMs: number): Promise<TakenSetting> {
+    const sequence = ++this.#sequence;
+    await replaceFile(join(folder, 'setting'), shimSetting(setting, sequence, sinceMs));
+    return { ...setting, sequence, sinceMs };
+  }
+
+  #clock(node: string): NodeClock {
+    const clock = this.#clocks.get(node);
+    if (clock !== undefined && this.#obstacle === undefined) return clock;
+    throw new ChaosError('fault_unsupported', `the clock of ${node} cannot be set: ${this.#obstacle}`);
+  }
+}
+
+/** The options that the node would have without the module. */
+function nodeOptionsOf(own: NodeCommand['env']): string {
+  return own?.['NODE_OPTIONS'] ?? process.env['NODE_OPTIONS'] ?? '';
+}
+
+async function hasLoaded({ folder }: NodeClock): Promise<boolean> {
+  const names = await readdir(folder).catch(() => []);
+  return names.some((name) => name.startsWith('taken-by-'));
+}
