@@ -169,6 +169,14 @@ it.each([
   expect(results.verdict).toBe(verdict);
 });
 
+it('says once under `Untested` what to install for the clock faults', async () => {
+  const { experiment, results } = await run(() => undefined);
+  const reason = 'libfaketime is not installed: apt-get install libfaketime';
+  const leftOut = ['clock-jump', 'clock-drift'].map((kind) => ({ kind, reason }));
+  const [, untested = ''] = summarize({ ...experiment, leftOut }, results, '').split('Untested:');
+  expect(untested.split(reason)).toHaveLength(2);
+});
+
 it('says what it went without, and keeps the first run but no start that failed', async () => {
   const { experiment, results, folder } = await run((server) => (server.has('clock') ? REFUSED : undefined));
   expect(summarize(experiment, results, '')).toMatch(

@@ -15,6 +15,7 @@ import {
   type TakenSetting,
 } from '../controls/clock/clock-control.ts';
 import { programObstacle } from '../controls/clock/faketime-obstacle.ts';
+import { INSTALL_LIBFAKETIME } from '../controls/clock/faketime.ts';
 import { START_MS, type ClockAccess } from '../controls/clock/native-clocks.ts';
 import type { Capability, Caveat, ClockReading, ClockSetting, EnvironmentOptions } from '../environment.ts';
 import { readEnd } from '../process/exits/log-tail.ts';
@@ -51,8 +52,8 @@ const EVIDENCE_MS = 5000;
 const SETTING_MS = 1000;
 const REMEDY =
   process.platform === 'linux'
-    ? 'libfaketime is not installed: apt-get install libfaketime'
-    : 'libfaketime needs Linux: run the test there, after apt-get install libfaketime';
+    ? `libfaketime is not installed: ${INSTALL_LIBFAKETIME}`
+    : `libfaketime needs Linux: run the test there, after ${INSTALL_LIBFAKETIME}`;
 
 /** The environment adds `variables` to each command, and calls `verify` once all nodes were started. */
 export class PreloadedClocks {

@@ -4,6 +4,7 @@ import { printable } from '../../../errors.ts';
 import { ownCommand } from '../../../util/own-command.ts';
 import { quoteForShell } from '../../../util/shell-words.ts';
 import { formatDuration } from '../../../util/temporal.ts';
+import { INSTALL_LIBFAKETIME } from '../../environment/controls/clock/faketime.ts';
 import { hasEffect } from '../../history/fault-record.ts';
 import { startOfInjection } from '../../history/start-of-injection.ts';
 import { firstFew } from '../../report/finished-run.ts';
@@ -237,7 +238,14 @@ function exposure(experiment: ExperimentRecord, results: Results): string[] {
     leftOut.length > MAX_ITEMS
       ? [`${leftOut.length} kinds of faults, which the report lists`]
       : leftOut.map(({ kind }) => kind);
-  const untested = [...notExercised, ...(kinds.length === 0 ? [] : [`left out ${kinds.join(', ')}`])];
+  const remedies = new Set(
+    leftOut.map(({ reason }) => reason).filter((reason) => reason.includes(INSTALL_LIBFAKETIME)),
+  );
+  const untested = [
+    ...notExercised,
+    ...(kinds.length === 0 ? [] : [`left out ${kinds.join(', ')}`]),
+    ...remedies,
+  ];
   if (results.exposure === undefined && untested.length === 0) return [];
   return [
     ...(results.exposure === undefined ? [] : [`Exercised:  ${exercised.join('; ') || 'operations alone'}`]),

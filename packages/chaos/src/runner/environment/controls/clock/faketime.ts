@@ -3,6 +3,9 @@ export const LIBFAKETIME_PATTERNS: string = ['/usr/lib/*', '/usr/lib64', '/usr/l
   .map((folder) => `${folder}/faketime/libfaketime.so.1`)
   .join(' ');
 
+/** A reason for skipping clock faults names this command if it would help. The summary of a run repeats such reasons. */
+export const INSTALL_LIBFAKETIME = 'apt-get install libfaketime';
+
 /** Texts to replace in the library. It no longer intercepts the functions whose names they change. */
 export type Renamings = readonly (readonly [string, string])[];
 

@@ -14,7 +14,12 @@ import type { NodeCommand } from '../../system.ts';
 import { checkClockSetting, CLOCK_WITHHELD } from './clock-control.ts';
 import { FaketimeFile } from './faketime-file.ts';
 import { needsCopy, processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
-import { FAKETIME_CACHE_MS, faketimeVariables, LIBFAKETIME_PATTERNS } from './faketime.ts';
+import {
+  FAKETIME_CACHE_MS,
+  faketimeVariables,
+  INSTALL_LIBFAKETIME,
+  LIBFAKETIME_PATTERNS,
+} from './faketime.ts';
 import { runtimeCaveat, type RuntimeClockReading } from './runtime-caveat.ts';
 
 /** What {@link NativeClocks} needs of its environment. */
@@ -177,7 +182,7 @@ export class NativeClocks {
     const library = await runIn(machine, ['sh', '-c', FIND_LIBRARY]);
     const obstacle = await programObstacle(machine, argv[0] ?? '', library);
     if (obstacle !== undefined) return obstacle;
-    if (library === '') return `libfaketime is not installed where ${node} runs: apt-get install libfaketime`;
+    if (library === '') return `libfaketime is not installed where ${node} runs: ${INSTALL_LIBFAKETIME}`;
     const file = new FaketimeFile(machine);
     await file.create();
     const copy = await file.copy(library, this.#hasPython);
