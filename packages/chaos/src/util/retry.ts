@@ -13,6 +13,8 @@ export interface PollOptions {
   readonly signal?: AbortSignal | undefined;
   /** Whether the pauses keep the process alive. Default true. */
   readonly ref?: boolean;
+  /** The clock of `timeoutMs`. Default: `performance.now`. */
+  readonly nowMs?: (() => number) | undefined;
 }
 
 export interface RetryOptions extends PollOptions {
@@ -23,13 +25,15 @@ export interface RetryOptions extends PollOptions {
 /** Returns the first answer of `check` other than `false` and `undefined`, or `undefined` if none came in time. */
 export async function poll<Answer>(
   check: (attempt: number) => Answer | false | undefined | Promise<Answer | false | undefined>,
-  { timeoutMs, intervalMs, maxIntervalMs = intervalMs, signal, ref = true }: PollOptions,
+  options: PollOptions,
 ): Promise<Answer | undefined> {
-  const end = performance.now() + timeoutMs;
+  const { timeoutMs, intervalMs, maxIntervalMs = intervalMs, signal, ref = true } = options;
+  const { nowMs = () => performance.now() } = options;
+  const end = nowMs() + timeoutMs;
   for (let attempt = 1, pauseMs = intervalMs; ; attempt++, pauseMs = Math.min(2 * pauseMs, maxIntervalMs)) {
     const answer = await check(attempt);
     if (answer !== false && answer !== undefined) return answer;
-    if (performance.now() >= end) return undefined;
+    if (nowMs() >= end) return undefined;
     await pauseFor(pauseMs, signal, { ref });
     if (signal?.aborted === true) return undefined;
   }

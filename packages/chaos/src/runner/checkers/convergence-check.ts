@@ -1,6 +1,7 @@
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { noteOf } from '../history/run-notes.ts';
+import { RunnerStalls } from '../history/runner-stalls.ts';
 import type { CheckerViolation } from './checker.ts';
 import { KeyStates } from './key-states.ts';
 import { OperationCheck } from './operation-check.ts';
@@ -17,25 +18,28 @@ export type Standing = 'open' | 'caught up' | 'settled';
  * holds for a key that has caught up, since its reads may go to several replicas. How often it is read is left to the workload.
  */
 export abstract class ConvergenceCheck<State> extends OperationCheck {
+  /** The time in which the runner stood still is not part of `convergenceMs`. A replay sees no notes, so its caller sets this. */
+  stalls: RunnerStalls = new RunnerStalls();
   protected readonly states: KeyStates<State>;
   /** Set if the test waives durability: losses are then counted, and allowed. */
   protected mayLose = false;
   /** Set if it knows only completed operations. It must then settle no key earlier than a check of all events would. */
   protected isReplay = false;
-  readonly #convergenceNs: number;
+  readonly #convergenceMs: number;
   readonly #standings = new Map<string, Standing>();
   /** The keys that have had a right final read, or a proved loss. */
   readonly #judged = new Set<string>();
-  #deadline: number | undefined;
+  #firstFinalAt: number | undefined;
 
   constructor(create: () => State, convergenceMs: number, ...counts: readonly string[]) {
     super('acknowledged', 'lost', ...counts);
     this.states = new KeyStates(create);
-    this.#convergenceNs = convergenceMs * 1e6;
+    this.#convergenceMs = convergenceMs;
   }
 
   override observe(event: HistoryEvent): void {
     this.mayLose ||= noteOf(event)?.run?.waived.includes('durability') === true;
+    this.stalls.observe(event);
     super.observe(event);
   }
 
@@ -78,8 +82,10 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
 
   /** Whether a replica may still lag at the time of this final read. */
   protected isEarly(read: CompletedOperation): boolean {
-    this.#deadline ??= read.time + this.#convergenceNs;
-    return this.#convergenceNs > 0 && read.time < this.#deadline;
+    this.#firstFinalAt ??= read.time;
+    return (
+      this.#convergenceMs > 0 && this.stalls.runningMs(this.#firstFinalAt, read.time) < this.#convergenceMs
+    );
   }
 
   protected unknownReason(): string | undefined {

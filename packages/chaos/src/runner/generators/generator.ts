@@ -4,6 +4,7 @@
 import { ChaosError } from '../../errors.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Operation } from '../history/operation.ts';
+import type { RunnerStalls } from '../history/runner-stalls.ts';
 import type { Random } from '../../util/random.ts';
 import { showValue } from '../../util/show-value.ts';
 
@@ -37,6 +38,8 @@ export interface GeneratorContext {
 
 /** What a generator knows at its start. */
 export interface GeneratorSetting {
+  /** @internal The times in which the runner has stood still so far. */
+  readonly stalls?: RunnerStalls | undefined;
   readonly seed: number;
   /** The client processes that it serves. */
   readonly processes: readonly number[];

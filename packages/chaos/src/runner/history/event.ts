@@ -163,6 +163,7 @@ export const NOTE_KINDS = [
   'stall',
   'unseen-work',
   'stale-leader',
+  'runner-stall',
 ] as const;
 
 /** Something seen on the time axis: a leader was elected, a node came back. */
@@ -171,7 +172,8 @@ export interface NoteRecord {
    * `crash`: a node exited or restarted, and the runner had not caused it. `exit`: one that violates no rule. `protocol`: a node
    * printed what is no valid message. `topology`: the runner stops, pauses or starts a node, or changes the cut links.
    * `services`: those of an application. `stall`: one of them has not resumed after a fault. `unseen-work`: why the runner cannot see
-   * whether they do. `stale-leader`: a node took a write as the leader of an older term.
+   * whether they do. `stale-leader`: a node took a write as the leader of an older term. `runner-stall`: the runner itself has stood
+   * still from `at` until now.
    */
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;

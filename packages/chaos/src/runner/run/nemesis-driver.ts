@@ -31,6 +31,8 @@ interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'policy' | 'rec
   readonly folder: RunFolder;
   readonly callTimeoutMs: number;
   readonly minOperations: () => number;
+  /** The clock of the waits for the system. */
+  readonly nowMs: () => number;
 }
 
 /** Takes the nemesis of an experiment through a run: it has it plan, tells it how the run goes, and reports what it leaves out. */
@@ -190,7 +192,7 @@ export class NemesisDriver {
   }
 
   #liveRun(work: LiveRun['work'], end: AbortSignal): LiveRun {
-    const { view, recorder, recoveryMs, idleMs, clients, policy } = this.#parts;
+    const { view, recorder, recoveryMs, idleMs, clients, policy, nowMs } = this.#parts;
     return {
       view,
       clients,
@@ -199,7 +201,7 @@ export class NemesisDriver {
       policy,
       now: () => recorder.now(),
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
-      until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end)),
+      until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end, nowMs)),
       work: work && {
         isSeen: work.isSeen,
         awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
@@ -222,7 +224,8 @@ export class NemesisDriver {
     const overtimeMs = policy.extendsTime ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
     const { succeeded, service } = view;
     const reachable = (succeeded * (this.timeLimitSeconds * 1000 + overtimeMs)) / this.#elapsedMs;
-    const isStalled = service.hasWrites && (recorder.now() - service.writes.takenAt) / 1e6 > recoveryMs;
+    const isStalled =
+      service.hasWrites && view.stalls.runningMs(service.writes.takenAt, recorder.now()) > recoveryMs;
     return overtimeMs > 0 && succeeded < minOperations() && reachable >= minOperations() && !isStalled;
   }
 

@@ -33,6 +33,7 @@ import { awaitConvergence } from './monitoring/convergence.ts';
 import { CrashMonitor } from './monitoring/crash-monitor.ts';
 import { formCluster } from './monitoring/form-cluster.ts';
 import { recordTopology } from './monitoring/record-topology.ts';
+import { StallMonitor } from './monitoring/stall-monitor.ts';
 import { NemesisDriver } from './nemesis-driver.ts';
 import { MemoryMonitor } from './output/memory-monitor.ts';
 import { Progress, type Output } from './output/progress.ts';
@@ -79,6 +80,7 @@ export class Run {
   readonly #clients: WorkloadRunner;
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
+  readonly #stallMonitor: StallMonitor;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
   /** Aborted by the caller, or by one of those. */
@@ -110,6 +112,7 @@ export class Run {
     this.#environment = environment;
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
+    this.#stallMonitor = new StallMonitor(this.recorder);
     this.monitor = new ClusterMonitor({
       environment,
       recorder: this.recorder,
@@ -128,6 +131,7 @@ export class Run {
       recorder: this.recorder,
       readyTimeoutMs: this.#startTimeoutMs,
       seed,
+      stallMonitor: this.#stallMonitor,
       system: this.#environment.system,
     });
     this.faults = new NemesisDriver(experiment, {
@@ -140,6 +144,7 @@ export class Run {
       idleMs: 5 * operationTimeoutMs,
       minOperations: () => this.minOperations,
       clients: this.#clients,
+      nowMs: this.#clients.nowMs,
     });
     this.recorder.subscribe((event) => {
       // The runner has waited for longer than the rest of the run would.
@@ -185,6 +190,7 @@ export class Run {
     await this.#setUp().catch((error: unknown) => {
       if (!this.#interrupted.aborted) throw error;
     });
+    this.#stallMonitor.start();
     const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
     try {
       await this.#mainPhase();
@@ -193,6 +199,7 @@ export class Run {
       await this.#checkConvergence();
     } finally {
       clearInterval(checking);
+      this.#stallMonitor.stop();
     }
     this.memory.sample(this.recorder.now());
     for (const failure of this.#failures) failure.throwIfAborted();
@@ -310,7 +317,8 @@ export class Run {
   /** Resolves when the faults are over. */
   async #injectFaults(signal: AbortSignal): Promise<void> {
     if (this.#parts.mustServe) {
-      await untilView(() => this.#check.view.service.hasAnsweredWrite, this.#startTimeoutMs / 3, signal);
+      const { service } = this.#check.view;
+      await untilView(() => service.hasAnsweredWrite, this.#startTimeoutMs / 3, signal, this.#clients.nowMs);
       if (!this.hasServed) throw new ChaosError('environment_failed', 'the system does not serve');
     }
     this.#accepted = await watchWork({
@@ -356,7 +364,7 @@ export class Run {
         const { view } = this.#check;
         if (hasRecovered(view)) return;
         void work.then(endAll, endAll);
-        if (await untilView(() => hasRecovered(view), this.#startTimeoutMs, end.signal))
+        if (await untilView(() => hasRecovered(view), this.#startTimeoutMs, end.signal, this.#clients.nowMs))
           await pauseFor(AFTER_RECOVERY_MS, end.signal);
       }
     } finally {
@@ -382,6 +390,7 @@ export class Run {
   }
 
   #checkSoFar(): void {
+    this.#stallMonitor.tick();
     const now = this.recorder.now();
     this.memory.sample(now);
     const { stopAtFirstViolation: stops, output, onViolation } = this.#parts;
@@ -408,6 +417,7 @@ export class Run {
       this.#startTimeoutMs,
       this.#decided.signal,
       awaited,
+      this.#clients.nowMs,
     ))
       this.#report('not_recovered', `${node} is down after all faults were repaired: ${why}`);
   }
@@ -445,7 +455,12 @@ export class Run {
     if (this.#decided.signal.aborted) return;
     // The history keeps this name; `displayText` shows it as "convergence".
     this.#phase('last look', 'comparing the data of all nodes');
-    this.finalState = await awaitConvergence(this.#environment, this.#decided.signal);
+    this.finalState = await awaitConvergence(
+      this.#environment,
+      this.#decided.signal,
+      undefined,
+      this.#clients.nowMs,
+    );
   }
 
   #phase(phase: Phase, description: string, facts: Pick<NoteRecord, 'run' | 'nodes' | 'end'> = {}): void {

@@ -12,7 +12,7 @@ import type { RunView } from '../view/run-view.ts';
 import { judgeInvariants, NO_LOG_FINDINGS } from './invariants.ts';
 import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
-import { remarkOnOutages } from './rules/availability.ts';
+import { remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
 import { findCrashes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
 import { judgeRules } from './rules/judge-rules.ts';
@@ -103,6 +103,7 @@ export function concludeRun(findings: RunFindings): Results {
     remarks: [
       ...remarkOnStaleLeaders(view),
       ...remarkOnOutages(view),
+      ...remarkOnRunnerStalls(view),
       ...(findings.caveats ?? []),
       ...(lost > 0 && run?.waived.includes('durability') === true
         ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]

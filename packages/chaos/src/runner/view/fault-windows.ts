@@ -1,6 +1,7 @@
 import { reachesMajority } from '../history/effects.ts';
 import type { FaultRecord, NemesisEvent, OperationEvent } from '../history/event.ts';
 import { hasEffect } from '../history/fault-record.ts';
+import type { RunnerStalls } from '../history/runner-stalls.ts';
 
 /** An operation that ends later than this after a fault no longer counts for it. */
 const LONGEST_OPERATION_NS = 60e9;
@@ -26,6 +27,12 @@ export class FaultWindows {
   readonly #windows = new Map<string, FaultWindow>();
   /** The faults whose impact may still change, each with its end. */
   readonly #open = new Map<Impact, Pick<NemesisEvent, 'index' | 'time'> | null>();
+
+  readonly #stalls: RunnerStalls;
+
+  constructor(stalls: RunnerStalls) {
+    this.#stalls = stalls;
+  }
 
   /** In the order in which they began. */
   get all(): FaultWindow[] {
@@ -91,7 +98,10 @@ export class FaultWindows {
         impact.operations++;
         if (type === 'ok') impact.ok++;
       } else if (showsRecovery) {
-        impact.recoveryMs ??= ((refusingSince > end.time ? refusingSince : time) - end.time) / 1e6;
+        impact.recoveryMs ??= this.#stalls.runningMs(
+          end.time,
+          refusingSince > end.time ? refusingSince : time,
+        );
         if (time - end.time > LONGEST_OPERATION_NS) this.#open.delete(impact);
       }
   }

@@ -11,6 +11,7 @@ import {
 } from '../history/event.ts';
 import { phaseOf } from '../history/run-notes.ts';
 import type { Phase, RunEnd, RunStart } from '../history/run-notes.ts';
+import { RunnerStalls } from '../history/runner-stalls.ts';
 import { DEFAULT_READS, isPoll, isWrite } from '../history/writes.ts';
 import { Comparison } from './comparison.ts';
 import { FaultWindows } from './fault-windows.ts';
@@ -43,7 +44,8 @@ const MAX_ERRORS = 200;
 
 /** What a history has shown so far. Times are nanoseconds since the start of the run. */
 export class RunView {
-  readonly faults = new FaultWindows();
+  readonly stalls: RunnerStalls = new RunnerStalls();
+  readonly faults: FaultWindows = new FaultWindows(this.stalls);
   readonly hits = new Hits();
   readonly service = new Service();
   readonly outages = new Outages();
@@ -61,6 +63,8 @@ export class RunView {
   mainPhase = { nanoseconds: 0, invocations: 0 };
   /** The operations that succeeded, less the polls of a watch, which do so even if the system makes no progress. */
   succeeded = 0;
+  /** How many operations did not succeed while the runner stood still. None of them is the `firstFailure`. */
+  stalledFailures = 0;
   firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
   /** What the history says of its run; missing in that of an older release. */
   run: RunStart | undefined;
@@ -155,6 +159,7 @@ export class RunView {
 
   #observeNemesis(event: NemesisEvent): void {
     const { f, time } = event;
+    this.stalls.observe(event);
     const note = f === 'note' ? (event.value as NoteRecord) : undefined;
     if (note === undefined) this.faults.observe(event, event.value as FaultRecord);
     else if (note.topology === undefined) this.notes.push({ ...note, time });
@@ -177,8 +182,9 @@ export class RunView {
     const { f, type, error, final = false } = completion;
     count(this.#counts, f, type as keyof Counts);
     if (error !== undefined) this.#countError(f, error);
-    if (type !== 'ok') this.firstFailure ??= { ...completion, index: invocation.index };
-    else if (!isPoll(invocation)) this.succeeded++;
+    if (type === 'ok') this.succeeded += isPoll(invocation) ? 0 : 1;
+    else if (this.stalls.within(invocation.time, completion.time) > 0) this.stalledFailures++;
+    else this.firstFailure ??= { ...completion, index: invocation.index };
     this.hasFinal ||= final;
     const kind = this.isWrite(invocation) ? 'write' : 'read';
     const outcome =

@@ -25,7 +25,13 @@ export function untilSettled(
   readOf: (keys: readonly string[]) => Operation,
   keysPerRead = 1,
 ): StatefulGenerator {
-  return { start: () => readAll(start(), readOf, keysPerRead) };
+  return {
+    start({ stalls }) {
+      const check = start();
+      if (stalls !== undefined) check.stalls = stalls;
+      return readAll(check, readOf, keysPerRead);
+    },
+  };
 }
 
 function readAll(

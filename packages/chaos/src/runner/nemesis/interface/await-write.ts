@@ -11,7 +11,8 @@ import { idsOf } from './nodes.ts';
 export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<WriteOutcome | 'none'> {
   const { writes, endedAt } = run.view.service;
   const since = run.now();
-  const isIdle = (): boolean => run.now() - Math.max(since, endedAt.failed) > run.idleMs * 1e6;
+  const isIdle = (): boolean =>
+    run.view.stalls.runningMs(Math.max(since, endedAt.failed), run.now()) > run.idleMs;
   await run.until(() => writes.takenAt >= since || isIdle(), timeoutMs);
   if (writes.takenAt >= since) return 'taken';
   const hasTimedOut = run.now() - since >= timeoutMs * 1e6;

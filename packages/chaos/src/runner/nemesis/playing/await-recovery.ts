@@ -55,7 +55,7 @@ async function findFailing(
         takenAt >= 0 &&
         takenAt < view.faults.healedAt &&
         failures > 0 &&
-        run.now() - (last?.time ?? 0) <= run.idleMs * 1e6,
+        view.stalls.runningMs(last?.time ?? 0, run.now()) <= run.idleMs,
     )?.[0];
   return (await run.until(() => find() === undefined, timeoutMs)) ? undefined : find();
 }

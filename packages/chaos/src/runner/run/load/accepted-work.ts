@@ -23,6 +23,8 @@ export interface WorkParts {
   readonly probe: WorkProbe | undefined;
   readonly recorder: Recorder;
   readonly view: RunView;
+  /** The clock of the waits. */
+  readonly nowMs: () => number;
   /** Holds the clients while `step` runs, which begins once their operations have ended. */
   readonly alone: <Result>(step: (read: Read) => Promise<Result>) => Promise<Result>;
   /** How long the workload allows its system to settle. */
@@ -128,13 +130,13 @@ export class AcceptedWork implements WorkWaits {
 
   /** The patience begins anew whenever fewer of the earlier jobs are left. */
   async #follow(wanted: 'new' | 'all', patienceMs: number): Promise<string | undefined> {
-    const { alone, signal, onWaiting } = this.#parts;
+    const { alone, signal, onWaiting, nowMs } = this.#parts;
     const batches: Job[][] = [];
-    const patience = new Patience(patienceMs);
+    const patience = new Patience(patienceMs, nowMs);
     let sight: Sight | undefined;
     const isOver = (): boolean => patience.isOver || signal.aborted;
     const isDone = async (read: Read, holdMs: number): Promise<boolean> => {
-      const hold = new Patience(holdMs);
+      const hold = new Patience(holdMs, nowMs);
       for (let pauseMs = POLL_MS.least; ; pauseMs = Math.min(2 * pauseMs, POLL_MS.most)) {
         sight = await this.#look(read, batches);
         if ('all' in sight) {
@@ -178,10 +180,10 @@ export class AcceptedWork implements WorkWaits {
 
   /** Lets the clients work, and returns the jobs that they have begun and had accepted meanwhile. */
   async #nextBatch(): Promise<Job[]> {
-    const { recorder, signal } = this.#parts;
+    const { recorder, signal, nowMs } = this.#parts;
     const [since, from] = [recorder.now(), this.#open.length];
     const batch = (): Job[] => this.#open.slice(from).filter(({ time }) => time >= since);
-    await untilView(() => batch().length >= BATCH.jobs, BATCH.mostMs, signal);
+    await untilView(() => batch().length >= BATCH.jobs, BATCH.mostMs, signal, nowMs);
     return batch();
   }
 }

@@ -19,6 +19,8 @@ export interface NodeComparerOptions {
     comparison: 'early' | 'last',
   ) => Promise<CompletedOperation>;
   readonly signal: AbortSignal;
+  /** The clock of `convergenceMs`. Default: `performance.now`. */
+  readonly nowMs?: () => number;
 }
 
 /** A process has one open operation at a time. */
@@ -76,11 +78,11 @@ export class NodeComparer {
   }
 
   async #repeat(operation: Operation, id: string): Promise<void> {
-    const { convergenceMs, signal } = this.#options;
-    const deadline = performance.now() + convergenceMs;
+    const { convergenceMs, signal, nowMs = () => performance.now() } = this.#options;
+    const deadline = nowMs() + convergenceMs;
     for (let round = 1; !signal.aborted; round++) {
       // A write of unknown outcome may arrive between two reads, so one round never decides.
-      const isLast = round > 1 && (this.#hasDiverged || performance.now() >= deadline);
+      const isLast = round > 1 && (this.#hasDiverged || nowMs() >= deadline);
       const answers = await Promise.all(this.#readers.map((reader) => this.#ask(reader, operation, isLast)));
       const lacksOne = this.#readers.some(
         ({ isRequired, isGivenUp }, at) =>

@@ -1,15 +1,17 @@
 /** A deadline that begins anew whenever a count, such as that of undone jobs, is lower than ever. */
 export class Patience {
   readonly #ms: number;
+  readonly #nowMs: () => number;
   #lowest: number;
   endsAt: number;
 
-  constructor(ms: number, count = Infinity) {
-    [this.#ms, this.#lowest, this.endsAt] = [ms, count, performance.now() + ms];
+  constructor(ms: number, nowMs: () => number, count = Infinity) {
+    this.#nowMs = nowMs;
+    [this.#ms, this.#lowest, this.endsAt] = [ms, count, nowMs() + ms];
   }
 
   get isOver(): boolean {
-    return performance.now() >= this.endsAt;
+    return this.#nowMs() >= this.endsAt;
   }
 
   observe(count: number): void {
@@ -19,6 +21,6 @@ export class Patience {
   }
 
   renew(): void {
-    this.endsAt = performance.now() + this.#ms;
+    this.endsAt = this.#nowMs() + this.#ms;
   }
 }

@@ -139,14 +139,14 @@ class Rounds {
 
   /** Performs and judges a round. One that does not succeed is repeated for `retryMs`. */
   async performFirst(retryMs: number): Promise<Events> {
-    const { check, signal, print } = this.#parts;
-    const end = performance.now() + retryMs;
+    const { check, clients, signal, print } = this.#parts;
+    const end = clients.nowMs() + retryMs;
     let round: Events;
     do {
       const from = this.#held.length;
       this.unread = await performFinals(this.#parts);
       round = this.#held.slice(from);
-    } while (this.unread > 0 && performance.now() < end && !signal.aborted);
+    } while (this.unread > 0 && clients.nowMs() < end && !signal.aborted);
     this.#keep(round, []);
     if (this.unread === 0 && !signal.aborted)
       this.answer = await askCheckers(check.withoutModel(), this.#judged);
@@ -217,9 +217,9 @@ async function repeatReads(
   first: Events,
   patienceMs: number,
 ): Promise<void> {
-  const latest = performance.now() + MOST_PROLONGATION * patienceMs;
+  const latest = parts.clients.nowMs() + MOST_PROLONGATION * patienceMs;
   let best = rounds.answer as CheckerAnswer;
-  const patience = new Patience(patienceMs, best.count);
+  const patience = new Patience(patienceMs, parts.clients.nowMs, best.count);
   let results = resultsOf(first);
   let confirmation = new Confirmation();
   while (rounds.isOpen ? !patience.isOver : rounds.isAccepted && !confirmation.isComplete) {

@@ -88,6 +88,7 @@ function followWork(parts: WatchParts): AcceptedWork {
     probe: probeOf(workload),
     recorder,
     view: check.view,
+    nowMs: clients.nowMs,
     signal,
     convergenceMs: workload.convergenceMs ?? CONVERGENCE_MS,
     alone: (step) => clients.readAlone(step, signal),

@@ -23,6 +23,7 @@ import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import { RunningWorkload } from '../../workloads/running-workload.ts';
 import { Stagger } from '../../workloads/stagger.ts';
 import type { ClientActivity } from '../../workloads/workload.ts';
+import type { StallMonitor } from '../monitoring/stall-monitor.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { locateMisuse } from './locate-misuse.ts';
@@ -50,6 +51,8 @@ export interface WorkloadRunnerOptions {
   /** How long the set-up, an initial or a final operation is retried. Default 30,000. */
   readonly readyTimeoutMs?: number | undefined;
   readonly seed: number;
+  /** Without it, the waits do not allow for stalls of the runner. */
+  readonly stallMonitor?: StallMonitor;
   /** If it elects its leader, the clients react to elections. */
   readonly system?: Pick<SystemUnderTest, 'leadership' | 'electionTimeoutMs'>;
 }
@@ -91,6 +94,8 @@ const RAISED_RATE = 20;
 
 /** Runs the workload through the phases of a run, with one client per process. */
 export class WorkloadRunner implements ClientControl {
+  /** The clock of all waits for the system. */
+  readonly nowMs: () => number;
   readonly #options: WorkloadRunnerOptions;
   readonly #clients: ConnectionPool;
   readonly #groups: readonly RunningGroup[];
@@ -117,7 +122,8 @@ export class WorkloadRunner implements ClientControl {
   #extraFinalMs = 0;
 
   constructor(options: WorkloadRunnerOptions) {
-    const { connector, readyTimeoutMs = 30_000, seed, system } = options;
+    const { connector, readyTimeoutMs = 30_000, seed, system, stallMonitor } = options;
+    this.nowMs = stallMonitor?.runningMs ?? (() => performance.now());
     const onMisuse = (error: unknown): void => this.#misuse.abort(error);
     this.#options = options;
     this.#readyTimeoutMs = readyTimeoutMs;
@@ -130,7 +136,11 @@ export class WorkloadRunner implements ClientControl {
       return {
         ...group,
         processes,
-        running: new RunningWorkload(workload, { seed, processes, keys }, onMisuse),
+        running: new RunningWorkload(
+          workload,
+          { seed, processes, keys, stalls: stallMonitor?.stalls },
+          onMisuse,
+        ),
         validator: new CompletionValidator(workload, connector.acceptsDriverBooleans),
       };
     });
@@ -198,7 +208,7 @@ export class WorkloadRunner implements ClientControl {
    */
   async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
     const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
-    const end = performance.now() + this.#main.running.timeMs + FINAL_MS + this.#extraFinalMs;
+    const end = this.nowMs() + this.#main.running.timeMs + FINAL_MS + this.#extraFinalMs;
     // A client that never worked will not begin to.
     const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs + this.#extraFinalMs : 0;
     let unread = 0;
@@ -208,7 +218,7 @@ export class WorkloadRunner implements ClientControl {
       while (!signal.aborted && !this.misuse.aborted) {
         const next = running.nextFinal(process);
         if (next === null) return;
-        if (performance.now() > end) return this.#misuse.abort(running.endlessFinal());
+        if (this.nowMs() > end) return this.#misuse.abort(running.endlessFinal());
         if (running === this.#main.running && !isWait(next) && this.#onlyReads(next)) await comparer?.(next);
         if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), signal);
         else if ((await this.#retry(process, next, { final: true }, patienceMs, signal)).type !== 'ok') {
@@ -238,14 +248,14 @@ export class WorkloadRunner implements ClientControl {
 
   /** Performs the `drain` of each workload; returns false on timeout. */
   async drain(signal: AbortSignal): Promise<boolean> {
-    const end = performance.now() + DRAIN_MS;
+    const end = this.nowMs() + DRAIN_MS;
     while (!signal.aborted) {
       const last = this.#processes.flatMap((process) => {
         const next = this.#groupOf(process).running.nextOfDrain(process);
         return next === null || isWait(next) ? [] : [this.#perform(process, next, {}, signal)];
       });
       if (last.length === 0) return true;
-      if (performance.now() > end) return false;
+      if (this.nowMs() > end) return false;
       await Promise.all([...last, pauseFor(100, signal)]);
     }
     return true;
@@ -355,6 +365,7 @@ export class WorkloadRunner implements ClientControl {
       processes: new Map(nodes.map(({ id }, at) => [id, readersOf(at)])),
       required,
       convergenceMs,
+      nowMs: this.nowMs,
       read: (process, operation, comparison) => this.#perform(process, operation, { comparison }, signal),
       signal,
     });
@@ -421,11 +432,11 @@ export class WorkloadRunner implements ClientControl {
     patienceMs: number,
     signal: AbortSignal,
   ): Promise<CompletedOperation> {
-    const end = performance.now() + patienceMs;
+    const end = this.nowMs() + patienceMs;
     for (let attempt = 1; ; attempt++) {
       const nextAt = performance.now() + RETRY_MS * Math.ceil(attempt / (this.#nodes + 1));
       const outcome = await this.#perform(process, operation, phase, signal);
-      if (outcome.type === 'ok' || (attempt > this.#nodes && performance.now() > end)) return outcome;
+      if (outcome.type === 'ok' || (attempt > this.#nodes && this.nowMs() > end)) return outcome;
       this.#clients.moveOn(process);
       // An attempt that has timed out has waited already.
       await pauseFor(Math.max(RETRY_MS, nextAt - performance.now()), signal);
@@ -461,6 +472,8 @@ export class WorkloadRunner implements ClientControl {
           error: describeClientError(error),
         }),
       );
+    // The history must show a stall before the timeouts that it has caused.
+    this.#options.stallMonitor?.tick();
     const ended = recorder.complete(process, node === undefined ? completion : { node, ...completion });
     const completed = completedOperation(invoked, ended);
     // A request may be a poll, which succeeds even if the cluster does not work.

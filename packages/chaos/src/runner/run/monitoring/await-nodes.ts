@@ -21,6 +21,7 @@ export async function awaitNodes(
   withinMs: number,
   signal: AbortSignal,
   nodes: readonly NodeAddress[] = environment.nodes,
+  nowMs?: () => number,
 ): Promise<AbsentNode[]> {
   const awaitNode = async (address: NodeAddress): Promise<AbsentNode[]> => {
     const node = address.id;
@@ -37,7 +38,7 @@ export async function awaitNodes(
         return !runs && exitCode !== 0 ? [{ node, why }] : undefined;
       }
     };
-    const absent = await poll(ask, { timeoutMs: withinMs, intervalMs: POLL_MS, signal });
+    const absent = await poll(ask, { timeoutMs: withinMs, intervalMs: POLL_MS, signal, nowMs });
     return absent ?? (signal.aborted ? [] : [{ node, why }]);
   };
   if (signal.aborted) return [];

@@ -17,6 +17,7 @@ export async function awaitConvergence(
   environment: Environment,
   signal: AbortSignal,
   withinMs = 20_000,
+  nowMs?: () => number,
 ): Promise<FinalState | undefined> {
   const { members } = environment.system;
   if (members === undefined) return undefined;
@@ -30,7 +31,7 @@ export async function awaitConvergence(
     );
     return ending === undefined || ending.missing.length === 0;
   };
-  await poll(isDecided, { timeoutMs: withinMs, intervalMs: POLL_MS, signal });
+  await poll(isDecided, { timeoutMs: withinMs, intervalMs: POLL_MS, signal, nowMs });
   return ending;
 }
 

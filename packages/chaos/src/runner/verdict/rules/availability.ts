@@ -18,7 +18,10 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
   const { tolerates = 0, waived } = run;
   const share = view.phases.has('last look') ? run.availability : undefined;
   if ((tolerates === 0 || waived.includes('liveness')) && share === undefined) return undefined;
-  const outages = longestFirst(view.outages.until(view.last.time).flatMap((one) => violationsIn(view, one)));
+  const outages = longestFirst(
+    view,
+    view.outages.until(view.last.time).flatMap((one) => violationsIn(view, one)),
+  );
   const violations = [
     ...outages.map((outage) => ({
       sentence: `no write succeeded for ${describe(view, outage)}, although the test says \`tolerates: ${tolerates}\`.`,
@@ -35,16 +38,16 @@ export function remarkOnOutages(view: RunView): string[] {
   const { nodes = [], recoveryMs = Infinity, tolerates, leadership, electionTimeoutMs = 0 } = view.run ?? {};
   const electionMs = leadership === 'fixed' ? 0 : ELECTION_TIMEOUTS * electionTimeoutMs;
   const isNoElection = (part: Period): boolean =>
-    lengthOf(part) >= Math.max(electionMs, part.isUnrecovered ? 0 : NOTABLE_MS);
+    lengthOf(view, part) >= Math.max(electionMs, part.isUnrecovered ? 0 : NOTABLE_MS);
   const isOfMinority = (part: Period): boolean =>
     isDueTo(view, part, Math.floor((nodes.length - 1) / 2)) && hasReplicas(view, part);
   const notableIn = (outage: Outage): Period[] =>
-    joined(outage).some((whole) => whole.hasMajority && lengthOf(whole) >= recoveryMs)
+    joined(outage).some((whole) => whole.hasMajority && lengthOf(view, whole) >= recoveryMs)
       ? joined(outage)
       : outage.filter((part) => isOfMinority(part) && isNoElection(part));
   const allowed = view.outages.until(view.last.time).filter((one) => violationsIn(view, one).length === 0);
-  const outages = longestFirst(allowed.flatMap(notableIn).filter(hasEnoughFailures));
-  const totalMs = outages.reduce((all, one) => all + lengthOf(one), 0);
+  const outages = longestFirst(view, allowed.flatMap(notableIn).filter(hasEnoughFailures));
+  const totalMs = outages.reduce((all, one) => all + lengthOf(view, one), 0);
   const [longest] = outages;
   if (longest === undefined || totalMs < Math.min(NOTABLE_MS, recoveryMs)) return [];
   const hasAdvice = tolerates === undefined && longest.faults.length > 0 && isOfMinority(longest);
@@ -52,6 +55,15 @@ export function remarkOnOutages(view: RunView): string[] {
   const total = outages.length === 1 ? '' : `${formatDuration(totalMs)} in all, and at most for `;
   return [
     `${view.application === undefined ? 'While most nodes could reach each other, no' : 'No'} write succeeded for ${total}${describe(view, longest)}.${advice}`,
+  ];
+}
+
+/** A long stall explains timeouts, and a gap in the report. */
+export function remarkOnRunnerStalls({ stalls }: RunView): string[] {
+  const totalMs = stalls.total / 1e6;
+  if (totalMs < NOTABLE_MS) return [];
+  return [
+    `The runner itself stood still for ${formatDuration(totalMs)}, because its event loop was blocked or its process did not run. That time does not count against the system.`,
   ];
 }
 
@@ -64,7 +76,7 @@ function violationsIn(view: RunView, outage: Outage): Period[] {
   if (tolerates === 0 || waived.includes('liveness')) return [];
   const start = outage.filter(({ failedSinceWrite = Infinity }) => failedSinceWrite <= tolerates);
   const isViolation = (part: Period): boolean =>
-    lengthOf(part) >= recoveryMs && hasEnoughFailures(part) && isDueTo(view, part, tolerates);
+    lengthOf(view, part) >= recoveryMs && hasEnoughFailures(part) && isDueTo(view, part, tolerates);
   const whole = joined(start).filter(isViolation);
   return [...whole, ...outage.slice(whole.length > 0 ? start.length : 0).filter(isViolation)];
 }
@@ -101,24 +113,25 @@ function hasEnoughFailures({ failures }: Period): boolean {
   return failures >= ENOUGH_FAILURES;
 }
 
-function lengthOf({ from, to }: Period): number {
-  return (to - from) / 1e6;
+/** The time in which the runner stood still does not count. */
+function lengthOf({ stalls }: RunView, { from, to }: Period): number {
+  return stalls.runningMs(from, to);
 }
 
-function longestFirst(periods: readonly Period[]): Period[] {
-  return periods.toSorted((a, b) => lengthOf(b) - lengthOf(a));
+function longestFirst(view: RunView, periods: readonly Period[]): Period[] {
+  return periods.toSorted((a, b) => lengthOf(view, b) - lengthOf(view, a));
 }
 
-function describe({ faults }: RunView, outage: Period): string {
-  const causes = outage.faults.map((id) => displayText(faults.get(id)?.description ?? id));
+function describe(view: RunView, outage: Period): string {
+  const causes = outage.faults.map((id) => displayText(view.faults.get(id)?.description ?? id));
   const cause = causes.length === 0 ? 'without a fault' : `with ${causes.join(' and ')}`;
-  return `${formatDuration(lengthOf(outage))} ${cause}, from ${formatDuration(outage.from / 1e6)} on`;
+  return `${formatDuration(lengthOf(view, outage))} ${cause}, from ${formatDuration(outage.from / 1e6)} on`;
 }
 
 /** A violation if less than this share of the operations succeeded. */
 function findShortfall(view: RunView, share: number): CheckerViolation[] {
   const { ok, fail, info } = view.operations();
-  const all = ok + fail + info;
+  const all = ok + fail + info - view.stalledFailures;
   if (view.firstFailure === undefined || ok / all >= share) return [];
   const { index, f, node, error = 'no reason given' } = view.firstFailure;
   const demanded = share === 1 ? 'all' : `${Number((100 * share).toPrecision(6))} %`;

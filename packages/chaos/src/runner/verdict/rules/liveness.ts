@@ -140,14 +140,14 @@ function isInDoubt(view: RunView, streak: Streak): boolean {
 
 /** Whether the attempts went on long enough: those of a generator that ended early say nothing of the recovery. */
 function isRefusing(view: RunView, streak: Streak): boolean {
-  const triedMs = ((streak.last?.time ?? 0) - (view.phases.get('quiet') ?? Infinity)) / 1e6;
+  const triedMs = view.stalls.runningMs(view.phases.get('quiet') ?? Infinity, streak.last?.time ?? 0);
   return (
     isStuck(view, streak) && streak.failures >= ENOUGH_FAILURES && triedMs >= (view.run?.recoveryMs ?? 0) / 2
   );
 }
 
-function describe({ phases }: RunView, { takenAt, failures, error }: Streak): string {
-  const waited = formatDuration(((phases.get('final reads') ?? 0) - (phases.get('quiet') ?? 0)) / 1e6);
+function describe({ phases, stalls }: RunView, { takenAt, failures, error }: Streak): string {
+  const waited = formatDuration(stalls.runningMs(phases.get('quiet') ?? 0, phases.get('final reads') ?? 0));
   const last = error === undefined ? '' : `, the last with "${error}"`;
   return `after ${formatDuration(takenAt / 1e6)} of the run, not in ${waited} without faults either: ${failures} attempts did not succeed${last}`;
 }

@@ -1,0 +1,105 @@
+import { expect, it, vi } from 'vitest';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import { nemesis } from '../../nemesis/make-nemesis.ts';
+import { judgeHistory } from '../storing/judge-history.ts';
+import { clientOf, faultAfter, MemoryStore, runInMemory } from '../testing/memory-store.test.support.ts';
+import { run, type Cluster } from '../testing/scripted-cluster.test.support.ts';
+
+useVirtualTime();
+
+const STALL_MS = 100_000;
+
+/** Returns a function that moves the clocks on without running a timer, once, and the virtual time without that jump. */
+function prepareStall(): { stall: () => void; runningMs: () => number } {
+  const runningMs = performance.now.bind(performance);
+  let stalledMs = 0;
+  vi.spyOn(performance, 'now').mockImplementation(() => runningMs() + stalledMs);
+  vi.spyOn(process.hrtime, 'bigint').mockImplementation(() => BigInt(Math.round(performance.now() * 1e6)));
+  return { stall: () => void (stalledMs = STALL_MS), runningMs };
+}
+
+it.each([
+  ['a failover of 3 s', 3000, 'valid'],
+  ['an outage that goes on after the stall', Infinity, 'invalid'],
+])('judges %s by the time in which the runner was at work', async (_, outageMs, verdict) => {
+  const { stall, runningMs } = prepareStall();
+  let since = 0;
+  const refuses = ({ down }: Cluster): boolean => {
+    if (down.size === 0) since = runningMs();
+    if (runningMs() - since > 2000) stall();
+    return down.size > 0 && runningMs() - since < outageMs;
+  };
+  const { results, history } = await run(
+    { refuses },
+    { nemesis: nemesis({ faults: ['kill'] }), timeLimitSeconds: 8, tolerates: 1 },
+  );
+  expect(results.verdict, results.reasons.join()).toBe(verdict);
+  expect(results.remarks).toEqual([expect.stringContaining('The runner itself stood still for')]);
+  expect((await judgeHistory(history)).verdict).toBe(verdict);
+});
+
+it.each([
+  ['recovers', 5000, 'valid'],
+  ['never recovers', Infinity, 'invalid'],
+])('waits after the last fault and a stall for a system that %s', async (_, outageMs, verdict) => {
+  const { stall, runningMs } = prepareStall();
+  const store = new MemoryStore('register');
+  let since = Infinity;
+  const { results } = await runInMemory({
+    workload: 'register',
+    client: clientOf((__, operation) => {
+      const downMs = runningMs() - since;
+      if (downMs > 3000) stall();
+      return downMs > 0 && downMs < outageMs && operation.f !== 'read'
+        ? { type: 'fail' }
+        : store.apply(operation);
+    }),
+    nemesis: faultAfter(20, () => (since = runningMs())),
+    ratePerSecond: 20,
+  });
+  expect(results.verdict, results.reasons.join()).toBe(verdict);
+});
+
+it('gives a late write its time to converge after a stall in the final reads', async () => {
+  const { stall, runningMs } = prepareStall();
+  const store = new MemoryStore('set');
+  let lastAddAt = 0;
+  const { results } = await runInMemory({
+    workload: 'set',
+    client: clientOf((_, operation) => {
+      if (operation.f !== 'add') {
+        if (runningMs() - lastAddAt > 3000) stall();
+        return store.apply(operation);
+      }
+      lastAddAt = runningMs();
+      void pauseFor(6000).then(() => store.apply(operation));
+      return { type: 'ok' };
+    }),
+    nemesis: faultAfter(40),
+    ratePerSecond: 50,
+  });
+  expect(results.verdict, results.reasons.join()).toBe('valid');
+});
+
+it.each([
+  [true, 1, 'valid'],
+  [false, 1, 'invalid'],
+])('with a stall %s, a timeout under `availability: %i` is %s', async (stalls, availability, verdict) => {
+  const { stall } = prepareStall();
+  const store = new MemoryStore('register');
+  let count = 0;
+  const { results } = await runInMemory({
+    workload: 'register',
+    client: clientOf((_, operation) => {
+      if (++count !== 30) return store.apply(operation);
+      if (stalls) stall();
+      return { type: 'info', error: 'timeout' };
+    }),
+    nemesis: faultAfter(40),
+    ratePerSecond: 50,
+    availability,
+  });
+  expect(results.verdict, results.reasons.join()).toBe(verdict);
+});

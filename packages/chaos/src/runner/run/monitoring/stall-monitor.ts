@@ -1,0 +1,49 @@
+import { formatDuration } from '../../../util/temporal.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import { RunnerStalls } from '../../history/runner-stalls.ts';
+
+const TICK_MS = 250;
+/** A shorter time without a tick is usual on a busy machine. */
+const LEAST_GAP_NS = 1e9;
+/** This much of each gap counts as running. Otherwise no wait would end if a client blocks the event loop in every call. */
+const RUNNING_NS = 0.5e9;
+
+/** Notes in the history when the runner itself has stood still, and gives the waits of a run a clock that leaves those times out. */
+export class StallMonitor {
+  /** The view has them too, except while the recorder holds events back. */
+  readonly stalls: RunnerStalls = new RunnerStalls();
+  readonly #recorder: Recorder;
+  #timer: NodeJS.Timeout | undefined;
+  #lastTick = 0;
+
+  constructor(recorder: Recorder) {
+    this.#recorder = recorder;
+  }
+
+  /** A monotonic time in milliseconds, which stands still while the runner does. */
+  readonly runningMs = (): number => {
+    this.tick();
+    return (this.#recorder.now() - this.stalls.total) / 1e6;
+  };
+
+  start(): void {
+    this.#lastTick = this.#recorder.now();
+    this.#timer = setInterval(() => this.tick(), TICK_MS);
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+
+  /** After a stall, overdue timers fire in any order. So whatever judges by the time calls this first. */
+  tick(): void {
+    if (this.#timer === undefined) return;
+    const [last, now] = [this.#lastTick, this.#recorder.now()];
+    this.#lastTick = now;
+    if (now - last < LEAST_GAP_NS) return;
+    const description = `the runner stood still for ${formatDuration((now - last) / 1e6)}`;
+    this.stalls.add(last + RUNNING_NS, now);
+    this.#recorder.note({ kind: 'runner-stall', at: last + RUNNING_NS, description });
+  }
+}
