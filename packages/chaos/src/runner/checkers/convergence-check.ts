@@ -1,3 +1,5 @@
+import { strict as assert } from 'node:assert';
+
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { noteOf } from '../history/run-notes.ts';
@@ -12,6 +14,15 @@ import { OperationCheck } from './operation-check.ts';
  */
 export type Standing = 'open' | 'caught up' | 'settled';
 
+/** A write that a read lacks. */
+export interface Lack {
+  /** The key as the check holds it, and as a violation names it. */
+  readonly key: string;
+  readonly label: string;
+  /** The index of its invocation, if a read tells which writes it lacks. */
+  readonly write: number | undefined;
+}
+
 /**
  * A check that nothing acknowledged or observed is lost in the end. A replica may lag, so a final read that lacks something
  * proves a loss only if it began `convergenceMs` after the first final read; until then its key stays open. That also
@@ -25,6 +36,10 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
   protected mayLose = false;
   /** Set if it knows only completed operations. It must then settle no key earlier than a check of all events would. */
   protected isReplay = false;
+  /** False if a read tells only how many writes it lacks. */
+  protected readonly namesWrites: boolean = true;
+  /** Set while {@link lacksOf} collects them. */
+  #lacks: Lack[] | undefined;
   readonly #convergenceMs: number;
   readonly #standings = new Map<string, Standing>();
   /** The keys that have had a right final read, or a proved loss. */
@@ -50,6 +65,20 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
     this.completed(operation);
   }
 
+  /** Replays a read, and returns what it would lack as a final one. It settles no key. */
+  lacksOf(read: CompletedOperation): Lack[] {
+    assert(read.type === 'ok', 'only a successful read can lack something');
+    const lacks: Lack[] = (this.#lacks = []);
+    this.replay({ ...read, final: true });
+    this.#lacks = undefined;
+    return lacks;
+  }
+
+  /** The keys that an operation uses. */
+  keysOf({ key }: CompletedOperation): string[] {
+    return [key];
+  }
+
   keys(): string[] {
     return this.states.keys();
   }
@@ -68,6 +97,11 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
     count = losses.length,
   ): boolean {
     const { key } = read;
+    if (this.#lacks !== undefined) {
+      for (const { key: label = key, at } of losses)
+        this.#lacks.push({ key, label, write: this.namesWrites ? at : undefined });
+      return false;
+    }
     const isEarly = this.isEarly(read);
     if (this.standingOf(key) === 'settled') return false;
     if (losses.length > 0 && isEarly) {

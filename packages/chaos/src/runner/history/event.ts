@@ -45,9 +45,9 @@ export interface OperationEvent {
   readonly final?: boolean;
   /**
    * Set on the reads by which the runner compares the nodes before a final read. Nodes may still differ in an `early`
-   * comparison, which is then repeated.
+   * comparison, which is then repeated. A `recheck` comes between two faults instead, and looks for lost data.
    */
-  readonly comparison?: 'early' | 'last';
+  readonly comparison?: 'early' | 'last' | 'recheck';
   /** The node that was asked, or that answered. */
   readonly node?: string;
   readonly revision?: number;
@@ -151,6 +151,15 @@ export interface Topology {
   readonly cut: readonly (readonly [from: string, to: string])[];
 }
 
+/** @internal Writes that went missing between two moments, in nanoseconds since the start of the run, and were not seen again. */
+export interface MissingData {
+  readonly key: string;
+  /** The indices of their invocations. Missing if the reads of the key do not tell which writes they lack. */
+  readonly writes?: readonly number[];
+  readonly since: number;
+  readonly until: number;
+}
+
 export const NOTE_KINDS = [
   'leader',
   'recovered',
@@ -164,6 +173,7 @@ export const NOTE_KINDS = [
   'unseen-work',
   'stale-leader',
   'runner-stall',
+  'missing-data',
 ] as const;
 
 /** Something seen on the time axis: a leader was elected, a node came back. */
@@ -173,7 +183,7 @@ export interface NoteRecord {
    * printed what is no valid message. `topology`: the runner stops, pauses or starts a node, or changes the cut links.
    * `services`: those of an application. `stall`: one of them has not resumed after a fault. `unseen-work`: why the runner cannot see
    * whether they do. `stale-leader`: a node took a write as the leader of an older term. `runner-stall`: the runner itself has stood
-   * still from `at` until now.
+   * still from `at` until now. `missing-data`: what the reads between the faults have lacked.
    */
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
@@ -188,6 +198,8 @@ export interface NoteRecord {
   readonly topology?: Topology;
   /** @internal */
   readonly application?: Application;
+  /** @internal */
+  readonly missing?: readonly MissingData[];
   /** The phase of the run that begins. */
   readonly phase?: Phase;
   /** Of the phase `set-up`. */

@@ -72,6 +72,8 @@ export interface RunEnd {
   readonly assumptions?: readonly Assumption[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;
+  /** @internal Of a default run: the effects of the faults that a thorough run would plan. Missing up to 0.5.0. */
+  readonly thoroughEffects?: readonly string[];
   readonly ending?: FinalState;
   /** Set if the runner carried the messages. Those of `servers` are neither from nor to a client. */
   readonly messages?: { readonly all: number; readonly servers: number };

@@ -86,6 +86,7 @@ const runEnd = z.looseObject({
     .array(z.object({ code: z.enum(ASSUMPTION_CODES), message: z.string(), remedy: z.string() }))
     .optional(),
   wasStopped: z.boolean(),
+  thoroughEffects: texts.optional(),
   ending: finalState.optional(),
   messages: z.object({ all: index, servers: index }).optional(),
   ratePerSecond: z.number().optional(),
@@ -108,6 +109,11 @@ const noteRecord = z.looseObject({
   description: z.string(),
   log: texts.optional(),
   at: z.number().optional(),
+  missing: z
+    .array(
+      z.object({ key: z.string(), writes: z.array(index).optional(), since: z.number(), until: z.number() }),
+    )
+    .optional(),
   phase: z.enum(PHASES).optional(),
   run: runStart.optional(),
   nodes: texts.optional(),

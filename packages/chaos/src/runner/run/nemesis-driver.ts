@@ -1,21 +1,24 @@
 import { once } from 'node:events';
 
-import { messageOf } from '../../errors.ts';
+import { ChaosError, messageOf } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
+import { FAULTS } from '../nemesis/faults/index.ts';
 import type { FaultPlan, ScheduledFault } from '../nemesis/interface/fault-plan.ts';
 import {
   OVERTIME_MS,
   type Nemesis,
   type NemesisContext,
   type LiveRun,
+  type RunParameters,
 } from '../nemesis/interface/nemesis.ts';
 import { servicesOf } from '../nemesis/planning/services-of.ts';
 import { deprecatedFeedback } from '../nemesis/playing/deprecated-feedback.ts';
 import { byReason } from '../report/by-reason.ts';
+import type { MissingDataHold } from './load/missing-data-hold.ts';
 import type { Progress } from './output/progress.ts';
 import { CallGuard } from './setup/call-guard.ts';
 import type { Experiment } from './setup/experiment.ts';
@@ -33,6 +36,8 @@ interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'policy' | 'rec
   readonly minOperations: () => number;
   /** The clock of the waits for the system. */
   readonly nowMs: () => number;
+  /** Set if the faults are to end once data seems to be lost. */
+  readonly missingData: MissingDataHold | undefined;
 }
 
 /** Takes the nemesis of an experiment through a run: it has it plan, tells it how the run goes, and reports what it leaves out. */
@@ -40,6 +45,8 @@ export class NemesisDriver {
   /** The kinds of faults that must take effect. */
   required: readonly string[];
   leftOut: FaultPlan['leftOut'] = [];
+  /** Of a default run: what the faults of a thorough run of this test would do, in this environment. */
+  thoroughEffects: readonly string[] | undefined;
   /** That of the experiment, until the plan of an open-ended run needs more. */
   timeLimitSeconds: number;
   readonly #experiment: Experiment;
@@ -102,6 +109,21 @@ export class NemesisDriver {
     this.required =
       (await this.#call('namesIn', (nemesis) => nemesis.namesIn?.(environment))) ?? this.required;
     if (plan !== undefined) await folder.writeJson('plan', plan);
+    if (depth === 'default') this.thoroughEffects = await this.#planThoroughEffects(parameters);
+  }
+
+  /** Only the planner knows all that may rule a fault out. A nemesis that a test has wrapped refuses a thorough run. */
+  async #planThoroughEffects(parameters: RunParameters): Promise<string[]> {
+    const { environment } = this.#parts;
+    const onePass = { ...parameters, timeLimitSeconds: 1, isOpenEnded: true };
+    const plan = await this.#call('planIn', (nemesis) =>
+      nemesis.thorough?.().planIn?.(environment, onePass),
+    ).catch((error: unknown) => {
+      if (error instanceof ChaosError && error.code === 'bad_arguments') return undefined;
+      throw error;
+    });
+    const kinds = new Set(plan?.faults.map(({ action }) => action.kind));
+    return [...new Set(FAULTS.flatMap(({ fault }) => (kinds.has(fault.name) && fault.effects) || []))];
   }
 
   /** Resolves when the faults and the time of the run are over, with what makes the run inconclusive. */
@@ -140,13 +162,20 @@ export class NemesisDriver {
     await this.#inject({ ...context, feedback: deprecatedFeedback(context, run) });
     await this.#storeReached();
     warnOfUnprovedFaults(view.faults.installed);
-    if (!hasReason(this.#problems, 'not_recovered') && !hasReason(this.#problems, 'needs_operator')) {
+    const isCutShort = this.#parts.missingData?.endsFaults === true;
+    if (
+      !isCutShort &&
+      !hasReason(this.#problems, 'not_recovered') &&
+      !hasReason(this.#problems, 'needs_operator')
+    ) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);
       await untilView(() => !this.#lacksOperations(), Infinity, end);
     }
     clearTimeout(timer);
     // A run that was stopped owes no further faults.
-    return this.#problems.filter(({ code }) => code !== 'fault_without_effect' || !end.aborted);
+    return this.#problems.filter(
+      ({ code }) => code !== 'fault_without_effect' || !(end.aborted || isCutShort),
+    );
   }
 
   /** A stored plan is played whole, so it must end where the run did, and lack the fillers that came too late. */
@@ -167,15 +196,25 @@ export class NemesisDriver {
   }
 
   /** A worker may be much slower than the clients, so this wait takes time from the faults only of an application with a time limit. */
-  async #awaitWork(wait: () => Promise<string | undefined>): Promise<string | undefined> {
+  async #awaitWork<Result>(wait: () => Promise<Result>): Promise<Result> {
     const { recorder, policy, view } = this.#parts;
     if (policy.extendsTime || view.application === undefined) this.#haltedAt = recorder.now();
     try {
-      return await (this.#waiting = wait());
+      const waiting = (this.#waiting = wait());
+      return await waiting;
     } finally {
       if (this.#haltedAt !== undefined) this.#start += recorder.now() - this.#haltedAt;
       this.#haltedAt = undefined;
     }
+  }
+
+  async #awaitMissingData(run: LiveRun): Promise<boolean> {
+    const { missingData, progress } = this.#parts;
+    if (missingData?.isDue(run) !== true) return true;
+    progress.holdsFaultsFor('a missing write to turn up');
+    await this.#awaitWork(() => missingData.wait(run));
+    progress.holdsFaultsFor(undefined);
+    return !missingData.endsFaults;
   }
 
   /** If the nemesis fails, the run is inconclusive, but its history is still checked. */
@@ -193,7 +232,7 @@ export class NemesisDriver {
 
   #liveRun(work: LiveRun['work'], end: AbortSignal): LiveRun {
     const { view, recorder, recoveryMs, idleMs, clients, policy, nowMs } = this.#parts;
-    return {
+    const run: LiveRun = {
       view,
       clients,
       recoveryMs,
@@ -207,6 +246,7 @@ export class NemesisDriver {
         awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
         awaitAll: () => this.#awaitWork(() => work.awaitAll()),
       },
+      awaitMissingData: () => this.#awaitMissingData(run),
       lacksOperations: () => this.#lacksOperations(),
       leaveOut: (faults) => {
         this.leftOut = [...this.leftOut, ...faults];
@@ -214,6 +254,7 @@ export class NemesisDriver {
       },
       report: (code, message) => void this.#problems.push({ code, message }),
     };
+    return run;
   }
 
   /** A run does not go on for operations that it would not reach at its rate so far, or while nothing succeeds. */

@@ -13,16 +13,18 @@ import type { NoteRecord } from '../history/event.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
 import { noteOf, type Phase, type Rule } from '../history/run-notes.ts';
-import { storeTroubles } from '../history/troubles.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { callFinalChecks } from './call-final-checks.ts';
 import { environmentAssumptions, environmentReasons } from './environment-reasons.ts';
+import { performFinalReads } from './final-reads.ts';
 import { LiveCheck } from './live-check.ts';
 import type { AcceptedWork } from './load/accepted-work.ts';
-import { settleAndRead } from './load/settle.ts';
+import { MissingDataHold } from './load/missing-data-hold.ts';
+import { Rechecks } from './load/rechecks.ts';
+import { StallMonitor } from './load/stall-monitor.ts';
 import { connectorOf } from './load/test-client.ts';
 import { watchWork } from './load/watch-work.ts';
 import { WorkloadRunner } from './load/workload-runner.ts';
@@ -33,11 +35,11 @@ import { awaitConvergence } from './monitoring/convergence.ts';
 import { CrashMonitor } from './monitoring/crash-monitor.ts';
 import { formCluster } from './monitoring/form-cluster.ts';
 import { recordTopology } from './monitoring/record-topology.ts';
-import { StallMonitor } from './monitoring/stall-monitor.ts';
 import { NemesisDriver } from './nemesis-driver.ts';
 import { MemoryMonitor } from './output/memory-monitor.ts';
 import { Progress, type Output } from './output/progress.ts';
 import type { RunDependencies } from './run-dependencies.ts';
+import { describeEnd } from './setup/describe-end.ts';
 import { describeRun } from './setup/describe-run.ts';
 import type { Experiment } from './setup/experiment.ts';
 import { untilView } from './setup/until-view.ts';
@@ -48,6 +50,7 @@ export const OPERATION_TIMEOUT_MS = 2000;
 /** How much of the history stays in memory, in characters of its lines. */
 const KEPT_CHARACTERS = 32 * 1_048_576;
 const CHECK_INTERVAL_MS = 250;
+const QUIET_MS = 3000;
 /** After a late recovery the clients go on for this long, so that they see what the faults have left. */
 const AFTER_RECOVERY_MS = 1000;
 
@@ -81,6 +84,7 @@ export class Run {
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
   readonly #stallMonitor: StallMonitor;
+  readonly #rechecks: Rechecks | undefined;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
   /** Aborted by the caller, or by one of those. */
@@ -134,6 +138,12 @@ export class Run {
       stallMonitor: this.#stallMonitor,
       system: this.#environment.system,
     });
+    const { nowMs } = this.#clients;
+    const watched = { view: parts.check.view, recorder: this.recorder, nowMs, signal: this.#decided.signal };
+    // The runner counts the messages that it relays, and further reads would change that figure.
+    const mayRecheck = !this.#waives('durability') && environment.relay === undefined;
+    const rechecks = (this.#rechecks = mayRecheck ? Rechecks.of(this.#workload, watched) : undefined);
+    const hold = rechecks && new MissingDataHold(rechecks, environment, experiment.quietMs ?? QUIET_MS);
     this.faults = new NemesisDriver(experiment, {
       ...parts,
       environment,
@@ -144,7 +154,8 @@ export class Run {
       idleMs: 5 * operationTimeoutMs,
       minOperations: () => this.minOperations,
       clients: this.#clients,
-      nowMs: this.#clients.nowMs,
+      nowMs,
+      missingData: parts.stopAtFirstViolation ? hold : undefined,
     });
     this.recorder.subscribe((event) => {
       // The runner has waited for longer than the rest of the run would.
@@ -240,33 +251,17 @@ export class Run {
   }
 
   #noteEnd(): void {
-    const { relay } = this.#environment;
     this.runErrors.push(...environmentReasons(this.#environment));
     this.assumptions.push(...environmentAssumptions(this.#environment));
     this.#report('run_failed', ...this.#parts.guard.problems);
-    const { isLimitedByGenerator } = this.#clients;
-    const mistakes = this.#failures.filter(({ aborted }) => aborted).map(({ reason }) => messageOf(reason));
-    const { minOperations, finalState, assumptions } = this;
-    const isComplete = this.#isPerformed || mistakes.length > 0;
-    const failed = [...mistakes, ...(isComplete ? [] : ['the run failed'])];
-    const troubles = [
-      ...this.runErrors,
-      ...failed.map((message): Reason => ({ code: 'run_failed', message })),
-    ];
-    this.#phase('end', 'the nodes have stopped', {
-      end: {
-        events: this.#check.view.events.main,
-        nemeses: this.faults.required,
-        minOperations,
-        succeeded: this.#check.view.succeeded,
-        ...storeTroubles(troubles),
-        ...(assumptions.length > 0 && { assumptions }),
-        wasStopped: this.stoppedAtSeconds !== undefined,
-        ...(finalState === undefined ? {} : { ending: finalState }),
-        ...(relay && { messages: relay.counts }),
-        ...(relay && !isLimitedByGenerator && { ratePerSecond: this.#experiment.ratePerSecond }),
-      },
+    const end = describeEnd(this, {
+      relay: this.#environment.relay,
+      view: this.#check.view,
+      failures: this.#failures,
+      isPerformed: this.#isPerformed,
+      ratePerSecond: this.#clients.isLimitedByGenerator ? undefined : this.#experiment.ratePerSecond,
     });
+    this.#phase('end', 'the nodes have stopped', { end });
   }
 
   #report(code: ReasonCode, ...messages: readonly string[]): void {
@@ -341,7 +336,7 @@ export class Run {
 
   async #mainPhase(): Promise<void> {
     if (this.#decided.signal.aborted) return;
-    const { quietMs = 3000 } = this.#experiment;
+    const { quietMs = QUIET_MS } = this.#experiment;
     this.#phase('main', 'operations and faults');
     const end = new AbortController();
     const endAll = (): void => end.abort();
@@ -349,6 +344,7 @@ export class Run {
     const work = this.#clients.mainPhase({
       stopGenerating: end.signal,
       abortPending: this.#abandoned.signal,
+      rechecks: this.#rechecks,
     });
     // A workload that fails ends the phase; its error is thrown below.
     work.catch(endAll);
@@ -370,6 +366,7 @@ export class Run {
     } finally {
       end.abort();
       await work;
+      this.#rechecks?.noteMissing();
     }
   }
 
@@ -412,13 +409,9 @@ export class Run {
   async #awaitRecovery(): Promise<void> {
     this.#progress.phase('waiting for nodes');
     const awaited = this.#environment.nodes.filter(({ id }) => !this.#neverUp.has(id));
-    for (const { node, why } of await awaitNodes(
-      this.#environment,
-      this.#startTimeoutMs,
-      this.#decided.signal,
-      awaited,
-      this.#clients.nowMs,
-    ))
+    const [{ signal }, { nowMs }] = [this.#decided, this.#clients];
+    const absent = await awaitNodes(this.#environment, this.#startTimeoutMs, signal, awaited, nowMs);
+    for (const { node, why } of absent)
       this.#report('not_recovered', `${node} is down after all faults were repaired: ${why}`);
   }
 
@@ -426,29 +419,20 @@ export class Run {
     if (!hasReason(this.runErrors, 'not_recovered')) await this.#accepted?.awaitRest();
     if (this.#decided.signal.aborted) return;
     this.#phase('final reads', 'final reads of all keys');
-    const { nodes } = this.#network;
-    const compares = nodes.length > 1 && !this.#waives('convergence') && !this.#workload.readsEveryNode;
-    const compared = compares ? { nodes, required: this.#check.view.readers() } : undefined;
-    const { signal } = this.#decided;
-    const parts = { workload: this.#workload, clients: this.#clients, recorder: this.recorder, signal };
-    const onWaiting = (): void => this.awaits('the system to settle');
-    await settleAndRead({
-      ...parts,
+    await performFinalReads(this, {
+      experiment: this.#experiment,
+      workload: this.#workload,
+      clients: this.#clients,
       check: this.#check,
-      compared,
+      progress: this.#progress,
       work: this.#accepted,
-      ratePerSecond: this.#experiment.ratePerSecond,
-      onWaiting,
-      print: (line) => this.#progress.print(line),
-      remark: (sentence) => void this.remarks.push(sentence),
-      assume: (assumption) => void this.assumptions.push(assumption),
-      report: this.#report.bind(this),
+      nodes: this.#network.nodes,
+      signal: this.#decided.signal,
     });
-    if (!(await this.#clients.drain(this.#decided.signal)))
-      this.#report(
-        'not_recovered',
-        'leases did not end, or a watch did not catch up, after all faults were repaired',
-      );
+    const suspicion = this.#rechecks?.suspicion;
+    if (suspicion === undefined) return;
+    this.#checkSoFar();
+    if (!this.#isViolated) this.#report('not_recovered', suspicion);
   }
 
   async #checkConvergence(): Promise<void> {

@@ -1,7 +1,7 @@
 import { formatDuration } from '../../util/temporal.ts';
 import type { CheckerViolation } from '../checkers/checker.ts';
 import { displayText } from '../history/display-text.ts';
-import type { HistoryEvent, OperationEvent } from '../history/event.ts';
+import type { HistoryEvent, MissingData, OperationEvent } from '../history/event.ts';
 import { startOfInjection } from '../history/start-of-injection.ts';
 import type { FaultWindow } from '../view/fault-windows.ts';
 import type { RunView } from '../view/run-view.ts';
@@ -41,6 +41,7 @@ export function locateViolations(
 ): Map<CheckerViolation, Location> {
   const events = findEvents(history, new Set(violations.flatMap(({ operations = [] }) => operations)));
   const injected = view.faults.all.filter(({ status }) => status !== 'skipped');
+  const missing = view.notes.flatMap((note) => note.missing ?? []);
   const locations = new Map<CheckerViolation, Location>();
   for (const violation of violations) {
     const { operations = [], at = -1 } = violation;
@@ -48,6 +49,12 @@ export function locateViolations(
     const last = all.at(-1);
     if (last === undefined) continue;
     const { time } = events.get(at) ?? all.findLast((answer) => !isFinal(answer)) ?? last;
+    const absence = isFinal(last) ? findAbsence(missing, violation) : undefined;
+    const narrowed = absence && narrowDown(absence, events.get(at), injected);
+    if (narrowed !== undefined) {
+      locations.set(violation, { ...narrowed, time, node: last.node });
+      continue;
+    }
     // A wrong answer by itself may be due to anything before it.
     const isAlone = all.length === 1 && !view.isWrite(last.invocation);
     const first = events.get(at) ?? all.reduce((a, b) => (b.invocation.time < a.invocation.time ? b : a));
@@ -60,6 +67,30 @@ export function locateViolations(
     locations.set(violation, { time, since, seenAt: last.time, node: last.node, faults, suspects: before });
   }
   return locations;
+}
+
+/** What the reads between the faults have shown of a write that is lost. */
+function findAbsence(
+  missing: readonly MissingData[],
+  { key, at }: CheckerViolation,
+): MissingData | undefined {
+  if (at === undefined) return undefined;
+  return missing.find((one) => one.key === key && (one.writes?.includes(at) ?? true));
+}
+
+/** The faults between the last read that had a write and the first that lacked it. Undefined if there was none. */
+function narrowDown(
+  absence: MissingData,
+  write: Answer | undefined,
+  injected: Windows,
+): Omit<Location, 'time' | 'node'> | undefined {
+  // A read says nothing about a write that was acknowledged only after it had begun.
+  const isNewer = absence.writes !== undefined && write !== undefined && write.time > absence.since;
+  const since = isNewer ? write.invocation.time : absence.since;
+  const faults = injected.filter(
+    (fault) => hasBegun(fault, absence.until) && (fault.to ?? Infinity) >= since,
+  );
+  return faults.length === 0 ? undefined : { since, seenAt: absence.until, faults, suspects: faults };
 }
 
 /** For a violation without operations, such as a crash. */

@@ -83,6 +83,8 @@ export class RunView {
     this.events.all++;
     if (!isCheckedApart(event)) this.events.main++;
     if (event.process === 'nemesis') return this.#observeNemesis(event);
+    // A recheck shows neither the availability of the system nor what its nodes hold in the end.
+    if (event.comparison === 'recheck') return;
     if (event.type === 'invoke') {
       this.invocations++;
       if (event.final !== true && event.comparison === undefined && this.isWrite(event))

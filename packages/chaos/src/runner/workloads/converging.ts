@@ -3,7 +3,7 @@ import type { ConvergenceCheck } from '../checkers/convergence-check.ts';
 import type { StatefulGenerator } from '../generators/generator.ts';
 import { phases } from '../generators/phases.ts';
 import { CONVERGENCE_MS, type ConsistencyOptions } from './options.ts';
-import { untilSettled } from './until-settled.ts';
+import { untilSettled, untilSettledWithRechecks } from './until-settled.ts';
 import type { Done, Workload } from './workload.ts';
 
 interface Converging {
@@ -27,7 +27,7 @@ export function converging(
   return {
     name,
     options: { ...options },
-    final: f === 'dequeue' ? drain(start) : untilSettled(start, ([key = '']) => ({ f, key })),
+    final: f === 'dequeue' ? drain(start) : untilSettledWithRechecks(start, ([key = '']) => ({ f, key })),
     convergenceMs: options.convergenceMs ?? CONVERGENCE_MS,
     checker: [...strict, { name, start }],
   };

@@ -16,6 +16,27 @@ interface Reader {
   readonly doubted: Set<string>;
 }
 
+/** How the keys of a workload are read, and how to tell what such a read lacks. */
+export interface KeyReads {
+  readonly startCheck: () => ConvergenceCheck<unknown>;
+  readonly readOf: (keys: readonly string[]) => Operation;
+  readonly keysPerRead: number;
+}
+
+/** Final reads that the runner may also make between faults. */
+export interface SettlingReads extends StatefulGenerator {
+  readonly rechecks: KeyReads;
+}
+
+/** Like {@link untilSettled}, for keys that are retired during a run, and that a read does not change. */
+export function untilSettledWithRechecks(
+  startCheck: KeyReads['startCheck'],
+  readOf: KeyReads['readOf'],
+  keysPerRead = 1,
+): SettlingReads {
+  return { ...untilSettled(startCheck, readOf, keysPerRead), rechecks: { startCheck, readOf, keysPerRead } };
+}
+
 /**
  * Reads each key until a check of its own is content, `keysPerRead` keys at a time. A key that has lacked something is then read
  * until it has been right many times in a row. That comes last, so that it takes none of the time that other keys have to catch up.

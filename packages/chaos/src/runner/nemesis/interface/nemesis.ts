@@ -58,6 +58,8 @@ export interface LiveRun {
   now(): number;
   /** Waits for a condition on the view. False after `timeoutMs`, or when the run is stopped. */
   until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
+  /** Called when no fault is in force. Waits if a write seems to be lost. False if it stays missing, which ends the faults. */
+  awaitMissingData?(): Promise<boolean>;
   /** Whether the run is to go on because too few operations have succeeded. */
   lacksOperations(): boolean;
   /** These kinds turned out not to fit the system. */

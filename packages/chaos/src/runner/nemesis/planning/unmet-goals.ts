@@ -54,6 +54,12 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
   );
 }
 
+/** Whether a thorough run would have the faults for this goal. A history of an older release does not tell, and gets a yes. */
+function isPlannable({ end }: RunView, { effect, isSlowedDown = false }: Goal): boolean {
+  const needed: Effect[] = isSlowedDown ? [effect, 'degrades-links'] : [effect];
+  return needed.every((one) => end?.thoroughEffects?.includes(one) ?? true);
+}
+
 /** One phrase for each class of fault that missed some nodes, and one for all classes that were not tried. Steps of faults count too. */
 export function describeUnmet(view: RunView): string[] {
   const { faults, hits } = view;
@@ -70,10 +76,13 @@ export function describeUnmet(view: RunView): string[] {
     else if (!untried.has(effect)) untried.set(effect, what);
   }
   const further = view.run?.depth === 'default' ? findAllUnmet(view, installed) : [];
-  const thorough = new Set(further.filter(({ isThorough }) => isThorough).map(({ what }) => what));
+  const ofThorough = further.filter(({ isThorough }) => isThorough);
+  const thorough = new Set(ofThorough.filter((goal) => isPlannable(view, goal)).map(({ what }) => what));
+  const refused = ofThorough.map(({ what }) => what).filter((what) => !thorough.has(what));
+  const notTried = new Set([...untried.values(), ...refused]);
   return [
     ...[...missed].map(([what, victims]) => `no ${what} hit ${[...victims].join(', ')}`),
-    ...(untried.size === 0 ? [] : [`not tried: ${[...untried.values()].join(', ')}`]),
+    ...(notTried.size === 0 ? [] : [`not tried: ${[...notTried].join(', ')}`]),
     ...(thorough.size === 0 ? [] : [`only with --thorough: ${[...thorough].join(', ')}`]),
   ];
 }

@@ -51,7 +51,9 @@ export class SystemWaits {
 
   /** Called before each fault, with those that overlap it. */
   async awaitTurn(together: readonly FaultToPlay[]): Promise<boolean> {
-    return this.#injector.active.length > 0 || ((await this.#services?.awaitTurn(together)) ?? true);
+    if (this.#injector.active.length > 0) return true;
+    if ((await this.#options.run?.awaitMissingData?.()) === false) return false;
+    return (await this.#services?.awaitTurn(together)) ?? true;
   }
 
   /**

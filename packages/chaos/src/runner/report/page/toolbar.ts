@@ -108,12 +108,12 @@ function isEmpty(filter: Filter): boolean {
   );
 }
 
-/** The reads by which the runner compares the nodes are drawn, but are no operations of the workload. */
+/** The reads by which the runner compares the nodes or looks for lost data are drawn, but are no operations of the workload. */
 function describeAll({ count, data }: Context['model']): string {
   const { ok, fail, info } = data.results.operations;
   const comparisons = data.overview === undefined ? Math.max(0, count - ok - fail - info) : 0;
   const operations = format.plural(count - comparisons, 'operation');
   return comparisons === 0
     ? operations
-    : `${operations}, and ${format.plural(comparisons, 'read')} to compare the nodes`;
+    : `${operations}, and ${format.plural(comparisons, 'read')} by the runner itself`;
 }

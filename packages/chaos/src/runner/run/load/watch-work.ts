@@ -18,7 +18,7 @@ import type { WorkloadRunner } from './workload-runner.ts';
 /** Services connect to each other only once they have work. */
 const WARM_UP_MS = 1000;
 /** In times for a recovery. Queues take up to a minute and a half to repeat a job that its worker has lost. */
-const BACKLOG_FACTOR = 3;
+export const BACKLOG_FACTOR = 3;
 
 const NO_DONE = {
   why: 'the workload has no `done`',

@@ -11,23 +11,25 @@ import { unlessAborted } from '../../../util/unless-aborted.ts';
 import type { Connector } from '../../clients/connector.ts';
 import type { NodeAddress } from '../../environment/environment.ts';
 import type { SystemUnderTest } from '../../environment/system.ts';
-import { isWait, type GeneratorContext } from '../../generators/generator.ts';
+import { isWait } from '../../generators/generator.ts';
 import { completedOperation, type CompletedOperation } from '../../history/completed-operation.ts';
-import type { FaultRecord, NoteRecord, OperationEvent } from '../../history/event.ts';
-import { hasEffect } from '../../history/fault-record.ts';
+import type { OperationEvent } from '../../history/event.ts';
 import type { Operation } from '../../history/operation.ts';
 import type { Completion, Recorder } from '../../history/recorder.ts';
+import { noteOf } from '../../history/run-notes.ts';
 import { DEFAULT_READS, isReadOnlyTransaction } from '../../history/writes.ts';
 import type { ClientControl } from '../../nemesis/interface/fault.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import { RunningWorkload } from '../../workloads/running-workload.ts';
 import { Stagger } from '../../workloads/stagger.ts';
 import type { ClientActivity } from '../../workloads/workload.ts';
-import type { StallMonitor } from '../monitoring/stall-monitor.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
+import { FaultFollower } from './fault-follower.ts';
 import { locateMisuse } from './locate-misuse.ts';
 import { NodeComparer } from './node-comparer.ts';
+import type { Rechecks } from './rechecks.ts';
+import type { StallMonitor } from './stall-monitor.ts';
 import { Standby } from './standby.ts';
 import type { Read } from './work-probes.ts';
 
@@ -62,6 +64,8 @@ export interface MainPhaseSignals {
   readonly stopGenerating: AbortSignal;
   /** Aborts the operations that are under way. */
   readonly abortPending: AbortSignal;
+  /** The reads that the main group makes between two faults. */
+  readonly rechecks?: Rechecks | undefined;
 }
 
 interface RunningGroup extends Omit<Group, 'processes'> {
@@ -104,9 +108,7 @@ export class WorkloadRunner implements ClientControl {
   readonly #misuse = new AbortController();
   readonly #readyTimeoutMs: number;
   readonly #standby: Standby | undefined;
-  /** The description of the fault that began last. */
-  #latestFault: string | undefined;
-  #faults: NonNullable<GeneratorContext['faults']> = { begun: 0, ended: 0, kills: 0, isInjecting: false };
+  readonly #follower: FaultFollower;
   #held: Promise<unknown> | undefined;
   /** The operations of the main phase that are under way. */
   readonly #performing = new Set<Promise<unknown>>();
@@ -152,7 +154,13 @@ export class WorkloadRunner implements ClientControl {
       readyTimeoutMs,
       onMisuse,
     });
-    this.#followFaults();
+    this.#follower = new FaultFollower(this.#standby, (faults) => {
+      for (const { running } of this.#groups) running.observeFaults(faults);
+    });
+    options.recorder.subscribe((event) => {
+      if (noteOf(event)?.kind === 'unseen-work') this.#extraFinalMs = 3 * readyTimeoutMs;
+      this.#follower.observe(event);
+    });
   }
 
   /**
@@ -267,13 +275,7 @@ export class WorkloadRunner implements ClientControl {
 
   /** Tells the generator of a fault that the history will show only once it is in force. */
   expectFault(): void {
-    this.#changeFaults({ isInjecting: true });
-  }
-
-  #noteLeader(leader: string): void {
-    if (this.#standby === undefined || leader === this.#faults.leader) return;
-    this.#changeFaults({ leader });
-    this.#standby.release(leader);
+    this.#follower.expect();
   }
 
   async holdDuring<Result>(step: () => Promise<Result>): Promise<Result> {
@@ -308,38 +310,6 @@ export class WorkloadRunner implements ClientControl {
     return await this.holdDuring(async () => {
       await Promise.allSettled(this.#performing);
       return await step(readAnywhere).finally(() => this.#clients.moveBack());
-    });
-  }
-
-  #changeFaults(change: Partial<GeneratorContext['faults']>): void {
-    this.#faults = { ...this.#faults, ...change };
-    for (const { running } of this.#groups) running.observeFaults(this.#faults);
-  }
-
-  #followFaults(): void {
-    const active = new Map<string, FaultRecord>();
-    this.#changeFaults({});
-    this.#options.recorder.subscribe((event) => {
-      if (event.process !== 'nemesis') return;
-      if (event.f === 'note') {
-        const { kind, node } = event.value as NoteRecord;
-        if (kind === 'unseen-work') this.#extraFinalMs = 3 * this.#readyTimeoutMs;
-        return kind === 'leader' && node !== undefined ? this.#noteLeader(node) : undefined;
-      }
-      const { id, status, description } = event.value as FaultRecord;
-      let { begun, kills } = this.#faults;
-      if (event.f === 'stop') {
-        this.#standby?.releaseAll();
-        if (active.delete(id) && hasEffect(event.value, 'stops')) kills++;
-      } else if (status !== 'skipped' && !active.has(id)) {
-        active.set(id, event.value as FaultRecord);
-        this.#latestFault = description;
-        begun++;
-      }
-      const hasSteps = [...active.values()].some(
-        (one) => hasEffect(one, 'restarts') || hasEffect(one, 'interrupts-recovery'),
-      );
-      this.#changeFaults({ begun, ended: begun - active.size, kills, hasSteps, isInjecting: false });
     });
   }
 
@@ -382,7 +352,7 @@ export class WorkloadRunner implements ClientControl {
 
   async #runProcess(
     process: number,
-    { stopGenerating, abortPending }: MainPhaseSignals,
+    { stopGenerating, abortPending, rechecks: given }: MainPhaseSignals,
     burstsFrom: number | undefined,
   ): Promise<void> {
     const { running, processes, ratePerSecond } = this.#groupOf(process);
@@ -392,6 +362,7 @@ export class WorkloadRunner implements ClientControl {
       performance.now(),
       burstsFrom,
     );
+    const rechecks = running === this.#main.running ? given : undefined;
     let waitMs: number | undefined;
     while (!stopGenerating.aborted) {
       const pauseMs =
@@ -400,18 +371,22 @@ export class WorkloadRunner implements ClientControl {
       await (waitMs === undefined && pauseMs === 0
         ? new Promise(setImmediate)
         : pauseFor(pauseMs, stopGenerating));
-      if (this.#faults.begun > this.#faults.ended) await this.#standBy(process, stopGenerating);
+      if (this.#follower.faults.begun > this.#follower.faults.ended)
+        await this.#standBy(process, stopGenerating);
       while (this.#held !== undefined && !stopGenerating.aborted)
         await unlessAborted(this.#held, stopGenerating).catch(() => undefined);
       if (stopGenerating.aborted) return;
-      const next = running.next(process);
-      this.#isLimited ||= next === null || isWait(next);
+      const recheck = rechecks?.next(process, this.#follower.faults);
+      const next = recheck ?? running.next(process);
+      this.#isLimited ||= recheck === undefined && (next === null || isWait(next));
       if (next === null) return;
-      waitMs = isWait(next) ? next.waitMs : undefined;
+      // A recheck does not use up the turn of the process.
+      waitMs = isWait(next) ? next.waitMs : recheck && 0;
       if (isWait(next)) continue;
-      const performing = this.#perform(process, next, {}, abortPending);
+      const performing = this.#perform(process, next, recheck ? { comparison: 'recheck' } : {}, abortPending);
       this.#performing.add(performing);
-      await performing;
+      const completed = await performing;
+      rechecks?.observe(completed);
       this.#performing.delete(performing);
     }
   }
@@ -493,7 +468,7 @@ export class WorkloadRunner implements ClientControl {
     try {
       return validate();
     } catch (error) {
-      this.#misuse.abort(locateMisuse(error, node, this.#hasSucceeded ? this.#latestFault : undefined));
+      this.#misuse.abort(locateMisuse(error, node, this.#hasSucceeded ? this.#follower.latest : undefined));
       return undefined;
     }
   }

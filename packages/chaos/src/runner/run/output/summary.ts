@@ -249,8 +249,18 @@ function exposure(experiment: ExperimentRecord, results: Results): string[] {
   if (results.exposure === undefined && untested.length === 0) return [];
   return [
     ...(results.exposure === undefined ? [] : [`Exercised:  ${exercised.join('; ') || 'operations alone'}`]),
-    ...labelled('Untested', untested.length === 0 ? ['nothing that the run planned'] : untested),
+    ...labelled('Untested', untested.length === 0 ? [unreached(experiment, results)] : untested),
   ];
+}
+
+/** What is untested if no goal was missed and no fault was skipped. */
+function unreached({ stoppedAtSeconds }: ExperimentRecord, { causes = [] }: Results): string {
+  const mayHaveEndedEarly =
+    stoppedAtSeconds !== undefined ||
+    causes.some(({ code }) =>
+      ['interrupted', 'not_recovered', 'needs_operator', 'run_failed'].includes(code),
+    );
+  return mayHaveEndedEarly ? 'any faults that the run did not reach' : 'nothing that the run planned';
 }
 
 function memory({ timeLimitSeconds }: ExperimentRecord, { memory: use }: Results): string[] {

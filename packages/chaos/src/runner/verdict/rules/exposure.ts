@@ -7,6 +7,8 @@ import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { CheckReport, Exposure } from '../results.ts';
 import { countFailovers } from '../timeline.ts';
 
+const NAMED_KINDS = 3;
+
 /** Faults that come before the first write, or after the last operation, can destroy nothing that the run would miss. */
 export function judgeExposure({
   service: { firstWriteAt },
@@ -53,6 +55,7 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     for (const { kind, description } of view.notes)
       if (kind === 'unseen-work') exposure.notExercised.push(description);
   }
+  exposure.notExercised.push(...describeMissedFaults(view));
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
     HELD_THROUGH_FAULTS
   ];
@@ -74,6 +77,26 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
   return exposure;
+}
+
+/** The faults that were skipped, unless a later attempt made up for that, and the kinds that were never seen to take effect. */
+function describeMissedFaults({ faults: { all, installed } }: RunView): string[] {
+  // A later attempt has the id of the planned fault, a dot and a number.
+  const plannedId = (id: string): string => id.replace(/\.\d+$/, '');
+  const injected = new Set(all.filter(({ status }) => status !== 'skipped').map(({ id }) => plannedId(id)));
+  const skipped = new Map(all.map(({ id, kind }) => [plannedId(id), kind]));
+  for (const id of injected) skipped.delete(id);
+  const felt = new Set(installed.map(({ kind }) => kind));
+  const unfelt = all.filter(({ kind, status }) => status === 'indeterminate' && !felt.has(kind));
+  return [
+    ...(skipped.size === 0 ? [] : [`skipped ${plural(skipped.size, 'fault')}: ${list(skipped.values())}`]),
+    ...(unfelt.length === 0 ? [] : [`no effect seen: ${list(unfelt.map(({ kind }) => kind))}`]),
+  ];
+}
+
+function list(kinds: Iterable<string>): string {
+  const all = [...new Set(kinds)];
+  return all.length > NAMED_KINDS ? `${all.length} kinds` : all.join(', ');
 }
 
 function plural(count: number, noun: string): string {

@@ -14,6 +14,8 @@ interface Counter {
 
 /** A grow-only counter: no read exceeds the adds so far, and the final one includes all that were acknowledged or read. */
 export class CounterCheck extends ConvergenceCheck<Counter> {
+  protected override readonly namesWrites = false;
+
   constructor(convergenceMs: number) {
     super(() => ({ acknowledged: 0, possible: 0, lastAdd: [] }), convergenceMs, 'unexpected');
   }

@@ -44,6 +44,10 @@ export class TransactionDurabilityCheck extends ConvergenceCheck<Versions> {
     this.#readsAreCommitted = readsAreCommitted;
   }
 
+  override keysOf({ value }: CompletedOperation): string[] {
+    return (value as readonly Step[]).map(([, key]) => JSON.stringify(key));
+  }
+
   protected completed(operation: CompletedOperation): void {
     const { f, type, value, result } = operation;
     if (f !== 'txn' || !Array.isArray(value)) return;

@@ -13,7 +13,7 @@ import { TransactionGenerator, type TransactionShape } from '../../generators/tr
 import type { Json, Operation } from '../../history/operation.ts';
 import { definedOf } from '../../../util/defined-of.ts';
 import { isSwitchedOff } from '../../../util/heuristics.ts';
-import { untilSettled } from '../until-settled.ts';
+import { untilSettledWithRechecks } from '../until-settled.ts';
 import {
   CONVERGENCE_MS,
   CONVERGENCE_OPTIONS,
@@ -76,7 +76,7 @@ export function transactionWorkload(
     options,
     isolation: level,
     generator: { start },
-    final: untilSettled(durability, readAll, KEYS_PER_FINAL_READ),
+    final: untilSettledWithRechecks(durability, readAll, KEYS_PER_FINAL_READ),
     checker: isolation(model, level),
     convergenceMs,
     rules: [{ name: 'durability', start: durability }],

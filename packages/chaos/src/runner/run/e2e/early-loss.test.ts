@@ -1,0 +1,135 @@
+import { expect, it } from 'vitest';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Operation, Outcome } from '../../history/operation.ts';
+import { nemesis } from '../../nemesis/make-nemesis.ts';
+import { workloads } from '../../workloads/workloads.ts';
+import type { RunOutcome } from '../run-experiment.ts';
+import type { Experiment } from '../setup/experiment.ts';
+import { judgeHistory } from '../storing/judge-history.ts';
+import { clientOf, MemoryStore } from '../testing/memory-store.test.support.ts';
+import { run, type Cluster } from '../testing/scripted-cluster.test.support.ts';
+
+useVirtualTime();
+
+interface System {
+  readonly answer: (operation: Operation) => Outcome;
+  /** Called with the number of each kill, from 1. */
+  readonly onKill?: (count: number) => void;
+}
+
+function runKills(
+  system: System,
+  fields: Partial<Experiment>,
+  stopAtFirstViolation = true,
+): Promise<RunOutcome> {
+  let kills = 0;
+  const setUp = (cluster: Cluster): void => {
+    const kill = cluster.kill.bind(cluster);
+    cluster.kill = (node) => kill(node).then(() => system.onKill?.(++kills));
+  };
+  return run(
+    { setUp, stopAtFirstViolation },
+    {
+      workload: 'set',
+      client: clientOf((_, operation) => system.answer(operation)),
+      nemesis: nemesis({ faults: ['kill'] }),
+      timeLimitSeconds: 60,
+      isOpenEnded: false,
+      concurrency: 3,
+      ...fields,
+    },
+  );
+}
+
+/** The third kill takes the first element of the first key, for `absentMs`. */
+function losingOne(workload: string, absentMs = Infinity): System {
+  const store = new MemoryStore(workload);
+  const onKill = (count: number): void => {
+    if (count !== 3) return;
+    const list = [...store.lists.values()].find(({ length }) => length > 0) ?? [];
+    const lost = list.splice(0, 1);
+    if (absentMs < Infinity) void pauseFor(absentMs).then(() => list.unshift(...lost));
+  };
+  return { answer: (operation) => store.apply(operation), onKill };
+}
+
+function countRechecks(history: readonly HistoryEvent[]): number {
+  return history.filter((event) => event.type === 'invoke' && event.comparison === 'recheck').length;
+}
+
+it.each(['set', 'counter'] as const)(
+  'stops a long run of %s at the fault that has lost a write',
+  async (workload) => {
+    const { results, experiment, history } = await runKills(losingOne(workload), {
+      workload,
+      timeLimitSeconds: 900,
+    });
+    expect(results.causes?.map(({ code }) => code)).toEqual(['violation']);
+    expect(results.faults.windows).toHaveLength(3);
+    expect(results.faultsBeforeViolation).toEqual([results.faults.windows[2]?.id]);
+    expect(experiment.stoppedAtSeconds).toBeLessThan(60);
+    expect((await judgeHistory(history)).reasons).toEqual(results.reasons);
+  },
+);
+
+it.each(['log', 'list-append'] as const)(
+  'stops a long run of %s that has lost its first key',
+  async (workload) => {
+    const store = new MemoryStore(workload);
+    const onKill = (count: number): void => {
+      if (count === 6) store.lists.delete([...store.lists].find(([, list]) => list.length > 0)?.[0] ?? null);
+    };
+    const { results } = await runKills(
+      { answer: (operation) => store.apply(operation), onKill },
+      { workload, timeLimitSeconds: 300, ratePerSecond: 20 },
+    );
+    expect(results.verdict).toBe('invalid');
+    expect(results.faults.windows).toHaveLength(6);
+  },
+);
+
+it('names the fault that has lost a write in a run that goes on', async () => {
+  const { results } = await runKills(losingOne('set'), {}, false);
+  expect(results.faults.windows.length).toBeGreaterThan(6);
+  expect(results.faultsBeforeViolation).toEqual([results.faults.windows[2]?.id]);
+});
+
+it('goes on with the faults once a missing write has turned up', async () => {
+  const { results } = await runKills(losingOne('set', 17_000), {});
+  expect(results.reasons).toEqual([]);
+  expect(results.faults.windows.length).toBeGreaterThan(6);
+});
+
+it('does not blame a system whose write turns up after the faults have ended', async () => {
+  const { results } = await runKills(losingOne('set', 28_000), {});
+  expect(results.verdict).toBe('unknown');
+  expect(results.reasons).toEqual([expect.stringContaining("raise the workload's convergenceMs")]);
+});
+
+it('passes replicas that lag behind a balancer, and holds few faults for them', async () => {
+  const [primary, replica] = [new MemoryStore('set'), new MemoryStore('set')];
+  let reads = 0;
+  const answer = (operation: Operation): Outcome => {
+    if (operation.f === 'read') return (++reads % 5 === 0 ? primary : replica).apply(operation);
+    void pauseFor(10_000).then(() => replica.apply(operation));
+    return primary.apply(operation);
+  };
+  const { results } = await runKills({ answer }, {});
+  expect(results.reasons).toEqual([]);
+  expect(results.faults.windows.at(-1)?.to).toBeLessThan(75e9);
+});
+
+it('reads each key a bounded number of times in a long run', async () => {
+  const store = new MemoryStore('set');
+  const { results, history } = await runKills(
+    { answer: (operation) => store.apply(operation) },
+    { workload: workloads.set({ operationsPerKey: 4 }), timeLimitSeconds: 120 },
+  );
+  expect(results.verdict).toBe('valid');
+  expect(store.lists.size).toBeGreaterThan(200);
+  expect(countRechecks(history)).toBeGreaterThan(store.lists.size / 2);
+  expect(countRechecks(history)).toBeLessThan(store.lists.size + 25 * results.faults.windows.length);
+});

@@ -1,0 +1,38 @@
+import type { Environment } from '../../environment/environment.ts';
+import { awaitService } from '../../nemesis/interface/await-write.ts';
+import type { LiveRun } from '../../nemesis/interface/nemesis.ts';
+import type { Rechecks } from './rechecks.ts';
+import { BACKLOG_FACTOR } from './watch-work.ts';
+
+/** Decides whether the next fault waits for a write that is missing, and for how long. */
+export class MissingDataHold {
+  readonly #rechecks: Rechecks;
+  readonly #environment: Environment;
+  readonly #quietMs: number;
+  /** Set once the system has not served in time. The rule `liveness` judges that, and further waits would only cost time. */
+  #isGivenUp = false;
+
+  constructor(rechecks: Rechecks, environment: Environment, quietMs: number) {
+    this.#rechecks = rechecks;
+    this.#environment = environment;
+    this.#quietMs = quietMs;
+  }
+
+  /** Whether a write has stayed missing for as long as the end of a run would wait for it. */
+  get endsFaults(): boolean {
+    return this.#rechecks.suspicion !== undefined;
+  }
+
+  /** Nothing tells how late the jobs of a system may be if they were not seen to get done even without faults. */
+  isDue({ work }: LiveRun): boolean {
+    return !this.#isGivenUp && work?.isSeen !== false && this.#rechecks.hasSuspect;
+  }
+
+  async wait(run: LiveRun): Promise<void> {
+    // A node that is still starting may have the only copy.
+    this.#isGivenUp = !(await awaitService({ run, environment: this.#environment }, run.recoveryMs));
+    if (this.#isGivenUp) return;
+    const hasJobs = run.work !== undefined || run.view.application !== undefined;
+    await this.#rechecks.hold(this.#quietMs + (hasJobs ? BACKLOG_FACTOR * run.recoveryMs : 0));
+  }
+}

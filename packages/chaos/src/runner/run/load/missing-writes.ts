@@ -1,0 +1,78 @@
+import type { Lack } from '../../checkers/convergence-check.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { MissingData } from '../../history/event.ts';
+
+/** Stands for the writes of a key whose reads do not tell which of them are missing. */
+const ANY_WRITE = -1;
+
+/** A write that no read has returned since some read lacked it. Times are nanoseconds since the start of the run. */
+export interface Absence {
+  /** The key as a violation names it. */
+  readonly label: string;
+  /** When the read before began, which did not lack it. */
+  readonly since: number;
+  /** When the first read that lacked it ended, and when the latest one began. */
+  readonly firstAt: number;
+  lastAt: number;
+}
+
+/** What the reads of a run lack, and since when. A write that any read returns is no longer missing. */
+export class MissingWrites {
+  /** By key, and then by the index of the write. The key that has lacked something for longest comes first. */
+  readonly #absences = new Map<string, Map<number, Absence>>();
+  readonly #lastReadAt = new Map<string, number>();
+  /** The longest that a write was missing before it turned up. */
+  #lagNs = 0;
+
+  keys(): string[] {
+    return [...this.#absences.keys()];
+  }
+
+  /** Takes a successful read of these keys, with all that it lacks. */
+  add(read: CompletedOperation, keys: readonly string[], lacks: readonly Lack[]): void {
+    for (const key of keys) {
+      const known = this.#absences.get(key);
+      const absences = new Map<number, Absence>();
+      const since = this.#lastReadAt.get(key) ?? 0;
+      for (const { label, write = ANY_WRITE } of lacks.filter((lack) => lack.key === key)) {
+        const absence = known?.get(write) ?? { label, since, firstAt: read.endTime, lastAt: read.time };
+        absence.lastAt = read.time;
+        absences.set(write, absence);
+      }
+      for (const [write, { firstAt, lastAt }] of known ?? [])
+        // One read alone may have begun before the write was acknowledged.
+        if (!absences.has(write) && lastAt >= firstAt)
+          this.#lagNs = Math.max(this.#lagNs, read.time - firstAt);
+      this.#lastReadAt.set(key, read.time);
+      if (absences.size === 0) this.#absences.delete(key);
+      else this.#absences.set(key, absences);
+    }
+  }
+
+  of(key: string): Absence[] {
+    return [...(this.#absences.get(key)?.values() ?? [])];
+  }
+
+  /**
+   * The first key of which a write has been missing for twice as long as any that turned up later. So a system that is only late
+   * is suspected a few times at the most, however long the run is.
+   */
+  findSuspect(): string | undefined {
+    return this.keys().find((key) =>
+      this.of(key).some(({ firstAt, lastAt }) => lastAt - firstAt >= 2 * this.#lagNs),
+    );
+  }
+
+  /** When each write went missing. In a system that has been late, a write may have been on its way at first, and lost only later. */
+  describe(): MissingData[] {
+    return [...this.#absences.values()].flatMap((absences) => {
+      const groups = new Map<number, MissingData & { writes?: number[] }>();
+      for (const [write, { label, since, firstAt }] of absences) {
+        const group = groups.get(firstAt) ?? { key: label, since, until: firstAt + this.#lagNs };
+        groups.set(firstAt, group);
+        if (write !== ANY_WRITE) (group.writes ??= []).push(write);
+      }
+      return [...groups.values()];
+    });
+  }
+}

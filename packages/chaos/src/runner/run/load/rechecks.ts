@@ -1,0 +1,192 @@
+// Some workloads keep data that only their final reads would look at again, so a loss would show long after its cause. Between two
+// faults, the clients therefore read such keys again. These reads never decide a verdict, since a read may be stale. They date a loss
+// that the final reads prove. In a run that stops at a violation, a write that stays missing also ends the faults, so that the final
+// reads come at once.
+import { strict as assert } from 'node:assert';
+
+import { pauseFor } from '../../../util/pause-for.ts';
+import { formatDuration } from '../../../util/temporal.ts';
+import type { ConvergenceCheck } from '../../checkers/convergence-check.ts';
+import type { GeneratorContext, Wait } from '../../generators/generator.ts';
+import type { CompletedOperation } from '../../history/completed-operation.ts';
+import type { Operation } from '../../history/operation.ts';
+import type { Recorder } from '../../history/recorder.ts';
+import type { RunView } from '../../view/run-view.ts';
+import { builtInFinal, builtInOptions, hasOwnGenerator } from '../../workloads/built-in.ts';
+import { CONVERGENCE_MS } from '../../workloads/options.ts';
+import type { KeyReads, SettlingReads } from '../../workloads/until-settled.ts';
+import type { Workload } from '../../workloads/workload.ts';
+import { untilView } from '../setup/until-view.ts';
+import { MissingWrites } from './missing-writes.ts';
+import { Patience } from './patience.ts';
+
+/**
+ * After each fault, the clients read the keys that were used since their last recheck. They also make this many reads of keys that
+ * lack something, and of the other keys in turn. So the cost of a fault does not grow with the length of the run.
+ */
+const READS = { missing: 16, older: 16 };
+/** How many processes read at a time. The others go on with the workload. */
+const READERS = 2;
+/** A read that fails or lacks something is made this often between two faults, so that it reaches other nodes. */
+const ATTEMPTS = 3;
+/** The pause of each process between two reads while the faults are held. */
+const HELD_PAUSE_MS = 250;
+/** After the faults were held, the clients work for this long, so that the next fault finds writes under way. */
+const RESUME_MS = 1000;
+
+export interface RecheckParts {
+  readonly view: RunView;
+  readonly recorder: Recorder;
+  readonly nowMs: () => number;
+  readonly signal: AbortSignal;
+}
+
+export class Rechecks {
+  /** Set once a write has stayed missing while the faults were held. It is the reason of a run whose final reads prove no loss. */
+  suspicion: string | undefined;
+  readonly #parts: RecheckParts;
+  readonly #reads: KeyReads;
+  readonly #convergenceMs: number;
+  readonly #check: ConvergenceCheck<unknown>;
+  readonly #missing = new MissingWrites();
+  /** Every key. The one whose last recheck is oldest comes first. */
+  readonly #keys = new Set<string>();
+  readonly #used = new Set<string>();
+  /** The keys that are yet to be read, each with the number of its attempts. */
+  #due = new Map<string, number>();
+  /** By process: the keys that it is reading, each with the number of its earlier attempts. */
+  readonly #reading = new Map<number, readonly (readonly [string, number])[]>();
+  /** The processes that let another one make the next read. */
+  readonly #resting = new Set<number>();
+  #endedFaults = 0;
+  /** While the faults are held: the key that all processes read. */
+  #held: string | undefined;
+
+  private constructor(reads: KeyReads, convergenceMs: number, parts: RecheckParts) {
+    this.#parts = parts;
+    this.#reads = reads;
+    this.#convergenceMs = convergenceMs;
+    this.#check = reads.startCheck();
+  }
+
+  /** Undefined unless the workload keeps such data. A test with a generator of its own decides which operations its system gets. */
+  static of(workload: Workload, parts: RecheckParts): Rechecks | undefined {
+    const { final, convergenceMs = CONVERGENCE_MS } = workload;
+    const isBuiltIn =
+      builtInOptions(workload) !== undefined &&
+      final === builtInFinal(workload) &&
+      !hasOwnGenerator(workload);
+    const reads = isBuiltIn ? (final as Partial<SettlingReads> | undefined)?.rechecks : undefined;
+    return reads && new Rechecks(reads, convergenceMs, parts);
+  }
+
+  get hasSuspect(): boolean {
+    return this.#missing.findSuspect() !== undefined;
+  }
+
+  /** The read that a process is to make before its next operation, if there is one. */
+  next(process: number, faults: NonNullable<GeneratorContext['faults']>): Operation | Wait | undefined {
+    const isResting = this.#resting.delete(process);
+    if (this.#held !== undefined)
+      return isResting ? { waitMs: HELD_PAUSE_MS } : this.#begin(process, [[this.#held, ATTEMPTS]]);
+    const { service, faults: windows } = this.#parts.view;
+    const hasRecovered = faults.begun === faults.ended && service.writes.takenAt >= windows.healedAt;
+    if (!hasRecovered || faults.isInjecting || isResting || this.#reading.size >= READERS) return undefined;
+    if (faults.ended > this.#endedFaults) this.#chooseKeys();
+    this.#endedFaults = faults.ended;
+    const keys = firstOf(this.#due, this.#reads.keysPerRead);
+    for (const [key] of keys) this.#due.delete(key);
+    return keys.length === 0 ? undefined : this.#begin(process, keys);
+  }
+
+  /** Takes each operation of the main phase, the rechecks included. */
+  observe(operation: CompletedOperation): void {
+    const { process, type } = operation;
+    const attempts = this.#reading.get(process);
+    this.#reading.delete(process);
+    if (attempts === undefined) return this.#observeOwn(operation);
+    const keys = attempts.map(([key]) => key);
+    if (type === 'ok') this.#missing.add(operation, keys, this.#check.lacksOf(operation));
+    if (this.#held !== undefined) this.#resting.add(process);
+    for (const [key, earlier] of attempts) {
+      if (type === 'ok') this.#markRead(key);
+      if (type === 'ok' && this.#missing.of(key).length === 0) continue;
+      if (earlier + 1 < ATTEMPTS) this.#due.set(key, earlier + 1);
+      this.#resting.add(process);
+    }
+  }
+
+  /**
+   * Lets all clients read a suspect key, and do nothing else, until it lacks nothing. If it still does after `convergenceMs` and
+   * `extraMs` without progress, this sets {@link suspicion}. The system must have recovered, and no fault may be in force.
+   */
+  async hold(extraMs: number): Promise<void> {
+    const { recorder, view, nowMs, signal } = this.#parts;
+    const key = this.#missing.findSuspect();
+    if (key === undefined) return;
+    assert(this.#held === undefined, 'the faults are held already');
+    const begin = recorder.now();
+    const patience = new Patience(this.#convergenceMs + extraMs, nowMs);
+    const isDecided = (): boolean => {
+      const { length } = this.#missing.of(key);
+      patience.observe(length);
+      return length === 0 || patience.isOver;
+    };
+    this.#held = key;
+    await untilView(isDecided, Infinity, signal);
+    // Only a read that begins after the deadline shows that the write has not arrived in time.
+    const deadline = recorder.now();
+    const findOverdue = (): string | undefined =>
+      this.#missing.of(key).find(({ lastAt }) => lastAt >= deadline)?.label;
+    const isAnswered = (): boolean => this.#missing.of(key).length === 0 || findOverdue() !== undefined;
+    await untilView(isAnswered, view.run?.recoveryMs ?? 0, signal, nowMs);
+    this.#held = undefined;
+    const label = findOverdue();
+    if (label === undefined) return await pauseFor(RESUME_MS, signal);
+    const waited = formatDuration(view.stalls.runningMs(begin, deadline));
+    this.suspicion = `the faults ended early, because every read of the key ${label} lacked a write for ${waited} without faults; if the system needs that long, raise the workload's convergenceMs`;
+  }
+
+  /** Notes in the history when the writes that are still missing disappeared. */
+  noteMissing(): void {
+    const missing = this.#missing.describe();
+    if (missing.length === 0) return;
+    const description = 'reads between the faults lacked writes that were acknowledged or seen';
+    this.#parts.recorder.note({ kind: 'missing-data', description, missing });
+  }
+
+  #observeOwn(operation: CompletedOperation): void {
+    this.#check.replay(operation);
+    for (const key of this.#check.keysOf(operation)) {
+      this.#keys.add(key);
+      this.#used.add(key);
+    }
+  }
+
+  #markRead(key: string): void {
+    this.#used.delete(key);
+    this.#keys.delete(key);
+    this.#keys.add(key);
+  }
+
+  #chooseKeys(): void {
+    const { keysPerRead } = this.#reads;
+    const keys = [
+      ...this.#missing.keys().slice(0, READS.missing * keysPerRead),
+      ...firstOf(this.#keys, READS.older * keysPerRead),
+      ...this.#used,
+    ];
+    this.#due = new Map(keys.map((key) => [key, 0]));
+  }
+
+  #begin(process: number, keys: readonly (readonly [string, number])[]): Operation {
+    this.#reading.set(process, keys);
+    return this.#reads.readOf(keys.map(([key]) => key));
+  }
+}
+
+function firstOf<Item>(items: Iterable<Item>, count: number): Item[] {
+  const first: Item[] = [];
+  for (const item of items) if (first.push(item) === count) break;
+  return first;
+}
