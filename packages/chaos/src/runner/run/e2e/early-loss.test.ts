@@ -109,6 +109,19 @@ it('does not blame a system whose write turns up after the faults have ended', a
   expect(results.reasons).toEqual([expect.stringContaining("raise the workload's convergenceMs")]);
 });
 
+it('goes on with the faults if one of the replicas behind a balancer has the write', async () => {
+  const [whole, lacking] = [new MemoryStore('set'), losingOne('set', 28_000)];
+  let reads = 0;
+  const answer = (operation: Operation): Outcome => {
+    const [complete, outcome] = [whole.apply(operation), lacking.answer(operation)];
+    // The first reads after the loss all miss the write, so that the faults are held.
+    const differs = JSON.stringify(complete) !== JSON.stringify(outcome) && operation.f === 'read';
+    return differs && ++reads > 6 && reads % 3 === 1 ? complete : outcome;
+  };
+  const { results } = await runKills({ ...lacking, answer }, {});
+  expect(results.reasons).toEqual([]);
+});
+
 it('passes replicas that lag behind a balancer, and holds few faults for them', async () => {
   const [primary, replica] = [new MemoryStore('set'), new MemoryStore('set')];
   let reads = 0;

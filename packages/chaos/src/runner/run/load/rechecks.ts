@@ -17,7 +17,7 @@ import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { KeyReads, SettlingReads } from '../../workloads/until-settled.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import { untilView } from '../setup/until-view.ts';
-import { MissingWrites } from './missing-writes.ts';
+import { MissingWrites, type Absence } from './missing-writes.ts';
 import { Patience } from './patience.ts';
 
 /**
@@ -127,8 +127,10 @@ export class Rechecks {
     assert(this.#held === undefined, 'the faults are held already');
     const begin = recorder.now();
     const patience = new Patience(this.#convergenceMs + extraMs, nowMs);
+    // A write that one read has returned is no longer awaited, even if the next read lacks it again.
+    const awaited = (): Absence[] => this.#missing.of(key).filter(({ firstAt }) => firstAt <= begin);
     const isDecided = (): boolean => {
-      const { length } = this.#missing.of(key);
+      const { length } = awaited();
       patience.observe(length);
       return length === 0 || patience.isOver;
     };
@@ -136,9 +138,8 @@ export class Rechecks {
     await untilView(isDecided, Infinity, signal);
     // Only a read that begins after the deadline shows that the write has not arrived in time.
     const deadline = recorder.now();
-    const findOverdue = (): string | undefined =>
-      this.#missing.of(key).find(({ lastAt }) => lastAt >= deadline)?.label;
-    const isAnswered = (): boolean => this.#missing.of(key).length === 0 || findOverdue() !== undefined;
+    const findOverdue = (): string | undefined => awaited().find(({ lastAt }) => lastAt >= deadline)?.label;
+    const isAnswered = (): boolean => awaited().length === 0 || findOverdue() !== undefined;
     await untilView(isAnswered, view.run?.recoveryMs ?? 0, signal, nowMs);
     this.#held = undefined;
     const label = findOverdue();
