@@ -8,6 +8,7 @@ import { killAll } from '../../nemesis/faults/process/several-processes.ts';
 import { followPlan } from '../../nemesis/follow-plan.ts';
 import { defineFault } from '../../nemesis/interface/define-fault.ts';
 import type { ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
+import { gen } from '../../generators/gen.ts';
 import { nemesis } from '../../nemesis/make-nemesis.ts';
 import { addressOf } from '../../nemesis/testing/scripted-environment.test.support.ts';
 import { workloads } from '../../workloads/workloads.ts';
@@ -542,11 +543,23 @@ it('finds that an add of unknown outcome was read and then lost', async () => {
 it('dates a loss by the earliest lost write, and blames no fault if any may have caused it', async () => {
   const store = new MemoryStore('set');
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
+  // A workload with a generator of its own gets no reads between the faults.
+  const set = workloads.set();
+  const workload = { ...set, generator: gen.mix([set.generator]) };
   const { results } = await run(
     { setUp },
-    { workload: 'set', client: clientOf((_, operation) => store.apply(operation)) },
+    { workload, client: clientOf((_, operation) => store.apply(operation)) },
   );
   expect(results.firstViolationSeconds).toBeLessThan(2);
   expect(results.reasons[0]).toMatch(/; \d+ more faults; /);
   expect(results.survival?.[0]?.data).toBe('undecided');
+});
+
+it('blames the outage that has lost the data, once reads between the faults have dated the loss', async () => {
+  const store = new MemoryStore('set');
+  const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
+  const client = clientOf((_, operation) => store.apply(operation));
+  const { results } = await run({ setUp, stopAtFirstViolation: true }, { workload: 'set', client });
+  expect(results.reasons[0]).toMatch(/ after: all nodes killed at once at [\d.]+ s\.$/);
+  expect(results.survival?.at(-1)).toMatchObject({ name: 'kills of a majority', data: 'violated' });
 });

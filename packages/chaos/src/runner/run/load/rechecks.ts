@@ -107,13 +107,13 @@ export class Rechecks {
     if (attempts === undefined) return this.#observeOwn(operation);
     const keys = attempts.map(([key]) => key);
     if (type === 'ok') this.#missing.add(operation, keys, this.#check.lacksOf(operation));
-    if (this.#held !== undefined) this.#resting.add(process);
     for (const [key, earlier] of attempts) {
       if (type === 'ok') this.#markRead(key);
-      if (type === 'ok' && this.#missing.of(key).length === 0) continue;
-      if (earlier + 1 < ATTEMPTS) this.#due.set(key, earlier + 1);
-      this.#resting.add(process);
+      const isIntact = type === 'ok' && this.#missing.of(key).length === 0;
+      if (!isIntact && earlier + 1 < ATTEMPTS) this.#due.set(key, earlier + 1);
     }
+    const [attemptsOfNext = 0] = firstOf(this.#due.values(), 1);
+    if (this.#held !== undefined || type !== 'ok' || attemptsOfNext > 0) this.#resting.add(process);
   }
 
   /**
