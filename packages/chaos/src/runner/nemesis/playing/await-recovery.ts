@@ -26,9 +26,10 @@ export async function awaitRecovery(
   const { run, signal } = options;
   if (run === undefined || run.view.run?.waived.includes('liveness') === true) return true;
   const timeoutMs = RECOVERY_FACTOR * run.recoveryMs + (services?.extraMs ?? 0);
-  // An application's operations that began during the fault may not have failed yet.
-  if (services !== undefined && run.view.service.hasWrites) await awaitWrite(run, run.idleMs / 2);
   const wasRound = run.view.faults.all.at(-1)?.effects?.includes('overlaps-at-random') === true;
+  // The operations that began during a round, or during a fault of an application, may not have failed yet.
+  if ((services !== undefined || wasRound) && run.view.service.hasWrites)
+    await awaitWrite(run, run.idleMs / 2);
   const failing = run.policy.awaitsRecovery || wasRound ? await findFailing(options, timeoutMs) : undefined;
   if (failing === undefined) return (await services?.awaitWork(timeoutMs)) ?? true;
   if (signal.aborted) return false;
