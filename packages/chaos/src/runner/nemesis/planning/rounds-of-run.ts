@@ -9,6 +9,7 @@ import type { RunParameters } from '../interface/nemesis.ts';
 import type { Rounds } from './fillers.ts';
 import type { PlannerOptions } from './planner.ts';
 import type { FaultSelection } from './select-faults.ts';
+import { findApplication } from './services-of.ts';
 import { hasNodesFor } from './timetable.ts';
 
 interface RoundFacts {
@@ -43,7 +44,8 @@ export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
     allowed: selection.partsOfRounds,
     fitting: parts.filter(({ name }) => !unsupported.has(name)),
     keepsMajority: policy.keepsMajority !== undefined,
-    application: run?.application ?? run?.withUnseenWork,
+    // A run with a list of faults does not tell the planner of its application.
+    application: run?.application ?? run?.withUnseenWork ?? (await findApplication(environment)),
     hasUnseenWork: run?.withUnseenWork !== undefined,
   });
   const fault: Fault =

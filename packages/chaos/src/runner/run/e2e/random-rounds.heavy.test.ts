@@ -35,8 +35,17 @@ async function planOf(options: NemesisOptions = {}, more: Partial<RunParameters>
 
 /** The fields of a run that plays only these rounds. */
 function playing(plan: FaultPlan, rounds: readonly Round[]): Partial<Experiment> {
-  const faults = rounds.map((round, at) => ({ ...round, startMs: 1000 + 11_000 * at, stopMs: 11_000 * (at + 1) }));
-  return { nemesis: nemesis({ plan: { ...plan, faults } }), timeLimitSeconds: 10, ratePerSecond: 4, isOpenEnded: false };
+  const faults = rounds.map((round, at) => ({
+    ...round,
+    startMs: 1000 + 11_000 * at,
+    stopMs: 11_000 * (at + 1),
+  }));
+  return {
+    nemesis: nemesis({ plan: { ...plan, faults } }),
+    timeLimitSeconds: 10,
+    ratePerSecond: 4,
+    isOpenEnded: false,
+  };
 }
 
 /** Calls `look` after each change of the cluster. */
@@ -72,6 +81,7 @@ describe('the plan of a run with a time limit', () => {
     [{ except: ['random-round'] }, []],
     [{ except: ['pause', 'clock-jump'] }, ['kill', 'partition']],
     [{ except: ['kill'] }, ['clock', 'partition', 'pause']],
+    [{ faults: ['kill', 'pause-majority', 'pause'] }, ['pause']],
     [{ except: ['partition-leader'] }, ['clock', 'kill', 'pause']],
     [{ intervalMs: 5000 }, []],
     [{ faults: ['pause', 'partition'] }, ['partition', 'pause']],
@@ -89,6 +99,20 @@ describe('the plan of a run with a time limit', () => {
     expect(new Set(strikes('partition').map(({ shape }) => shape))).toEqual(new Set(['both']));
   });
 
+  it('does not kill and cut off a service in one round if the test of an application lists its faults', async () => {
+    const cluster = new Cluster();
+    cluster.system = { ...cluster.system, leadership: 'none' };
+    cluster.nodes = [
+      { ...addressOf('api'), role: 'api' },
+      { ...addressOf('db'), role: 'db', hasClients: false },
+    ];
+    const made = thoroughNemesis(nemesis({ faults: ['kill', 'kill-all', 'partition'] }));
+    const { faults } = (await made.planIn?.(cluster, { seed: 1, timeLimitSeconds: 3600 })) as FaultPlan;
+    const rounds = faults.filter(({ action }) => action.kind === 'random-round') as Round[];
+    const kinds = new Set(rounds.map(({ action }) => Object.keys(action.strikes).join()));
+    expect(kinds).toEqual(new Set(['kill', 'partition']));
+  });
+
   it('has no rounds if the test demands a share of successful operations', async () => {
     expect((await planOf({}, { demandsAvailability: true })).rounds).toEqual([]);
   });
@@ -101,7 +125,12 @@ describe('the plan of a run with a time limit', () => {
 
   it('makes listed rounds of the other listed faults, or of the default ones if there are none', async () => {
     expect((await planOf({ faults: ['random-round', 'pause'] })).kinds).toEqual(['pause']);
-    expect((await planOf({ faults: ['random-round'] })).kinds).toEqual(['clock', 'kill', 'partition', 'pause']);
+    expect((await planOf({ faults: ['random-round'] })).kinds).toEqual([
+      'clock',
+      'kill',
+      'partition',
+      'pause',
+    ]);
   });
 });
 
@@ -131,6 +160,33 @@ describe('a random round', () => {
     await run({ setUp }, playing(plan, rounds.slice(0, 20)));
     expect(Math.max(...counts)).toBe((size - 1) / 2);
     expect(isPausedAndCut).toBe(true);
+  });
+
+  it('passes replicas in memory that copy the data after a restart, if the test kills only single nodes', async () => {
+    let copies = new Set<string>();
+    const setUp = (cluster: Cluster): void => {
+      copies = new Set(['n1', 'n2', 'n3']);
+      const isUp = (id: string): boolean => !cluster.down.has(id) && !cluster.paused.has(id);
+      const reaches = (a: string, b: string): boolean =>
+        !cluster.links.some(({ from, to }) => [from, to].includes(a) && [from, to].includes(b));
+      const copy = (): void => {
+        for (const { id } of cluster.nodes)
+          if (isUp(id) && [...copies].some((other) => isUp(other) && reaches(id, other))) copies.add(id);
+      };
+      let timer: NodeJS.Timeout | undefined;
+      watch(cluster, () => {
+        for (const id of cluster.down) copies.delete(id);
+        clearTimeout(timer);
+        timer = setTimeout(copy, 1000);
+      });
+    };
+    const listed = thoroughNemesis(nemesis({ faults: ['kill', 'pause-majority', 'partition'] }));
+    const { results } = await run(
+      { setUp, refuses: () => copies.size === 0 },
+      { nemesis: listed, timeLimitSeconds: 600, isOpenEnded: false, ratePerSecond: 2 },
+    );
+    expect(results.reasons).toEqual([]);
+    expect(results.assumptions ?? []).toEqual([]);
   });
 
   it('ends a run with a time limit if the system does not recover from it', async () => {

@@ -41,13 +41,19 @@ export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
   const fits = (...names: string[]): boolean => fitting.some(({ name }) => names.includes(name));
   // Overlapping strikes soon take a majority away, which only a test with such a fault has asked for.
   const mayLoseMajority = !keepsMajority && fitting.some(reachesMajority);
+  const mayRestartMajority =
+    mayLoseMajority &&
+    fitting.some(
+      (fault) =>
+        reachesMajority(fault) && fault.effects?.some((one) => one === 'stops' || one === 'restarts'),
+    );
   const shares = [
     ...(fits('kill-majority', 'power-loss-majority', 'kill-all') ? (['majority'] as const) : []),
     ...(fits('kill-all') ? (['all'] as const) : []),
   ];
   const has: Record<StrikeKind, boolean> = {
-    // A system that needs its majority may keep its data in memory. It needs time between restarts, and a strike gives it none.
-    kill: fits('kill') && mayLoseMajority,
+    // A system whose majority is never restarted may keep its data in memory. It needs time between restarts, and a strike gives it none.
+    kill: fits('kill') && mayRestartMajority,
     pause: fits('pause'),
     partition: fits('partition-one') && allowed.some(({ name }) => name === 'partition-leader'),
     delay: fits('latency'),
