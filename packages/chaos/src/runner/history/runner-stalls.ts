@@ -27,14 +27,23 @@ export class RunnerStalls {
 
   /** For how long the runner stood still between two moments. */
   within(from: number, to: number): number {
-    const first = this.#periods.findLastIndex((period) => period.to <= from) + 1;
-    return this.#periods
-      .slice(first)
-      .reduce((all, period) => all + Math.max(0, Math.min(to, period.to) - Math.max(from, period.from)), 0);
+    return this.#lengthsWithin(from, to).reduce((all, length) => all + length, 0);
+  }
+
+  /** The length of the longest stall between two moments. */
+  longestWithin(from: number, to: number): number {
+    return this.#lengthsWithin(from, to).reduce((most, length) => Math.max(most, length), 0);
   }
 
   /** For how many milliseconds the runner was at work between two moments. */
   runningMs(from: number, to: number): number {
     return (to - from - this.within(from, to)) / 1e6;
+  }
+
+  #lengthsWithin(from: number, to: number): number[] {
+    const first = this.#periods.findLastIndex((period) => period.to <= from) + 1;
+    return this.#periods
+      .slice(first)
+      .map((period) => Math.max(0, Math.min(to, period.to) - Math.max(from, period.from)));
   }
 }

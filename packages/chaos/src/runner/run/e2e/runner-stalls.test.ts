@@ -11,13 +11,13 @@ useVirtualTime();
 
 const STALL_MS = 100_000;
 
-/** Returns a function that moves the clocks on without running a timer, once, and the virtual time without that jump. */
-function prepareStall(): { stall: () => void; runningMs: () => number } {
+/** `stall` moves the clocks on without running a timer, once, and `block` does so at each call. `runningMs` leaves those jumps out. */
+function prepareStall(): { stall: () => void; block: (ms: number) => void; runningMs: () => number } {
   const runningMs = performance.now.bind(performance);
   let stalledMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => runningMs() + stalledMs);
   vi.spyOn(process.hrtime, 'bigint').mockImplementation(() => BigInt(Math.round(performance.now() * 1e6)));
-  return { stall: () => void (stalledMs = STALL_MS), runningMs };
+  return { stall: () => void (stalledMs = STALL_MS), block: (ms) => void (stalledMs += ms), runningMs };
 }
 
 it.each([
@@ -38,6 +38,24 @@ it.each([
   expect(results.verdict, results.reasons.join()).toBe(verdict);
   expect(results.remarks).toEqual([expect.stringContaining('The runner itself stood still for')]);
   expect((await judgeHistory(history)).verdict).toBe(verdict);
+});
+
+it('does not pass an outage during which a synchronous client blocks the runner in every call', async () => {
+  const { block } = prepareStall();
+  let since = 0;
+  const refuses = ({ down }: Cluster): boolean => {
+    if (down.size === 0) since = performance.now();
+    const isOut = down.size > 0 && performance.now() - since < 60_000;
+    if (isOut) block(2000);
+    return isOut;
+  };
+  const { results, history } = await run(
+    { refuses },
+    { nemesis: nemesis({ faults: ['kill'] }), timeLimitSeconds: 8, tolerates: 1 },
+  );
+  expect(results.verdict).toBe('unknown');
+  expect(results.reasons).toEqual([expect.stringContaining('the runner stood still again and again')]);
+  expect((await judgeHistory(history)).reasons).toEqual(results.reasons);
 });
 
 it.each([
@@ -84,7 +102,7 @@ it('gives a late write its time to converge after a stall in the final reads', a
 });
 
 it.each([
-  [true, 1, 'valid'],
+  [true, 1, 'unknown'],
   [false, 1, 'invalid'],
 ])('with a stall %s, a timeout under `availability: %i` is %s', async (stalls, availability, verdict) => {
   const { stall } = prepareStall();

@@ -29,8 +29,26 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
     })),
     ...findShortfall(view, share ?? 0),
   ];
+  const doubt = violations.length > 0 ? undefined : findDoubtOfStalls(view, share ?? 0);
+  if (doubt !== undefined) return { verdict: 'unknown', violations, reason: doubt };
   const result = { verdict: violations.length > 0 ? 'invalid' : 'valid', violations } as const;
   return violations.length > outages.length ? result : unlessGuessed(view, result);
+}
+
+/**
+ * A synchronous client blocks the runner for as long as the system does not answer, so a stall may be the effect of an outage and
+ * not its cause. Undefined if the promises of the test hold either way. An outage with a single stall is taken for an accident.
+ */
+function findDoubtOfStalls(view: RunView, share: number): string | undefined {
+  if (view.stalls.total === 0) return undefined;
+  const remedy = 'use a client that does not block the event loop, or a less busy machine';
+  const lengthMs = ({ from, to }: Period): number => (to - from - view.stalls.longestWithin(from, to)) / 1e6;
+  const [outage] = view.outages.until(view.last.time).flatMap((one) => violationsIn(view, one, lengthMs));
+  if (outage !== undefined)
+    return `no write succeeded for ${formatDuration((outage.to - outage.from) / 1e6)} from ${formatDuration(outage.from / 1e6)} on, but the runner stood still again and again in that time; ${remedy}`;
+  const { ok, fail, info } = view.operations();
+  if (view.stalledFailures === 0 || ok / (ok + fail + info) >= share) return undefined;
+  return `too few operations succeeded, but ${view.stalledFailures} of the others ran while the runner stood still; ${remedy}`;
 }
 
 /** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */
@@ -71,12 +89,16 @@ export function remarkOnRunnerStalls({ stalls }: RunView): string[] {
  * A system that tolerates failures gets as long for a failover as for any recovery. That time begins with the outage, for as long as
  * no more nodes have failed in all than it tolerates, and anew with each period after that.
  */
-function violationsIn(view: RunView, outage: Outage): Period[] {
+function violationsIn(
+  view: RunView,
+  outage: Outage,
+  lengthMs = (part: Period): number => lengthOf(view, part),
+): Period[] {
   const { tolerates = 0, recoveryMs = Infinity, waived = [] } = view.run ?? {};
   if (tolerates === 0 || waived.includes('liveness')) return [];
   const start = outage.filter(({ failedSinceWrite = Infinity }) => failedSinceWrite <= tolerates);
   const isViolation = (part: Period): boolean =>
-    lengthOf(view, part) >= recoveryMs && hasEnoughFailures(part) && isDueTo(view, part, tolerates);
+    lengthMs(part) >= recoveryMs && hasEnoughFailures(part) && isDueTo(view, part, tolerates);
   const whole = joined(start).filter(isViolation);
   return [...whole, ...outage.slice(whole.length > 0 ? start.length : 0).filter(isViolation)];
 }
