@@ -3,7 +3,7 @@
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Aid } from '../environment/environment.ts';
 import { describeAssumption, type Assumption } from '../history/assumption.ts';
-import { hasReason, type Reason } from '../history/reason.ts';
+import { hasReason, type Reason, type ReasonCode } from '../history/reason.ts';
 import { hasWrongAnswer } from '../verdict/all-checks.ts';
 import { fatalErrorsOf, logsOf, quoteAidError } from './aid-errors.ts';
 import { assumptionOfAids } from './environment-reasons.ts';
@@ -14,6 +14,8 @@ import { RunFolder } from './storing/run-folder.ts';
 export interface Restrictions {
   /** Set if the system does not recover from an outage by itself: what happened in an earlier run. */
   readonly afterOutage?: string;
+  /** Set if a write may be so late that its absence must not end the faults. */
+  readonly hasLateWrites?: boolean;
   /** The aids with which the system does not work. */
   readonly withheld: readonly Aid[];
   /** The services that turned out to prepare the system. */
@@ -36,6 +38,8 @@ export interface AttemptFacts {
   lateSetUps: readonly string[];
   hasServed: boolean;
   hasWritten: boolean;
+  /** Set if a missing write has ended the faults: the reason that the run has unless its final reads prove a loss. */
+  suspicion?: string | undefined;
 }
 
 export type Attempt = Readonly<AttemptFacts> &
@@ -46,6 +50,13 @@ const AIDS: Readonly<Record<Aid, { readonly name: string; readonly faults: strin
   clock: { name: "the runner's clock (libfaketime, or a module for Node.js)", faults: 'clock faults' },
 };
 const QUOTE_LENGTH = 400;
+/** The reasons that a run may have only because its faults ended early, or because it is strict. */
+const OF_EARLY_END: readonly ReasonCode[] = [
+  'too_few_operations',
+  'fault_without_effect',
+  'partition_without_effect',
+  'assumption',
+];
 
 /** Each repetition adds a restriction, so there are few. */
 export async function runAndRepeat(
@@ -129,6 +140,8 @@ function assuming(before: Restrictions, assumption: Assumption): Restrictions {
 function repetitionsOf(last: Attempt, before: Restrictions): Restrictions[] {
   const { outcome, directory } = last;
   if (outcome?.results.verdict === 'valid') return [];
+  const lateWrite = before.hasLateWrites === true ? undefined : assumptionOfLateWrite(last);
+  if (lateWrite !== undefined) return [{ ...assuming(before, lateWrite), hasLateWrites: true }];
   const late = last.lateSetUps.filter((service) => !before.awaited.includes(service));
   if (late.length > 0) {
     const next = assuming(before, {
@@ -181,6 +194,19 @@ function violationAfterFault({ results, folder }: RunOutcome): Pick<Restrictions
     return {};
   const message = `a first run (${folder.path}) had a violation that may be due to the set-up, so set setUpServices: ${violation.message}`;
   return { unexplained: { code: 'undecided', message } };
+}
+
+/** Set if the faults ended early for a write that the final reads then found, and nothing else is wrong with the run. */
+function assumptionOfLateWrite({ outcome, suspicion, directory }: Attempt): Assumption | undefined {
+  const causes = outcome?.results.causes ?? [];
+  const others = causes.filter(({ message }) => message !== suspicion);
+  if (others.length === causes.length || others.some(({ code }) => !OF_EARLY_END.includes(code)))
+    return undefined;
+  return {
+    code: 'late_work',
+    message: `In a first run (${directory}), a missing write ended the faults, and turned up afterwards. The runner took the system for late, so a missing write does not end the faults of this run.`,
+    remedy: "Raise the workload's `convergenceMs`.",
+  };
 }
 
 /** The faults before such an outage have no verdict without final reads, which only a new cluster can answer. */

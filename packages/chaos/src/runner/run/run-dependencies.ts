@@ -23,6 +23,8 @@ export interface RunDependencies {
   readonly guard: CallGuard;
   readonly check: HistoryCheck;
   readonly stopAtFirstViolation: boolean;
+  /** Whether a write that stays missing ends the faults. */
+  readonly stopsAtMissingWrite: boolean;
   readonly policy: Policy;
   /** How many operations must succeed, unless the generator decides how many there are. */
   readonly minOperations: number;

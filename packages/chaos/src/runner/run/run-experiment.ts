@@ -138,6 +138,7 @@ async function runOnce(
     assumptions,
     withheld,
     awaited,
+    hasLateWrites = false,
     mustServe = false,
     isReused = false,
     unexplained,
@@ -206,6 +207,7 @@ async function runOnce(
       mustServe,
       check,
       stopAtFirstViolation,
+      stopsAtMissingWrite: stopAtFirstViolation && !hasLateWrites,
       policy,
       minOperations: plannedMinimum,
     },
@@ -235,6 +237,7 @@ async function runOnce(
   // Some environments write their log files only as they stop, which says nothing about the times of the lines.
   stopStamping();
   facts.hasServed = run.hasServed;
+  facts.suspicion = run.suspicion;
   facts.hasWritten = check.view.service.hasAnsweredWrite;
   if (policy.adaptsToSystem) facts.aids = aidsOf(made).filter(isGiven);
   const endedAtSeconds = Math.round(run.recorder.now() / 1e6) / 1e3;

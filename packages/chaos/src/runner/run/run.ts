@@ -155,7 +155,7 @@ export class Run {
       minOperations: () => this.minOperations,
       clients: this.#clients,
       nowMs,
-      missingData: parts.stopAtFirstViolation ? hold : undefined,
+      missingData: parts.stopsAtMissingWrite ? hold : undefined,
     });
     this.recorder.subscribe((event) => {
       // The runner has waited for longer than the rest of the run would.
@@ -175,6 +175,11 @@ export class Run {
     return this.#clients.isLimitedByGenerator
       ? (this.#experiment.minOperations ?? 1)
       : this.#parts.minOperations;
+  }
+
+  /** Set if a missing write has ended the faults. */
+  get suspicion(): string | undefined {
+    return this.#rechecks?.suspicion;
   }
 
   /** Whether all nodes have come up, and a write was answered, or a read if the workload has no writes. */
@@ -429,10 +434,9 @@ export class Run {
       nodes: this.#network.nodes,
       signal: this.#decided.signal,
     });
-    const suspicion = this.#rechecks?.suspicion;
-    if (suspicion === undefined) return;
+    if (this.suspicion === undefined) return;
     this.#checkSoFar();
-    if (!this.#isViolated) this.#report('not_recovered', suspicion);
+    if (!this.#isViolated) this.#report('not_recovered', this.suspicion);
   }
 
   async #checkConvergence(): Promise<void> {

@@ -28,13 +28,18 @@ export interface SettlingReads extends StatefulGenerator {
   readonly rechecks: KeyReads;
 }
 
-/** Like {@link untilSettled}, for keys that are retired during a run, and that a read does not change. */
+/**
+ * Like {@link untilSettled}, for keys that are retired during a run, and that a read does not change. `keysPerRecheck`: how many
+ * keys one read may have while other clients write.
+ */
 export function untilSettledWithRechecks(
   startCheck: KeyReads['startCheck'],
   readOf: KeyReads['readOf'],
   keysPerRead = 1,
+  keysPerRecheck: number = keysPerRead,
 ): SettlingReads {
-  return { ...untilSettled(startCheck, readOf, keysPerRead), rechecks: { startCheck, readOf, keysPerRead } };
+  const rechecks = { startCheck, readOf, keysPerRead: keysPerRecheck };
+  return { ...untilSettled(startCheck, readOf, keysPerRead), rechecks };
 }
 
 /**

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Operation, Outcome } from '../../history/operation.ts';
+import type { Json, Operation, Outcome } from '../../history/operation.ts';
 import { nemesis } from '../../nemesis/make-nemesis.ts';
 import { workloads } from '../../workloads/workloads.ts';
 import type { RunOutcome } from '../run-experiment.ts';
@@ -20,6 +20,14 @@ interface System {
   readonly onKill?: (count: number) => void;
 }
 
+const KILLS: Partial<Experiment> = {
+  workload: 'set',
+  nemesis: nemesis({ faults: ['kill'] }),
+  timeLimitSeconds: 60,
+  isOpenEnded: false,
+  concurrency: 3,
+};
+
 function runKills(
   system: System,
   fields: Partial<Experiment>,
@@ -32,15 +40,7 @@ function runKills(
   };
   return run(
     { setUp, stopAtFirstViolation },
-    {
-      workload: 'set',
-      client: clientOf((_, operation) => system.answer(operation)),
-      nemesis: nemesis({ faults: ['kill'] }),
-      timeLimitSeconds: 60,
-      isOpenEnded: false,
-      concurrency: 3,
-      ...fields,
-    },
+    { ...KILLS, client: clientOf((_, operation) => system.answer(operation)), ...fields },
   );
 }
 
@@ -103,10 +103,21 @@ it('goes on with the faults once a missing write has turned up', async () => {
   expect(results.faults.windows.length).toBeGreaterThan(6);
 });
 
-it('does not blame a system whose write turns up after the faults have ended', async () => {
-  const { results } = await runKills(losingOne('set', 28_000), {});
-  expect(results.verdict).toBe('unknown');
-  expect(results.reasons).toEqual([expect.stringContaining("raise the workload's convergenceMs")]);
+it('repeats a run with all its faults if a write turns up after the faults have ended', async () => {
+  let system = losingOne('set', 28_000);
+  let kills = 0;
+  const setUp = (cluster: Cluster): void => {
+    [system, kills] = [losingOne('set', 28_000), 0];
+    const kill = cluster.kill.bind(cluster);
+    cluster.kill = (node) => kill(node).then(() => system.onKill?.(++kills));
+  };
+  const { results } = await run(
+    { setUp, stopAtFirstViolation: true },
+    { ...KILLS, client: clientOf((_, operation) => system.answer(operation)) },
+  );
+  expect(results.reasons).toEqual([]);
+  expect(results.faults.windows.length).toBeGreaterThan(6);
+  expect(results.assumptions).toMatchObject([{ code: 'late_work' }]);
 });
 
 it('goes on with the faults if one of the replicas behind a balancer has the write', async () => {
@@ -145,4 +156,28 @@ it('reads each key a bounded number of times in a long run', async () => {
   expect(store.lists.size).toBeGreaterThan(200);
   expect(countRechecks(history)).toBeGreaterThan(store.lists.size / 2);
   expect(countRechecks(history)).toBeLessThan(store.lists.size + 25 * results.faults.windows.length);
+});
+
+it('passes a store without transactions of several keys if the test sets `maxSteps: 1`', async () => {
+  const store = new MemoryStore('list-append');
+  const invoke = async ({ f, value }: Operation): Promise<Outcome> => {
+    const steps: Json[] = [];
+    for (const step of value as Json[]) {
+      if (steps.length > 0) await pauseFor(200);
+      steps.push(...(store.apply({ f, value: [step] }).value as Json[]));
+    }
+    return { type: 'ok', value: steps };
+  };
+  const { results } = await run(
+    {},
+    {
+      ...KILLS,
+      workload: workloads['list-append']({ maxSteps: 1 }),
+      client: () => ({ invoke }),
+      timeLimitSeconds: 30,
+      concurrency: 6,
+      ratePerSecond: 50,
+    },
+  );
+  expect(results.reasons).toEqual([]);
 });

@@ -71,12 +71,14 @@ export function transactionWorkload(
     f: 'txn',
     value: keys.map((key) => ['r', JSON.parse(key) as Json, null]),
   });
+  // The checker judges a recheck like any transaction, and a system may promise nothing for one beyond `maxSteps`.
+  const keysPerRecheck = Math.min(KEYS_PER_FINAL_READ, shape.maxSteps ?? Infinity);
   return {
     name: model,
     options,
     isolation: level,
     generator: { start },
-    final: untilSettledWithRechecks(durability, readAll, KEYS_PER_FINAL_READ),
+    final: untilSettledWithRechecks(durability, readAll, KEYS_PER_FINAL_READ, keysPerRecheck),
     checker: isolation(model, level),
     convergenceMs,
     rules: [{ name: 'durability', start: durability }],
