@@ -19,6 +19,9 @@ jobs:
     timeout-minutes: ${{ inputs.stage == 'nightly' && 150 || 45 }}
     steps:
       - uses: actions/checkout@v7
+        with:
+          # A nightly test of the replica's upgrades takes earlier releases from the history.
+          fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
           node-version: ${{ inputs.node }}

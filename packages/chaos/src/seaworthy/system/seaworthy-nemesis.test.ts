@@ -24,7 +24,7 @@ it('leaves the repetitions of kills and sequences to a thorough run, which other
   };
   expect(await countsOf(seaworthyNemesis())).toEqual([1, 1]);
   expect(await countsOf(nemesis())).toEqual([4, 2]);
-  expect(Math.min(...(await countsOf(thoroughNemesis(seaworthyNemesis()))))).toBeGreaterThan(2);
+  expect(await countsOf(thoroughNemesis(seaworthyNemesis()))).toEqual([4, 2]);
 });
 
 it.each([
