@@ -60,6 +60,13 @@ describe('parseFaultPlan', () => {
         expect(() => parseFaultPlan('plan', planWith({ ...(action as object), kind }))).toThrow(`${path}: `);
     });
 
+  it('refuses a random round whose `without` names an unknown step', () => {
+    const planWithout = (step: string): unknown =>
+      planWith({ ...actionOf(round, 1), kind: round.name, without: [step] });
+    expect(parseFaultPlan('plan', planWithout('restarts'), [])).toEqual(planWithout('restarts'));
+    expect(() => parseFaultPlan('plan', planWithout('kills'), [])).toThrow(/action\.without\.0: .*restarts/);
+  });
+
   it.each([-0.1, 1, null, 'n/a'])('refuses the draw %s, also in the target of an unknown fault', (draw) => {
     for (const kind of ['kill', 'mine'])
       expect(() => parseFaultPlan('plan', planWith({ kind, target: { ...TARGET, draw } }))).toThrow(

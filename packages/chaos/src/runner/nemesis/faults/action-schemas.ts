@@ -7,6 +7,7 @@ import { z } from 'zod';
 
 import { trafficOptionsSchema } from './network/choose-links.ts';
 import { CRASH_POINTS, KINDS, SHAPES } from './random/draw-round.ts';
+import { ROUND_STEPS } from './random/random-round.ts';
 
 const draw = z.number().min(0).lt(1);
 const probability = z.number().min(0).max(1);
@@ -83,7 +84,7 @@ const round = aimed.extend({
   strikes: z
     .partialRecord(z.enum(KINDS), z.array(strike).min(1))
     .refine((strikes) => Object.keys(strikes).length > 0, 'expected at least one kind of strike'),
-  without: z.array(z.string()).optional(),
+  without: z.array(z.enum(ROUND_STEPS)).optional(),
 });
 
 const SCHEMAS: readonly (readonly [kinds: RegExp, schema: z.ZodObject])[] = [

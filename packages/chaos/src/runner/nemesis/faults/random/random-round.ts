@@ -27,6 +27,12 @@ const TRAITS: Readonly<Record<StrikeKind, { effect: Effect; noun: string; step: 
   delay: { effect: 'degrades-links', noun: 'delays', step: 'delays' },
   clock: { effect: 'moves-clocks', noun: 'clock jumps', step: 'clock-jumps' },
 };
+/** The steps that a round's `without` may name. */
+export const ROUND_STEPS: readonly OptionalStep[] = [
+  ...KINDS.map((kind) => TRAITS[kind].step),
+  'power-losses',
+  'crash-points',
+];
 /** What a paced plan gives every fault with steps. */
 const USUAL_MS = 3000;
 
