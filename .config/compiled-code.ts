@@ -9,7 +9,7 @@ const COMPILED = /\/(?:packages\/[^/]+|tools\/test-support)\/dist\//;
  * Makes a test's import of `src/x.ts` load `dist/x.js`, and leaves the loading to Node.
  *
  * Vitest transforms what it loads itself, and turns every use of an imported name into a call of a getter, which slows down code
- * that computes. Tests, their support files and the browser code that tsc does not emit are still loaded from the sources.
+ * that computes. Tests, their support files and the browser code that tsc does not emit are loaded from the sources.
  */
 export function compiledCode(): Plugin {
   return {
