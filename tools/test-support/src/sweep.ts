@@ -9,6 +9,11 @@ export async function fullSweep(load: () => Promise<unknown>): Promise<void> {
   await load();
 }
 
+/** Whether the tests run in a {@link fullSweep}. A file uses this to keep its further scenarios for the nightly run. */
+export function isFullSweep(): boolean {
+  return isSecondTier;
+}
+
 /** A number of seeds, or a bound on what they must reach in sum: all of it in a {@link fullSweep}, otherwise a fifth. */
 export function share(count: number): number {
   return isSecondTier ? count : Math.floor(count / QUICK_EVERY);

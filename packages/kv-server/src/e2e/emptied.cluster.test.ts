@@ -1,3 +1,4 @@
+import { isFullSweep } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
@@ -45,6 +46,9 @@ describe('a node whose disk was emptied', () => {
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.confirm(...nodes);
   });
+
+  // The remaining cases run only nightly.
+  if (!isFullSweep()) return;
 
   it('is filled again while the leader stays, so that another one can be lost', async () => {
     const { followers } = await findLeader(...nodes);

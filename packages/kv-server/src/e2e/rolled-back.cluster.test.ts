@@ -1,5 +1,6 @@
 import { decodeRecord } from '@seaworthy/replica/internal';
 import { NodeFileSystem, sampleStorage } from '@seaworthy/storage-fs';
+import { isFullSweep } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
@@ -47,7 +48,7 @@ async function startThree(...flags: readonly string[]) {
 }
 
 describe('a disk that was rolled back to a snapshot of the running node', () => {
-  it.each(['follower', 'leader'])(
+  it.each(isFullSweep() ? ['follower', 'leader'] : ['follower'])(
     'is refused by a restarted follower, if it is that of a %s',
     async (role) => {
       const { nodes, list, writer, leader, witness, copy, ...three } = await startThree();
@@ -72,6 +73,9 @@ describe('a disk that was rolled back to a snapshot of the running node', () => 
       await writer.confirm(...nodes);
     },
   );
+
+  // The remaining cases run only nightly.
+  if (!isFullSweep()) return;
 
   it.each([
     ['entries', []],

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 
+import { isFullSweep } from '@seaworthy/test-support';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
 import { Writer } from '../testing/background-writer.ts';
@@ -63,6 +64,9 @@ describe('a copy of the data directory', () => {
     await untilVoters(node, 'n1', 'n2', 'n3');
     await writer.confirm(...nodes);
   });
+
+  // The remaining cases run only nightly.
+  if (!isFullSweep()) return;
 
   it('is refused when the node ran since, even if nothing was written', async () => {
     await node.stop();

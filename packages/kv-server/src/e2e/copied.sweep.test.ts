@@ -1,0 +1,3 @@
+import { fullSweep } from '@seaworthy/test-support';
+
+await fullSweep(() => import('./copied.cluster.test.ts'));
