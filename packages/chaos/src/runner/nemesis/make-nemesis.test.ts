@@ -1,3 +1,4 @@
+import { shareOf } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { WITHOUT } from '../../util/heuristics.ts';
@@ -34,6 +35,8 @@ function together({ faults }: FaultPlan): string[][] {
     faults.filter(({ startMs, stopMs }) => startMs <= atMs && atMs < stopMs).map(({ action }) => action.kind),
   );
 }
+
+const seedsUpTo = (last: number): number[] => shareOf(Array.from({ length: last }, (_, at) => at + 1));
 
 const OPEN = { isOpenEnded: true };
 
@@ -88,7 +91,7 @@ describe('nemesis()', () => {
   it.each([45, 60, 120])(
     'isolates a guessed primary before another fault can depose it: %i s',
     async (seconds) => {
-      for (let seed = 1; seed <= 20; seed++) {
+      for (const seed of seedsUpTo(20)) {
         const { faults } = await planOf({}, threeNodes('none'), seconds, seed);
         const goals = faults.map(({ goal }) => goal);
         expect(goals.find((goal) => goal?.endsWith(': n1'))).toBe('long isolation: n1');
@@ -98,7 +101,7 @@ describe('nemesis()', () => {
   );
 
   it('isolates a guessed primary second if a short plan has no fault for another node', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (const seed of seedsUpTo(20)) {
       const { faults } = await planOf({}, threeNodes('none'), 27, seed);
       expect(faults[1]?.goal).toBe('long isolation: n1');
     }
@@ -182,7 +185,7 @@ describe('nemesis()', () => {
   });
 
   it('has every single fault if it has no time limit', async () => {
-    for (let seed = 1; seed <= 30; seed++)
+    for (const seed of seedsUpTo(30))
       expect((await planOf({ faults: ['single'], overlap: 2 }, shaping(), 30, seed, OPEN)).leftOut).toEqual(
         [],
       );

@@ -1,3 +1,4 @@
+import { shareOf } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import type {
@@ -502,7 +503,7 @@ const MUTANTS: readonly (readonly [string, string, Mutant])[] = [
 ];
 
 describe('a wrong transport', () => {
-  it.each(MUTANTS)('that %s does not pass: "%s"', async (_what, caughtBy, mutant) => {
+  it.each(shareOf(MUTANTS))('that %s does not pass: "%s"', async (_what, caughtBy, mutant) => {
     const found = [...transportConformance, ...transportFaultConformance].find(
       ({ name }) => name === caughtBy,
     );

@@ -1,0 +1,3 @@
+import { fullSweep } from '@seaworthy/test-support';
+
+await fullSweep(() => import('./make-nemesis.test.ts'));
