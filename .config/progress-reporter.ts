@@ -7,10 +7,12 @@ import {
 } from 'vitest/node';
 
 const PROGRESS_EVERY_MS = 20_000;
+/** A file of the project `quick` that takes this long belongs in the project `heavy`. */
+const HEAVY_MS = 7000;
 
 /**
  * Vitest's report without the files that passed. A terminal shows Vitest's live summary, and a log gets a line of progress
- * now and then.
+ * now and then. The report also names the quick files that were slow enough to count as heavy.
  */
 export class ProgressReporter extends DefaultReporter {
   #files = 0;
@@ -30,7 +32,21 @@ export class ProgressReporter extends DefaultReporter {
 
   override onTestRunEnd(...results: Parameters<DefaultReporter['onTestRunEnd']>): void {
     clearInterval(this.#progress);
+    this.#printHeavyFiles(results[0]);
     super.onTestRunEnd(...results);
+  }
+
+  /** This is only advice, because every file is slow on a busy machine. */
+  #printHeavyFiles(files: readonly TestModule[]): void {
+    const heavy = files
+      .filter((file) => file.project.name === 'quick' && durationOf(file) >= HEAVY_MS)
+      .sort((a, b) => durationOf(b) - durationOf(a));
+    if (heavy.length === 0) return;
+    this.log(
+      `\n These files took ${HEAVY_MS / 1000} s or longer. If the machine was idle, shorten them or name them *.heavy.test.ts:`,
+    );
+    for (const file of heavy)
+      this.log(`${(durationOf(file) / 1000).toFixed(1).padStart(7)} s  ${this.relative(file.moduleId)}`);
   }
 
   protected override printTestCase(state: TestModuleState, test: TestCase): void {
@@ -44,4 +60,9 @@ export class ProgressReporter extends DefaultReporter {
     else if (skipped > 0 && this.ctx.config.testNamePattern === undefined)
       this.log(` ↓ ${this.relative(file.moduleId)}: ${skipped} skipped`);
   }
+}
+
+/** The time of a file's tests and hooks. Its imports do not count, since the first file of a worker loads the packages. */
+function durationOf(file: TestModule): number {
+  return file.diagnostic().duration;
 }
