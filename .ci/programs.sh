@@ -1,4 +1,4 @@
-# Installs and starts the programs of others that the stages of .ci/run need.
+# Installs and starts the third-party programs that the stages of .ci/run need.
 programs=$scratch/programs
 PATH=$PATH:$programs/bin:/usr/sbin
 preparation=
@@ -111,8 +111,8 @@ required_on_request() {
 # prepare_in_background STAGE…: installing mostly waits for downloads and the disk, and the build leaves a core idle.
 prepare_in_background() {
   {
-    if [[ $* =~ unit|integration|system|nightly ]] && command -v apt-get >/dev/null; then once install_packages; fi
-    if [[ $* =~ integration|system|nightly ]]; then
+    if [[ $* =~ unit|integration|system|extended|tooling|nightly ]] && command -v apt-get >/dev/null; then once install_packages; fi
+    if [[ $* =~ integration|system|extended|tooling|nightly ]]; then
       once start_docker
       once base_image
     fi
@@ -131,4 +131,10 @@ need_programs() {
   once install_from_conda_forge
   if CHROMIUM_PATH=$(find_browser); then export CHROMIUM_PATH; else unset CHROMIUM_PATH; fi
   required_on_request 'programs of others' check_programs
+}
+
+need_languages_and_base_image() {
+  if command -v apt-get >/dev/null; then once install_languages; fi
+  # The compose files of the examples build on this image where no other can be pulled.
+  docker image inspect node:24-bookworm-slim >/dev/null 2>&1 || export SEAWORTHY_BASE_IMAGE=seaworthy-base:bookworm
 }

@@ -47,7 +47,10 @@ const env = { NODE_EXTRA_CA_CERTS: '' };
 /** Each of these takes over a minute of two shared cores for a few scenarios. They run nightly, whatever their kind. */
 const SLOW = named('*.slow.*');
 
-const secondTier = { ...longTimeouts, exclude: ['**/node_modules/**', ...SLOW] };
+/** These test the repository's own tools and not the product, so a release does not run them. */
+const TOOLING = ['tools/{bench,checks,release}/**/*.self.test.{ts,mjs}', 'tools/docs/site/*.slow.*.test.ts'];
+
+const secondTier = { ...longTimeouts, exclude: ['**/node_modules/**', ...SLOW, ...TOOLING] };
 
 const firstTier = {
   ...timeouts,
@@ -60,7 +63,10 @@ const firstTier = {
   maxWorkers: 2 * cores,
 };
 
-/** All tests of the repository, run against the build. The `KIND` of `x.KIND.test.ts` decides the project. */
+/**
+ * All tests of the repository, run against the build. The `KIND` of `x.KIND.test.ts` decides the project, except
+ * for the files of {@link TOOLING}.
+ */
 export default defineConfig({
   root,
   test: {
@@ -125,7 +131,22 @@ export default defineConfig({
         sequence: { groupOrder: 7 },
       }),
       // One at a time: these mix containers and Chromium, and packing the repository may replace the build.
-      project({ name: 'slow', ...longTimeouts, include: SLOW, maxWorkers: 1, sequence: { groupOrder: 8 } }),
+      project({
+        name: 'slow',
+        ...longTimeouts,
+        include: SLOW,
+        exclude: ['**/node_modules/**', ...TOOLING],
+        maxWorkers: 1,
+        sequence: { groupOrder: 8 },
+      }),
+      // One at a time: the test of the lint rules puts files among the sources, and another test copies the sources.
+      project({
+        name: 'tooling',
+        ...longTimeouts,
+        include: TOOLING,
+        maxWorkers: 1,
+        sequence: { groupOrder: 9 },
+      }),
     ],
   },
 });

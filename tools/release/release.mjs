@@ -17,7 +17,8 @@ A step of the tests that has passed for these files is not repeated, so the comm
   --dry-run      builds, tests and prints the notes: no file, commit or tag changes
   --skip-tests   leaves out CI, the rolling upgrade and the comparison of speed, for a commit that has passed them`;
 
-const STAGES = ['check', 'unit', 'integration', 'system', 'nightly', 'release'];
+/** The stages that test the product. The workflow that the tag starts also runs the stage `tooling`. */
+const STAGES = ['check', 'unit', 'integration', 'system', 'extended', 'release'];
 
 /** What precedes the version in the files that nx does not know. The manifest is edited as the chart would render it. */
 const VERSIONED = {

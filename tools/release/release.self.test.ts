@@ -71,7 +71,9 @@ it('stops before it writes anything if a test fails', async () => {
 it('rehearses a release, and makes it', async () => {
   await writeNotes();
   const rehearsal = await release(['--dry-run']);
-  expect(rehearsal.match(STUB_OUTPUT)).toEqual(['CI_RESUME=1 check unit integration system nightly release']);
+  expect(rehearsal.match(STUB_OUTPUT)).toEqual([
+    'CI_RESUME=1 check unit integration system extended release',
+  ]);
   expect(rehearsal).toContain(NOTES);
   expect(rehearsal).toContain(`this becomes v${NEXT}`);
   expect(await git('status', '--porcelain')).toBe('');
