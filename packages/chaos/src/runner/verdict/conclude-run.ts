@@ -1,6 +1,30 @@
-// Turns what was found in a run into its verdict. Each check gives a report: those of the workload, the rules, ordered
-// keys and the invariants. One violation makes the run invalid. Otherwise it is valid only if every check has decided,
-// and nothing else makes it inconclusive, such as a fault without effect or a truncated history.
+// Turns the history of a run into its verdict. Users read VALID as "my system survived", so finding no violation is not
+// enough: the run must also have been able to find one.
+//
+// A _checker_ comes with the workload and judges the system's answers. A _rule_, such as liveness, applies to every
+// workload unless the test waives it. Each gives a _report_: valid, invalid or unknown. A _reason_ says why a run is
+// not valid. A _remark_ is printed beside the verdict and never changes it. An _assumption_ is a guess that the runner
+// made in the system's favour; it makes a strict test UNKNOWN.
+//
+// Three invariants hold. One violation makes the run INVALID, even if the run also failed; only a doubtful set-up, a
+// reused test or final reads that came too early reduce it to UNKNOWN. A run is VALID only if every report is valid and
+// no reason remains. The verdict depends only on what the run recorded, so `analyze` reaches it again.
+//
+// Read this file first: it combines all reports and reasons. Then read:
+//
+// - `history-check.ts` passes each event to the checkers, and to the `RunView` from which the rules read.
+// - `guarded-check.ts` handles a checker that throws, hangs or returns a malformed result.
+// - `rules/judge-rules.ts` applies the rules and waivers. Beside it, `liveness.ts` finds a system that takes no writes
+//   after the last fault, `availability.ts` an outage during faults that the test claims to tolerate, and `crashes.ts`
+//   a node that exited unexpectedly. `exposure.ts` demands a fault after the first write, and lists what was left
+//   untested. Nodes whose final reads differ are found by `../view/comparison.ts`.
+// - `efficacy.ts` makes a run UNKNOWN if too few operations succeeded or a requested fault had no effect.
+// - `invariants.ts` and `store-checkers.ts` judge what clients cannot see: the nodes' logs and final states.
+// - `locate-violations.ts` dates a violation and names the faults that may have caused it, sorted by `harshness.ts`.
+// - `survival.ts` says how the system fared under each class of fault, and `timeline.ts` counts elections and
+//   recoveries. `rules/stricter-rules.ts` explains where Maelstrom would judge differently.
+// - `results.ts` defines `results.json`, and `all-checks.ts` converts its older fields to reports.
+// - `check-run.ts` is the entry point for a history that a program passes to `checkRun`.
 import type { CheckerViolation } from '../checkers/checker.ts';
 import type { Assumption } from '../history/assumption.ts';
 import type { HistoryEvent } from '../history/event.ts';

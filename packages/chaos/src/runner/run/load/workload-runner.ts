@@ -1,6 +1,32 @@
-// Lets the client processes of a run work. Each belongs to a group, asks that group's generator for an operation,
-// records the invocation, calls its connection, and records and validates the outcome. `Run` calls the phases in order:
-// `open`, `mainPhase`, `finalReads`, `drain` and `close`.
+// Drives the clients of a run. The checkers can judge only what the history shows, so this code must record each answer
+// faithfully, and must not mistake a system that is merely late for one that has lost data.
+//
+// A _process_ is one logical client. A _group_ is a workload with its processes and its rate. A _job_ is an
+// acknowledged write that the system completes in the background. _Final reads_ are the operations after the last
+// fault, which show what survived. `Run` calls the phases in order: `open`, `mainPhase`, `finalReads`, `drain` and
+// `close`.
+//
+// Three invariants hold. A process has at most one open operation, whose invocation is recorded before the client is
+// called. A write that throws or times out is recorded as `info` (outcome unknown), since it may still take effect.
+// Time in which the runner itself was blocked does not count against the system.
+//
+// Read this file first, for the loop of each process. Then read:
+//
+// - `plan-groups.ts` assigns workloads to processes.
+// - `connection-pool.ts` connects each process, retries the client's `setup`, enforces timeouts, and replaces a
+//   connection that has failed. `test-client.ts` adapts a client from `makeClient` to it.
+// - `completion-validator.ts` rejects a client's result that has the wrong shape, before a checker can misread it.
+//   `locate-misuse.ts` adds the node and the latest fault to that error.
+// - `fault-follower.ts` tells the generators about faults and leaders. `standby.ts` keeps one process per node free
+//   during a failover, so that a new leader is used at once.
+// - `stall-monitor.ts` detects that the runner's event loop was blocked, and gives waits a clock without that time.
+// - `accepted-work.ts` waits between faults until jobs are done, which exposes a stuck worker. `watch-work.ts` sets
+//   that up, and `work-probes.ts` asks whether a job is done, usually through the workload's `done`.
+// - `rechecks.ts` reads keys again between faults, to find out which fault lost a write. `missing-writes.ts` tracks
+//   what those reads lack, and `missing-data-hold.ts` delays the next fault while a write is missing.
+// - `node-comparer.ts` repeats each final read on every node until their answers agree or the time is up.
+// - `settle.ts` repeats the final reads if a test's own checker rejects them while the system may still be catching up.
+//   It uses `checker-answer.ts` to ask the checker, and `patience.ts` for a deadline that progress extends.
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 
