@@ -22,7 +22,7 @@ it('does not miss what a single node with fixed members cannot suffer', () => {
 
 it('names the nodes that a class of fault missed, and the classes that were not tried', () => {
   expect(untested(['stops', 'n2', 10], ['pauses', 'n1', 15], ['stops', 'n1', 30])).toEqual([
-    'no kill hit the leader, all nodes, n3, a majority',
+    'the run did not test a kill on the leader, all nodes at once, n3 or a majority',
     'not tried: isolation, power loss, rolling restart, clock fault, quick sequence, graceful stop, change of members, slow or lossy link, disk fault',
   ]);
 });
@@ -35,7 +35,7 @@ it('takes a pause of any node for that of a leader that is not known', () => {
 });
 
 it('takes the leader of the time of the fault', () => {
-  expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe('no kill hit all nodes, n2, a majority');
+  expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe('the run did not test a kill on all nodes at once, n2 or a majority');
 });
 
 it('counts what the steps of a sequence did to a node', () => {
@@ -50,7 +50,7 @@ it('counts what the steps of a sequence did to a node', () => {
   at(19).note({ kind: 'topology', description: '', topology: whole });
   at(20).stopFault(fault);
   expect(describeUnmet(view).slice(0, 2)).toEqual([
-    'no isolation hit the leader, n1, n3',
-    'no kill hit the leader, all nodes, n1, n2, a majority',
+    'the run did not test an isolation on the leader, n1 or n3',
+    'the run did not test a kill on the leader, all nodes at once, n1, n2 or a majority',
   ]);
 });

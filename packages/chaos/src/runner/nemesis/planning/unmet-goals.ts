@@ -60,7 +60,19 @@ function isPlannable({ end }: RunView, { effect, isSlowedDown = false }: Goal): 
   return needed.every((one) => end?.thoroughEffects?.includes(one) ?? true);
 }
 
-/** One phrase for each class of fault that missed some nodes, and one for all classes that were not tried. Steps of faults count too. */
+/** `victims`: the targets of the unmet goals of one class, as {@link victimOf} names them. */
+function describeMissed(what: string, victims: readonly string[]): string {
+  const fault = `${/^[aeiou]/.test(what) ? 'an' : 'a'} ${what}`;
+  if (victims.includes('any node')) return `the run did not achieve ${fault}`;
+  const targets = victims.map((victim) => (victim.startsWith('all ') ? `${victim} at once` : victim));
+  const list = [targets.slice(0, -1).join(', '), targets.at(-1)].filter(Boolean).join(' or ');
+  return `the run did not test ${fault} on ${list}`;
+}
+
+/**
+ * The lines of `Untested` that concern goals: one for each class of fault that was injected but missed a goal, one for
+ * all classes that were not tried, and one for those that need a thorough run. A step of a fault can meet a goal too.
+ */
 export function describeUnmet(view: RunView): string[] {
   const { faults, hits } = view;
   const installed = [
@@ -81,7 +93,7 @@ export function describeUnmet(view: RunView): string[] {
   const refused = ofThorough.map(({ what }) => what).filter((what) => !thorough.has(what));
   const notTried = new Set([...untried.values(), ...refused]);
   return [
-    ...[...missed].map(([what, victims]) => `no ${what} hit ${[...victims].join(', ')}`),
+    ...[...missed].map(([what, victims]) => describeMissed(what, [...victims])),
     ...(notTried.size === 0 ? [] : [`not tried: ${[...notTried].join(', ')}`]),
     ...(thorough.size === 0 ? [] : [`only with --thorough: ${[...thorough].join(', ')}`]),
   ];

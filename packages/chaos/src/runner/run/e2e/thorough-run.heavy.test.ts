@@ -25,7 +25,7 @@ it('passes a correct cluster, and says that its workload was too slow for a long
   const { results } = await run({}, { ...thorough(), ratePerSecond: 2 });
   expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual([
-    'no crash after a long lag hit any node',
+    'the run did not achieve a crash after a long lag',
     'not tried: power loss, slow or lossy link, disk fault',
   ]);
 });
