@@ -12,7 +12,7 @@ const FILES = ['test.mjs', 'store.mjs'];
 export async function initCommand(folder: string, print: (text: string) => void): Promise<void> {
   const [test = '', store = ''] = FILES.map((name) => join(folder, name));
   const taken = [test, store].find((path) => existsSync(path));
-  if (taken !== undefined) throw new ChaosError('bad_arguments', `${taken} exists; name another folder`);
+  if (taken !== undefined) throw new ChaosError('bad_arguments', `${taken} already exists; choose another folder`);
   try {
     await mkdir(folder, { recursive: true });
     for (const name of FILES)
@@ -20,6 +20,6 @@ export async function initCommand(folder: string, print: (text: string) => void)
   } catch (cause) {
     throw new ChaosError('bad_arguments', `cannot write to ${folder}: ${messageOf(cause)}`, { cause });
   }
-  print(`Wrote ${test}, a test, and ${store}, a store with a bug for it to find. Run it:`);
+  print(`Wrote the test ${test}, and ${store}, a store with a bug that the test finds. To run the test:`);
   print(`  npx seaworthy-chaos run ${quoteForShell(test)}`);
 }

@@ -109,7 +109,7 @@ async function testOf(
     output.write('One node cannot be partitioned, so this run has no partition.\n');
   if (flags.leaveDbRunning === true)
     output.write(
-      '--leave-db-running has no effect: a node can talk only to the runner, and ends with it. Its log is kept.\n',
+      '--leave-db-running has no effect: a node can talk only to the runner, so it exits when the runner does. Its log is kept.\n',
     );
   const logged = { stderr: flags.logStderr, send: flags.logNetSend, recv: flags.logNetRecv };
   const log = (['stderr', 'send', 'recv'] as const).filter((what) => logged[what]);

@@ -43,7 +43,7 @@ export function addMaelstromTest(program: Command): Command {
     .option('-n, --node <name>', 'name of one node; repeat it for each', (name, all?: string) =>
       all ? `${all},${name}` : name,
     )
-    .option('--nodes-file <file>', 'file with one name in each line')
+    .option('--nodes-file <file>', 'file with one node name per line')
     .option('--log-stderr', 'print what the nodes log')
 
     .optionsGroup('Workload:')
@@ -60,14 +60,14 @@ export function addMaelstromTest(program: Command): Command {
       `isolation levels of transactions (default: ${DEFAULTS.consistencyModels})`,
     )
     .option('--key-count <number>', 'number of keys in use at a time')
-    .option('--max-txn-length <number>', `most steps of a transaction (default: ${DEFAULTS.maxTxnLength})`)
+    .option('--max-txn-length <number>', `maximum number of steps in a transaction (default: ${DEFAULTS.maxTxnLength})`)
     .option(
       '--max-writes-per-key <number>',
-      `most writes to a key of transactions or of kafka (default: ${DEFAULTS.maxWritesPerKey})`,
+      `maximum number of writes to one key, for transactions and kafka (default: ${DEFAULTS.maxWritesPerKey})`,
     )
     .option(
       '--topology <name>',
-      `neighbours that broadcast suggests: ${TOPOLOGY_NAMES.join(', ')} (default: ${TOPOLOGY_NAMES[0]})`,
+      `topology that the broadcast workload suggests to the nodes: ${TOPOLOGY_NAMES.join(', ')} (default: ${TOPOLOGY_NAMES[0]})`,
     )
 
     .optionsGroup('Network and faults:')
@@ -84,7 +84,7 @@ export function addMaelstromTest(program: Command): Command {
     )
     .option(
       '--nemesis-interval <seconds>',
-      `about how long a fault, and the gap after it, lasts; less if the faults would not fit (default: ${DEFAULTS.nemesisInterval})`,
+      `approximate duration of each fault and of the gap after it; shortened if the faults would not fit into the time limit (default: ${DEFAULTS.nemesisInterval})`,
     );
   for (const flags of WITHOUT_EFFECT) command.addOption(new Option(flags).hideHelp());
   return addSeriesFlags(command);

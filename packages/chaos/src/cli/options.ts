@@ -102,7 +102,7 @@ export function readSettings(given: unknown, source: string): RunSettings {
     if (code === 'unrecognized_keys' && 'keys' in issue) {
       const known = Object.keys(fields);
       const unknown = issue.keys.map((key) => describeUnknown('setting', key, known)).join(', ');
-      return `${unknown}; known are ${known.join(', ')}`;
+      return `${unknown}; the known settings are ${known.join(', ')}`;
     }
     return path.length === 0 ? message : `${nameOf(String(path[0]), source)}: ${message}`;
   });

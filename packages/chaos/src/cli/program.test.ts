@@ -54,7 +54,7 @@ describe('shrink', () => {
     [
       'is of another test',
       { experiment: { name: 'mine', command: 'seaworthy-chaos run --system redis' } },
-      /the run is of the test mine, but here its command runs redis/,
+      /the run belongs to the test mine, but in this directory its command runs the test redis/,
     ],
     [
       'ran a program that is elsewhere',
@@ -92,7 +92,7 @@ describe('bad arguments', () => {
     [['run', '--concurrency', '-1'], /--concurrency: expected a whole number/],
     [['run', '--from', 'older.mjs'], /--from: requires --operators/],
     [['run', '--operators', '--from', 'none.mjs'], /--from: file not found/],
-    [['run', '--operators', '--nemesis', 'kill,member-add'], /not together with faults of the membership/],
+    [['run', '--operators', '--nemesis', 'kill,member-add'], /cannot be combined with membership faults/],
     [['run', '--operators', '--system', 'naive'], /--operators: works with the system seaworthy/],
     [['run', '--api', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
     [['run', '--door', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
@@ -126,7 +126,7 @@ describe('bad arguments', () => {
     [['run', '--consistency', 'linearizable'], /--consistency: requires --workload set/],
     [['run', '--ssh-user', 'admin'], /--ssh-user: requires --ssh/],
     [['run', '--shrink-runs', '5'], /--shrink-runs: requires --shrink/],
-    [['run', '--plan', 'plan.json', '--seed', '1'], /--seed: this is part of the plan/],
+    [['run', '--plan', 'plan.json', '--seed', '1'], /--seed: cannot be combined with --plan, since the plan determines it/],
     [['run', '/nowhere/test.mjs'], /cannot read the test \/nowhere\/test\.mjs/],
     [['run', '--seed', '1.5'], /--seed: expected a whole number/],
     [['run', '--name', '../escape'], /--name: expected letters, digits/],
@@ -152,7 +152,7 @@ describe('bad arguments', () => {
     [['check', '/tmp', '--model', 'kv'], /cannot read the history \/tmp: EISDIR/],
     [
       ['run', '--system', 'redis', '--workload', 'log'],
-      /--workload: requires --client, since that of the example redis/,
+      /--workload: requires --client, since the client of the example redis/,
     ],
     [['analyze', '/nowhere'], /\/nowhere is not the directory of a run/],
     [['serve', '--port', '99999'], /expected a port from 0 to 65535/],

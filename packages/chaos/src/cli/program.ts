@@ -120,27 +120,27 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
   program
     .command('shrink')
     .description(
-      'Finds a short plan that repeats the violation of a stored run, and measures how often it does.',
+      'Finds a short plan of faults that reproduces the violation of a stored run, and measures how often that plan fails.',
     )
     .argument('<run>', 'directory of an invalid run')
-    .option('--test <file>', 'test file of the run (default: that of the command that made it)')
+    .option('--test <file>', 'test file of the run (default: the file that the original command named)')
     .option('--variant <name>', 'with --test: a test that the file exports by name')
     .option(
       '--shrink-runs <number>',
-      `most runs (default: about five minutes, and at most ${DEFAULTS.shrinkRuns})`,
+      `maximum number of runs (default: as many as fit into about five minutes, at most ${DEFAULTS.shrinkRuns})`,
     )
     .action(async (path: string, flags: ShrinkFlags) => {
       exit(await (await import('./shrink-command.ts')).shrinkCommand(path, flags, output));
     });
   program
     .command('init')
-    .description('Writes a test file that runs as it is, to start from.')
-    .argument('[folder]', 'where to write it', 'chaos')
+    .description('Writes a working sample test that you can adapt.')
+    .argument('[folder]', 'folder for the sample test', 'chaos')
     .action((folder: string) => initCommand(folder, print));
   program
     .command('features')
     .description(
-      'Checks locks, leases and watches on a local cluster that is restored and recovered meanwhile.',
+      'Checks locks, leases and watches while a local cluster is repeatedly restored and recovered.',
     )
     .option('--seed <number>', 'seed for the order of events and the clients (default: random)', toSeed)
     .action(async (flags: FeaturesFlags) => {
@@ -173,13 +173,13 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
       ),
     )
     .addOption(
-      new Option('--delivery <guarantee>', 'with queue: how often an element may come out').choices(
+      new Option('--delivery <guarantee>', 'with queue: how often an element may be delivered').choices(
         DELIVERIES,
       ),
     )
     .option('--isolation <level>', 'with list-append and rw-register: a level such as serializable')
     .option('--commit-order <field>', "the field of ok events that holds the database's commit order")
-    .option('--total <number>', 'with bank: the sum of all balances (default: that of the first read)')
+    .option('--total <number>', 'with bank: the sum of all balances (default: the sum in the first read)')
     .option('--negative-balances', 'with bank: a balance may be below 0')
     .addOption(new Option('--format <name>', 'file format (default: detected)').choices(HISTORY_FORMATS))
     .option('--encoding <name>', 'utf-8, utf-16le, latin1, ... (default: detected)')
@@ -207,7 +207,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .argument('<run>', 'directory of the run')
     .option('--test <file>', 'test file of the run, if it has a workload of its own')
     .option('--variant <name>', 'with --test: a test that the file exports by name')
-    .option('--isolation <level>', 'judge transactions by this level in place of that of the run')
+    .option('--isolation <level>', 'judge transactions by this isolation level instead of the one that the run used')
     .action(async (path: string, flags: { test?: string; variant?: string; isolation?: string }) => {
       const { analyzeRun } = await import('../seaworthy/system/analyze-run.ts');
       const { summarize } = await import('../runner/run/output/summary.ts');
@@ -229,7 +229,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .command('live')
     .description('Starts a cluster under load, with a web page to observe it and inject faults.')
     .option('--nodes <number>', 'number of nodes', toNodes, 5)
-    .option('--port <number>', 'port of the page, on localhost; 0 takes any', toPort, 8090)
+    .option('--port <number>', 'port of the page, on localhost; 0 picks a free port', toPort, 8090)
     .option('--rate <number>', 'operations per second', Number, 100)
     .option('--env <where>', ENVIRONMENT_CHOICES.join(', '), 'local')
     .action(async (options: Omit<LiveOptions, 'signal' | 'print'>) => {

@@ -66,7 +66,7 @@ export async function runSeries(series: Series, output: Output): Promise<number>
     await failed?.becomeLatest();
     if (failed !== undefined && settings.shrink === true)
       await shrinkSeries(runner, test, failed).catch(async (error: unknown) => {
-        output.write(`Shrinking has failed, and the violation stands: ${messageOf(error)}\n`);
+        output.write(`Shrinking failed, but the run is still INVALID: ${messageOf(error)}\n`);
         await failed.becomeLatest();
       });
     return exitCodeOf(verdict);
@@ -109,6 +109,6 @@ async function readExperimentFile(path: string): Promise<RunSettings> {
 export async function planOf(settings: RunSettings): Promise<FaultPlan | undefined> {
   if (settings.shrink !== true) refuseSettings(settings, ['shrinkRuns'], 'requires --shrink or --env sim');
   if (settings.plan === undefined) return undefined;
-  refuseSettings(settings, OF_PLAN, 'this is part of the plan');
+  refuseSettings(settings, OF_PLAN, 'cannot be combined with --plan, since the plan determines it');
   return await readFaultPlan(findPath(settings.plan));
 }

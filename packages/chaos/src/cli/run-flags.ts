@@ -22,21 +22,21 @@ export function addRun(program: Command): Command {
     .option('--variant <name>', 'a test that the test file or example system exports by name')
     .option(
       '--nodes <nodes>',
-      `number of nodes, or their names, also by role: db=3,app=web (default: ${DEFAULTS.nodes}; of Seaworthy: ${DEFAULTS.seaworthy.nodes})`,
+      `number of nodes, or their names, also by role: db=3,app=web (default: ${DEFAULTS.nodes}; for Seaworthy: ${DEFAULTS.seaworthy.nodes})`,
     )
     .option('--client-roles <roles>', 'roles whose nodes clients connect to')
-    .option('--fault-roles <roles>', 'roles whose nodes faults aim at (default: all)')
+    .option('--fault-roles <roles>', 'roles whose nodes are the targets of faults (default: all)')
     .option(
       '--env <where>',
       `${ENVIRONMENT_CHOICES.join(', ')}; auto uses docker if available, sim simulates many clusters (default: auto)`,
     )
-    .option('--compose <files>', 'compose file, or several with commas; --nodes names its services')
+    .option('--compose <files>', 'compose file, or several separated by commas; --nodes names its services')
     .option('--port <number>', "with --compose: the clients' port inside the containers")
     .option(
       '--set-up-services <services>',
-      'with --compose: services that must exit first (default: guessed)',
+      'with --compose: services that must finish before the workload starts (default: guessed)',
     )
-    .option('--allow-outside <services>', 'with --compose: services that may reach outside the run')
+    .option('--allow-outside <services>', 'with --compose: services that may use resources outside the run')
     .option('--ssh <hosts>', 'machines on which the nodes run, such as db1,db2,admin@db3')
     .option('--ssh-user <name>', 'root, or a user with sudo')
     .option('--ssh-port <number>', 'port of sshd')
@@ -46,17 +46,17 @@ export function addRun(program: Command): Command {
     .optionsGroup('Workload:')
     .option(
       '--workload <name>',
-      `${WORKLOAD_NAMES.join(', ')} (default of Seaworthy: kv, and up to ${DEFAULTS.seaworthy.orderedKeysSeconds / 60}m also txn, watch, lease, lock and list-append)`,
+      `${WORKLOAD_NAMES.join(', ')} (default for Seaworthy: kv, plus txn, watch, lease, lock and list-append in runs of up to ${DEFAULTS.seaworthy.orderedKeysSeconds / 60}m)`,
     )
     .option(
       '--consistency <name>',
-      'promise of set, queue and counter: eventual, linearizable (default: eventual)',
+      'consistency that the system promises for set, queue and counter: eventual, linearizable (default: eventual)',
     )
     .option(
       '--isolation <level>',
-      'promise of list-append, rw-register and bank, such as read-committed, snapshot-isolation or serializable (default: strict-serializable; for bank, none)',
+      'isolation level that the system promises for list-append, rw-register and bank, such as read-committed, snapshot-isolation or serializable (default: strict-serializable; for bank, none)',
     )
-    .option('--client <program>', 'client in any language, which answers lines of JSON')
+    .option('--client <program>', 'client program in any language, which reads and writes lines of JSON')
     .option('--client-service <service>', 'with --compose: service in which the client program runs')
     .option(
       '--concurrency <number>',
@@ -64,28 +64,28 @@ export function addRun(program: Command): Command {
     )
     .option(
       '--rate <number>',
-      `operations per second, in total (default: ${DEFAULTS.rate}; of Seaworthy: ${DEFAULTS.seaworthy.rate})`,
+      `operations per second, in total (default: ${DEFAULTS.rate}; for Seaworthy: ${DEFAULTS.seaworthy.rate})`,
     )
     .option('--keys <number>', 'number of keys in use at a time')
-    .option('--min-operations <number>', 'with fewer successful operations the verdict is unknown')
+    .option('--min-operations <number>', 'number of operations that must succeed; with fewer, the verdict is unknown')
 
     .optionsGroup('Faults:')
     .option(
       '--nemesis <list>',
-      `faults to inject: ${NEMESIS_NAMES.join(', ')}, kill:ROLE, pause:ROLE, power-loss:ROLE; or none (default: those that the goals need, and some others)`,
+      `faults to inject: ${NEMESIS_NAMES.join(', ')}, kill:ROLE, pause:ROLE, power-loss:ROLE; or none (default: the faults that the goals of the run need, and some others)`,
     )
-    .option('--thorough', 'further goals and about fifteen minutes, for rare bugs')
+    .option('--thorough', 'search for rare bugs with additional faults; takes about fifteen minutes')
     .option(
       '--time-limit <duration>',
-      'duration of the faults, such as 60, 2m or 6h (default: until the goals of the run are met; with --nemesis, 6 s for each kind and at least 30 s)',
+      'how long faults are injected, such as 60, 2m or 6h (default: until the goals of the run are met; with --nemesis, 6 s for each kind and at least 30 s)',
     )
     .option(
       '--interval <duration>',
-      `about how long a fault, and the gap after it, lasts (default: ${DEFAULTS.intervalMs / 1000} s, or three election timeouts if that is longer)`,
+      `approximate duration of each fault and of the gap after it (default: ${DEFAULTS.intervalMs / 1000} s, or three election timeouts if that is longer)`,
     )
     .option(
       '--overlap <number>',
-      `most faults at once (default: 1; of Seaworthy's default faults: ${DEFAULTS.seaworthy.overlap})`,
+      `maximum number of simultaneous faults (default: 1; for Seaworthy's default faults: ${DEFAULTS.seaworthy.overlap})`,
     )
     .option(
       '--disk-size <MiB>',
@@ -100,7 +100,7 @@ export function addRun(program: Command): Command {
     .option('--image <name>', 'image to test (with --env docker)')
     .option(
       '--operators',
-      'meanwhile, replace all nodes, turn on TLS and access control, renew certificates and change users',
+      'during the run, replace all nodes, turn on TLS and access control, renew certificates and change users',
     )
     .option('--from <file>', 'with --operators: server program of an older release to begin with')
 
@@ -122,22 +122,22 @@ export function addSeriesFlags(command: Command): Command {
     .optionsGroup('Runs and results:')
     .option(
       '--test-count <number>',
-      'number of runs, with consecutive seeds; ends at an invalid one (default: 1)',
+      'number of runs, with consecutive seeds; stops after the first invalid run (default: 1)',
     )
-    .option('--jobs <number>', 'number of those runs that go on side by side (default: 1)')
+    .option('--jobs <number>', 'number of runs to perform in parallel (default: 1)')
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
     .option('--strict', 'make a run unknown if the runner had to assume what the test does not declare')
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
-    .option('--shrink', 'after an invalid run, do what the command shrink does')
+    .option('--shrink', 'after an invalid run, search for a short plan that reproduces it, as the command shrink does')
     .option(
       '--shrink-runs <number>',
-      `most runs for shrinking (default: ${DEFAULTS.shrinkRuns}; in sim: ${DEFAULTS.sim.shrinkRuns})`,
+      `maximum number of runs for shrinking (default: ${DEFAULTS.shrinkRuns}; in sim: ${DEFAULTS.sim.shrinkRuns})`,
     )
     .option('--junit <file>', 'write the results as JUnit XML')
     .option('--markdown <file>', 'write a summary in Markdown')
     .option(
       '--store <folder>',
-      'directory for results (default: store, in the root of the nx workspace or here)',
+      'directory for results (default: store, in the root of the nx workspace or else in the current directory)',
     )
     .option('--name <name>', 'name of the experiment (default: system-workload)')
     .option('--keep', 'keep the data of the nodes in the directory of the run');

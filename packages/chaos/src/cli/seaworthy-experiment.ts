@@ -63,7 +63,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
     );
   refuseSettings(settings, ['variant'], 'requires a test file, or an example as --system');
   refuseSettings(settings, ['port', 'allowOutside', 'setUpServices'], 'requires --compose');
-  if (ssh !== undefined) refuseSettings(settings, ['env', 'operators'], 'not together with --ssh');
+  if (ssh !== undefined) refuseSettings(settings, ['env', 'operators'], 'cannot be combined with --ssh');
   if (name === 'naive') refuseSettings(settings, ['sync'], 'is only for the system seaworthy');
   const nodes = numberedNodes(count);
   const connector = new TlsUpgradeConnector();
@@ -139,7 +139,7 @@ function nemesisOf(settings: RunSettings, seed: number, plan: FaultPlan | undefi
   // The operators have certificates only for the initial nodes.
   const except = operators ? ['membership'] : [];
   if (faultsNamed(faults ?? []).some((fault) => faultsNamed(except).includes(fault)))
-    throw new ChaosError('bad_arguments', '--operators: not together with faults of the membership');
+    throw new ChaosError('bad_arguments', '--operators: cannot be combined with membership faults');
   const make = system === 'seaworthy' && !operators ? seaworthyNemesis : nemesis;
   const intervalMs = interval && 1000 * interval;
   // Operators would not begin their work during an outage.
@@ -177,7 +177,7 @@ function operatorsOf(
       'bad_arguments',
       '--operators: works with the system seaworthy, its own API, and the workloads kv and register',
     );
-  refuseSettings(settings, ['plan', 'shrink', 'thorough'], 'not together with --operators');
+  refuseSettings(settings, ['plan', 'shrink', 'thorough'], 'cannot be combined with --operators');
   if (from !== undefined && !existsSync(from))
     throw new ChaosError('bad_arguments', `--from: file not found: ${resolve(from)}`);
   return new Operators({ system, connector, older: from, timeLimitMs: 1000 * timeLimit });

@@ -87,11 +87,11 @@ export class SeriesRunner {
         await instance.close(isFirst ? undefined : 0);
         this.#batch.pop();
         if (isFirst && this.#wasLoaded)
-          output.write(`${series.file} is loaded anew for each run, and has failed this time.\n`);
+          output.write(`${series.file} is loaded again for each run, and failed to load this time.\n`);
         if (isFirst || signal.aborted) throw error;
         this.#mostAtOnce = this.#batch.length;
         output.write(
-          `${series.file} cannot be loaded again while in use, so runs take turns: ${messageOf(error).split('\n')[0]}\n`,
+          `${series.file} cannot be loaded again while in use, so fewer runs are performed in parallel: ${messageOf(error).split('\n')[0]}\n`,
         );
       });
       this.#wasLoaded = true;

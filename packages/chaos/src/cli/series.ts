@@ -116,7 +116,7 @@ function following({ seed, timeLimitSeconds, nodes }: FaultPlan, experiment: Exp
   const found = experiment.nodes.join(', ');
   throw new ChaosError(
     'bad_arguments',
-    `--plan: it is for the nodes ${nodes.join(', ')}, not ${found}; set --nodes`,
+    `--plan: the plan is for the nodes ${nodes.join(', ')}, not ${found}; set --nodes`,
   );
 }
 

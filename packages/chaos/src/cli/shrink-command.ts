@@ -65,7 +65,7 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
       if (test === undefined && name !== undefined && (found.name ?? name) !== name)
         throw new ChaosError(
           'bad_arguments',
-          `the run is of the test ${name}, but here its command runs ${found.name}; name the file with --test`,
+          `the run belongs to the test ${name}, but in this directory its command runs the test ${found.name}; name the test file with --test`,
         );
       isLoaded = true;
       return (await shrinkSeries(runner, found, folder)) ? EXIT.valid : EXIT.unknown;

@@ -80,7 +80,7 @@ describe('run --env sim: bad arguments', () => {
     [['--plan', '/nowhere.json'], /--plan: cannot read \/nowhere\.json/],
     [['--plan', 'x.json', '--seeds', '1..2'], /expected one of --plan and --seeds, found both/],
     [['--seed', '1', '--seeds', '1..2'], /expected one of --seeds and --seed, found both/],
-    [['--plan', 'x.json', '--nodes', '3'], /--nodes: this is part of the plan/],
+    [['--plan', 'x.json', '--nodes', '3'], /--nodes: cannot be combined with --plan, since the plan determines it/],
     [['--seeds', '1..2', '--trace', '-'], /--trace: expected a single seed, or a plan/],
     [['--seeds', '1', '--trace', '/nowhere/trace'], /--trace: cannot write \/nowhere\/trace/],
     [['experiment.json'], /takes no experiment file/],

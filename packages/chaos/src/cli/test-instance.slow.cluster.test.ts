@@ -104,7 +104,7 @@ describe.concurrent('the loads of a test file', () => {
   it('take turns if they cannot be side by side', async (context) => {
     const { code, output, calls } = await run(context, '--test-count 2 --jobs 2', FIXED_PORT);
     expect(code, output).toBe(0);
-    expect(output).toMatch(/runs take turns.*EADDRINUSE/);
+    expect(output).toMatch(/fewer runs are performed in parallel.*EADDRINUSE/);
     expect(calls).toBe('load load verdict exit load verdict exit');
   });
 
@@ -143,7 +143,7 @@ it.concurrent('exits with 1 if shrinking fails', async (context) => {
   const top = "isBroken = true; if (!isFirstLoad) throw new Error('oops');";
   const { code, output } = await run(context, '--shrink --nemesis pause --time-limit 8', top);
   expect(code, output).toBe(1);
-  expect(output).toMatch(/Shrinking has failed.*oops/);
+  expect(output).toMatch(/Shrinking failed.*oops/);
 });
 
 it.concurrent.for([

@@ -32,8 +32,8 @@ export async function testOfSettings(
     ['api', 'server', 'image', 'operators', 'from', 'sync'],
     'is only for the system seaworthy',
   );
-  if (file !== undefined) refuseSettings(settings, ['system'], 'not together with a test file');
-  else if (!isExample) refuseSettings(settings, ['system', 'variant'], 'not together with --compose');
+  if (file !== undefined) refuseSettings(settings, ['system'], 'cannot be combined with a test file');
+  else if (!isExample) refuseSettings(settings, ['system', 'variant'], 'cannot be combined with --compose');
   const transactional = transactionalExample(settings);
   const path =
     file === undefined ? isExample && examplePath(`${transactional ?? system}.mjs`) : findPath(file);
@@ -48,7 +48,7 @@ export async function testOfSettings(
     refuseSettings(
       settings,
       ['workload'],
-      `requires --client, since that of the example ${system} serves only its own`,
+      `requires --client, since the client of the example ${system} supports only the example's own workload`,
     );
   const { isolation: _level, ...levelless } = base;
   // The test's own level does not apply to a workload that has none.
