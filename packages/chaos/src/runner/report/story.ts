@@ -128,7 +128,7 @@ function remarkOnFaults(told: readonly Told[], faults: readonly FaultWindow[]): 
     ? 'came between the write and the violation'
     : 'had ended before the write or came after it';
   return {
-    remark: `No fault was in force at the write. ${listed} ${when}, and need not be the cause. "seaworthy-chaos shrink" finds out which faults are needed.`,
+    remark: `No fault was active during the write. ${listed} ${when}, and may not be the cause. "seaworthy-chaos shrink" finds out which faults are needed.`,
   };
 }
 

@@ -141,7 +141,7 @@ function hintOf({ key, check, minimal, operations }: Anomaly, present: number): 
   if (operations.length === 1) return `${onKey}This operation is ${whichever}${absent}`;
   // A minimal set may include the writes of the values that it saw, so the hint does not say that each operation is needed.
   const rest = minimal === true ? '' : ' There may be a smaller set.';
-  return `${onKey}These ${these} are ${whichever} The others are not shown, and may have written values that these saw.${rest}${absent}`;
+  return `${onKey}These ${these} are ${whichever} The other operations are not shown, and may have written values that these operations read.${rest}${absent}`;
 }
 
 function makeViolation(timeline: Timeline, violation: InvariantViolation): HTMLElement {

@@ -21,7 +21,7 @@ export function makeCoverage(model: Model): HTMLElement {
       name: 'Verdict',
       cell: ({ verdict }: CheckReport) => h('span', { class: `check-${verdict}` }, verdict),
     },
-    { name: 'Its part of the history', cell: countsOf },
+    { name: 'What it counted', cell: countsOf },
   ];
   const lists = Object.entries({
     Exercised: exercised,

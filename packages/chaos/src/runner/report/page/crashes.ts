@@ -35,7 +35,7 @@ export function makeCrashes({ model }: Context, timeline: Timeline): HTMLElement
       h(
         'p',
         { class: 'hint' },
-        `At ${format.moment(time)}, ${format.visible(description)}. That violates no rule.`,
+        `At ${format.moment(time)}, ${format.visible(description)}. This exit violates no rule.`,
       ),
     ),
   );

@@ -26,7 +26,7 @@ export function describe(model: Model, target: Target): Description {
       return {
         heading: model.hasTerms
           ? `${node} leads in term ${term}`
-          : `${node} ${isGuess ? 'probably leads, by its messages' : 'leads'}`,
+          : `${node} ${isGuess ? 'probably leads, judging by its messages' : 'leads'}`,
         mark: 'mark-reign',
         facts: [
           ['from', format.moment(from)],

@@ -34,7 +34,7 @@ export function makeHeader(model: Model, hasFigures: boolean): HTMLElement {
       h(
         'p',
         { class: 'notice' },
-        `${format.plural(model.data.unplaced, 'event')} of the history fit no operation.`,
+        `${format.plural(model.data.unplaced, 'event')} of the history could not be matched to an operation.`,
       ),
     model.data.overview !== undefined && h('p', { class: 'notice' }, excerptNotice(model)),
     hasFigures && tiles(model),
@@ -70,7 +70,7 @@ function excerptNotice({ data: { results }, count }: Model): string {
   const { ok, fail, info } = results.operations;
   const around =
     results.verdict === 'invalid' ? ', at the end and around the first violations' : ' and at the end';
-  return `This run is too long to show whole. The timeline has ${format.count(count)} of its ${format.count(ok + fail + info)} operations: those at the start${around}. The checks, the faults, the tables and the lines of latency and rate cover all of it.`;
+  return `This run is too long to show in full. The timeline has ${format.count(count)} of its ${format.count(ok + fail + info)} operations: those at the start${around}. The checks, the faults, the tables and the plots of latency and rate cover the whole run.`;
 }
 
 /** The environment's name, and what it says of itself if that does not begin with its name anyway. */
@@ -164,7 +164,7 @@ function facts(model: Model): HTMLElement {
   const { experiment, results, story } = model.data;
   const { firstViolationSeconds: first, memory } = results;
   const shows =
-    story === undefined ? '' : `; the one under "What happened" shows at ${format.moment(story.to)}`;
+    story === undefined ? '' : `; the violation under "What happened" became visible at ${format.moment(story.to)}`;
   const stopped = experiment.stoppedAtSeconds === undefined ? '' : '; the run was stopped';
   const pairs: readonly (readonly [name: string, text: string, wide?: boolean])[] = [
     ['System', experiment.system],

@@ -22,7 +22,7 @@ function makeLevels(findings: IsolationFindings): HTMLElement {
   const facts = [
     ['Checked', `${findings.level}: ${findings.levels[findings.level].replaceAll('-', ' ')}`],
     ...levelFacts(levels),
-    ...findings.mistakes.map(({ sentence }) => ['Mistake of the test', format.visible(sentence)]),
+    ...findings.mistakes.map(({ sentence }) => ['Mistake in the test', format.visible(sentence)]),
   ];
   return h(
     'div',

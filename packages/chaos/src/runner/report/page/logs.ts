@@ -68,7 +68,7 @@ class LogsSection implements Logs {
       'node-logs',
       'Logs',
       this.hasTimes
-        ? 'What the nodes printed in the range of the timeline, between the events of the history. Each line has the time at which it arrived.'
+        ? 'What the nodes printed during the time range that the timeline shows, interleaved with the events of the history. Each line has the time at which it arrived.'
         : 'What the nodes printed. This run has no times for its log lines.',
       h(
         'div',
@@ -221,7 +221,7 @@ class LogsSection implements Logs {
   /** From a match, the time leads to the lines around it. */
   #makeTime(time: number): HTMLElement {
     if (this.#query.text === '') return h('span', { class: 'time' }, format.moment(time));
-    const props = { class: 'link time', title: 'Show all lines of this time' };
+    const props = { class: 'link time', title: 'Show all lines in this time range' };
     return button(format.moment(time), () => this.showMoment(time), props);
   }
 

@@ -18,7 +18,7 @@ export function makeMessages(model: Model): HTMLElement | undefined {
   return section(
     'messages',
     'Messages',
-    'What each node of a violation sent and received, in the order of sending, which may differ from that of arrival. Shaded rows are from the time of its operation, and marked ones carry a value of the violation. Click a message to see all of it. messages.tsv lists all messages.',
+    'The messages that each node involved in a violation sent and received. They are listed in the order of sending, which may differ from the order of arrival. Shaded rows overlap an operation of the violation in time, and marked rows contain one of its values. Click a message to see all of it. messages.tsv lists all messages.',
     ...excerpts.flatMap((excerpt) => [h('h3', {}, titleOf(model, excerpt)), drawExcerpt(excerpt)]),
   );
 }

@@ -231,7 +231,7 @@ describe.skipIf(!found)(
       ]);
       await open({ ...input, logFiles: [{ node: 'n1', file }] });
       expect(await page.locator('section').first().getAttribute('id')).toBe('story');
-      expect(await page.locator('#story li').last().textContent()).toMatch(/get .*The violation shows here/);
+      expect(await page.locator('#story li').last().textContent()).toMatch(/get .*The violation becomes visible here/);
       const lines = page.locator('.log-line .text');
       expect(await lines.allTextContents()).toEqual([near]);
       expect(await page.locator('img').count()).toBe(0);

@@ -34,7 +34,7 @@ export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): 
         { class: 'what' },
         h(operation === undefined && kind !== 'log' ? 'span' : 'code', {}, text),
         detail !== '' && h('span', { class: 'hint' }, ` ${detail}`),
-        event === last && h('strong', {}, ' The violation shows here.'),
+        event === last && h('strong', {}, ' The violation becomes visible here.'),
       ),
       logs?.hasTimes === true &&
         button('logs', () => logs.showMoment(time), {
@@ -52,7 +52,7 @@ export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): 
   return section(
     'story',
     'What happened',
-    'The first violation, with the faults and leaders of its time. An operation stands at its answer, or at its invocation if it is indeterminate. A fault stands at the start of its injection.',
+    'The first violation, with the faults and leaders around it. An operation is listed at the time of its answer, or of its invocation if its outcome is unknown. A fault is listed at the time when its injection began.',
     model.data.results.reasons[0]?.includes(story.sentence) !== true &&
       h('p', { class: 'sentence' }, format.visible(story.sentence)),
     h('ol', { class: 'story' }, ...rows),

@@ -109,7 +109,7 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
   return section(
     'faults',
     'Faults and recoveries',
-    'A fault counts from the start of its injection. Recovery is the time from the end of a fault to the first write that was invoked after it and taken.',
+    'A fault counts from the start of its injection. Recovery is the time from the end of a fault until the system accepted a write that was invoked after that end.',
     windows.length === 0 ? h('p', {}, 'No faults were scheduled.') : table('Faults', columns, windows),
   );
 }
@@ -179,7 +179,7 @@ function leaderTerms({ model }: Context, timeline: Timeline): HTMLElement {
     'reigns',
     'Leaders',
     model.hasGuessedLeader
-      ? 'A guess: the node that kept sending to all others, while a majority sent only to it. The verdict does not depend on it.'
+      ? 'The runner guesses that the leader is the node that kept sending to all others while a majority sent only to that node. The verdict does not depend on this guess.'
       : 'As reported by the nodes. A partitioned leader may consider itself the leader for a while.',
     rows.length === 0
       ? h('p', {}, 'No leader was observed.')
