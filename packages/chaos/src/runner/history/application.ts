@@ -70,14 +70,14 @@ export function isCluster(application: Application, service: Service): boolean {
   return isReplicated(service) && (hasLeader || hasPeerTraffic || !needsOthers);
 }
 
-/** Such as `api needs db, queue; worker needs db (by its traffic)`. */
+/** Such as `api needs db, queue; worker needs db (inferred from traffic)`. */
 export function describeApplication(application: Application): string {
   const parts = application.services.flatMap((service) => {
     const needed = application.dependencies
       .filter(({ from }) => from === service.name)
-      .map(({ to, isDeclared }) => (isDeclared ? to : `${to} (by its traffic)`));
+      .map(({ to, isDeclared }) => (isDeclared ? to : `${to} (inferred from traffic)`));
     if (needed.length > 0) return `${service.name} needs ${needed.join(', ')}`;
-    return isBackend(application, service) ? [] : `${service.name} needs no other`;
+    return isBackend(application, service) ? [] : `${service.name} needs no other service`;
   });
   return parts.join('; ');
 }

@@ -5,7 +5,7 @@ import type { Reason } from '../history/reason.ts';
 /** That the system failed only because of these aids of the runner. Each has the name of the group of faults that need it. */
 export function assumptionOfAids(aids: readonly Aid[], message: string): Assumption {
   const except = aids.map((aid) => `'${aid}'`).join(', ');
-  const remedy = `Leave those faults out with \`nemesis: nemesis({ except: [${except}] })\`, or list the test's faults.`;
+  const remedy = `Leave those faults out with \`nemesis: nemesis({ except: [${except}] })\`, or give the test an explicit list of faults.`;
   return { code: 'without_aid', message, remedy };
 }
 

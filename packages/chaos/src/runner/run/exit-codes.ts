@@ -5,7 +5,7 @@ export const EXIT = { valid: 0, invalid: 1, unknown: 2, badArguments: 254, crash
 
 /** Follows `crashed:` when the code of a test has ended its process. */
 export const NO_VERDICT =
-  "an uncaught error or a call of process.exit() ended the command without a verdict. If the error is that of a driver, listen for its 'error' events.";
+  "an uncaught error or a call of process.exit() ended the command without a verdict. If the error comes from a driver, listen for its 'error' events.";
 
 export function exitCodeOf(verdict: Verdict): number {
   return EXIT[verdict];

@@ -211,7 +211,7 @@ export class NemesisDriver {
   async #awaitMissingData(run: LiveRun): Promise<boolean> {
     const { missingData, progress } = this.#parts;
     if (missingData?.isDue(run) !== true) return true;
-    progress.holdsFaultsFor('a missing write to turn up');
+    progress.holdsFaultsFor('a missing write to appear');
     await this.#awaitWork(() => missingData.wait(run));
     progress.holdsFaultsFor(undefined);
     return !missingData.endsFaults;

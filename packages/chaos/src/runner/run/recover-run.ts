@@ -10,7 +10,7 @@ import { RunFolder } from './storing/run-folder.ts';
 
 const NOT_STORED: Reason = {
   code: 'violation',
-  message: 'the run had found a violation, which the stored part of its history does not show',
+  message: 'the run found a violation, but the part of its history that was stored does not show it',
 };
 
 /** Completes the folder of a run whose process ended after it had found a violation. `why` says how it ended. */

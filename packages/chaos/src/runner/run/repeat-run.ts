@@ -76,7 +76,7 @@ export async function runAndRepeat(
         const standing = await follow(again, next);
         const failure = failureOf(standing);
         if (failure === undefined || !isInvalid(last)) return standing;
-        output?.write(`The repetition has not finished, so the violation stands: ${failure}\n`);
+        output?.write(`The repeated run did not finish, so the violation of the earlier run stands: ${failure}\n`);
         await last.outcome?.folder.becomeLatest();
         break;
       }
@@ -128,7 +128,7 @@ function refutes(
 
 function announce({ mustServe, withheld, assumptions }: Restrictions): string {
   if (mustServe === true)
-    return `The system has not served. Starting it without the runner's ${withheld.join(' and ')}.`;
+    return `The system did not serve requests. Starting it again without the runner's ${withheld.join(' and ')}.`;
   return describeAssumption(assumptions.at(-1) as Assumption);
 }
 
@@ -146,7 +146,7 @@ function repetitionsOf(last: Attempt, before: Restrictions): Restrictions[] {
   if (late.length > 0) {
     const next = assuming(before, {
       code: 'late_set_up',
-      message: `In a first run (${directory}), ${late.join(' and ')} finished after the workload had begun. The runner took that for the cause of its failure, so this run waits for it.`,
+      message: `In a first run (${directory}), ${late.join(' and ')} finished after the workload had begun. The runner assumed that this late set-up caused the failure, so this run waits until the set-up has finished.`,
       remedy: 'List the services that prepare the system in `setUpServices`.',
     });
     return [{ ...next, ...(outcome && violationAfterFault(outcome)), awaited: [...before.awaited, ...late] }];
@@ -170,7 +170,7 @@ function repetitionsWithoutAids(last: Attempt, before: Restrictions): Restrictio
       .replaceAll(`${last.directory}/`, '')
       .replaceAll(/\s+/g, ' ')
       .slice(0, QUOTE_LENGTH);
-    const message = `The system does not work with ${list('name')}. This run goes without that, so ${list('faults')} are untested. In a first run (${last.directory}): ${quote}`;
+    const message = `The system does not work with ${list('name')}. This run does not use ${some.length === 1 ? 'it' : 'them'}, so ${list('faults')} are untested. In a first run (${last.directory}): ${quote}`;
     const next = assuming(before, assumptionOfAids(some, message));
     return { ...next, withheld: [...before.withheld, ...some] };
   };
@@ -192,7 +192,7 @@ function violationAfterFault({ results, folder }: RunOutcome): Pick<Restrictions
   const violation = causes?.find(({ code }) => code === 'violation');
   if (violation === undefined || !faults.windows.some(({ from }) => from < firstViolationSeconds * 1e9))
     return {};
-  const message = `a first run (${folder.path}) had a violation that may be due to the set-up, so set setUpServices: ${violation.message}`;
+  const message = `a first run (${folder.path}) had a violation that may be due to a late set-up; list the services that prepare the system in setUpServices. The violation was: ${violation.message}`;
   return { unexplained: { code: 'undecided', message } };
 }
 
@@ -204,7 +204,7 @@ function assumptionOfLateWrite({ outcome, suspicion, directory }: Attempt): Assu
     return undefined;
   return {
     code: 'late_work',
-    message: `In a first run (${directory}), a missing write ended the faults, and turned up afterwards. The runner took the system for late, so a missing write does not end the faults of this run.`,
+    message: `In a first run (${directory}), the runner stopped injecting faults because a write was missing, but the write appeared later. The runner assumed that the system was only slow, so this run continues its faults when a write is missing.`,
     remedy: "Raise the workload's `convergenceMs`.",
   };
 }
@@ -217,7 +217,7 @@ function assumptionOfOutage({ results, folder }: RunOutcome): Assumption | undef
   const exit = crashes.findLast(({ isAtStart }) => !isAtStart);
   return {
     code: 'without_outages',
-    message: `In a first run (${folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. It may wait for an operator by design, so this run has only the milder faults.`,
-    remedy: `If it does, give the test \`nemesis: ['single']\`. To demand a recovery, name ${faults.windows.at(-1)?.kind}.`,
+    message: `In a first run (${folder.path}), ${outage.message}${exit === undefined ? '' : `, and ${exit.description}`}. The system may be designed to wait for an operator after such an outage, so this run injects only the milder faults.`,
+    remedy: `If that is the design, give the test \`nemesis: ['single']\`. To demand a recovery, list ${faults.windows.at(-1)?.kind} in the test's \`nemesis\`.`,
   };
 }

@@ -133,7 +133,7 @@ describe('runExperiment', () => {
     expect(summary).toContain('VALID: no violation found in a store in memory');
     expect(summary).toContain(`Operations: ${results.operations.ok} ok, 0 failed, 0 unknown`);
     expect(summary).toMatch(/Faults: {5}1 installed \(kill-leader\), 0 skipped, 0 indeterminate/);
-    expect(summary).toMatch(/Recovery: {3}kill-leader \d+/);
+    expect(summary).toMatch(/Recovery: {3}after kill-leader: \d+/);
     expect(summary).toContain(folder.file('report'));
   });
 

@@ -74,7 +74,7 @@ const CALL_TIMEOUT_MS = 60_000;
 const REUSED_TEST: Reason = {
   code: 'reused_test',
   message:
-    'a violation may be due to what the test has kept from the first run; run its file with seaworthy-chaos, or spare it that run',
+    'a violation may be due to state that the test has kept from the first run; run the test file with seaworthy-chaos, or follow the advice under "Assumed" so that the test runs only once',
 };
 
 /** The general runner behind the public `runExperiment`, which documents it. */

@@ -350,7 +350,7 @@ export class Run {
     if (this.#parts.mustServe) {
       const { service } = this.#check.view;
       await untilView(() => service.hasAnsweredWrite, this.#startTimeoutMs / 3, signal, this.#clients.nowMs);
-      if (!this.hasServed) throw new ChaosError('environment_failed', 'the system does not serve');
+      if (!this.hasServed) throw new ChaosError('environment_failed', 'the system does not serve requests');
     }
     this.#accepted = await watchWork({
       environment: this.#environment,
@@ -434,7 +434,7 @@ export class Run {
     onViolation?.();
     const isOver = stops || this.#decided.signal.aborted;
     this.#progress.print(
-      `A violation was found; ${isOver ? 'repairing all faults and stopping' : 'the run goes on'}.`,
+      `A violation was found; ${isOver ? 'repairing all faults and stopping' : 'the run continues'}.`,
     );
     if (!stops) return;
     this.stoppedAtSeconds = Math.round(now / 1e6) / 1e3;

@@ -197,7 +197,7 @@ it.each([
   [{ workload: 'bank' }, "expected one of Maelstrom's"],
   [{ nodes: ['c1'] }, 'c1 names a client'],
   [{ nodes: 101 }, 'from 1 to 100'],
-  [{ env: 'docker' }, 'not together with maelstrom'],
+  [{ env: 'docker' }, 'cannot be combined with maelstrom'],
 ] as const)('refuses a test for Maelstrom with %j', (fields, message) => {
   expect(() => defineTest({ maelstrom: { bin: NODE }, workload: 'echo', ...fields })).toThrow(message);
 });

@@ -44,7 +44,7 @@ export function readRoles(
   if (needsClientRoles && known.length > 1 && clientRoles === undefined)
     throw new ChaosError(
       'bad_arguments',
-      `clientRoles: expected those of the roles ${known.join(', ')} that clients connect to`,
+      `clientRoles: expected the roles that clients connect to, chosen from ${known.join(', ')}`,
     );
   return {
     nodes,

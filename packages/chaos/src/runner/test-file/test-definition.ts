@@ -162,7 +162,7 @@ export function parseTest(definition: TestDefinition): ParsedTest {
 
 function parseMaelstromTest(definition: TestDefinition): ParsedTest {
   const { nodes: _nodes, startTimeoutMs: _start, ...places } = PLACEMENT;
-  const absent = z.undefined('not together with maelstrom').optional();
+  const absent = z.undefined('cannot be combined with maelstrom').optional();
   const refused = Object.fromEntries(
     [...Object.keys(places), 'client', 'clientService'].map((name) => [name, absent]),
   );

@@ -138,7 +138,7 @@ function clientOf({ client = [], clientService }: ParsedTest, { facilities = [] 
   if (!facilities.includes('clients')) return serviceClient(clientService, client);
   throw new ChaosError(
     'bad_arguments',
-    `clientService: the traffic of a client in a service does not pass the runner; to cut and delay it, make ${clientService} a node with a role of its own, and name the faults between nodes`,
+    `clientService: the traffic of a client in a service does not pass through the runner; to cut and delay that traffic, make ${clientService} a node with a role of its own, and use the faults that act between nodes`,
   );
 }
 

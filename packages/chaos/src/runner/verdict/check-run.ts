@@ -25,7 +25,7 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
   const workload = run?.options && builtInWorkload(run.workload, run.options);
   if (run !== undefined && workload === undefined)
     warn(
-      `checkRun() judges by the model ${model}, and not by the checkers of this run; analyzeRun() can use those`,
+      `checkRun() judges by the model ${model}, and not by the checkers of this run; to use those checkers, call analyzeRun()`,
     );
   const checkers =
     workload === undefined || workload.storeModel !== undefined

@@ -130,7 +130,7 @@ export function concludeRun(findings: RunFindings): Results {
       ...remarkOnRunnerStalls(view),
       ...(findings.caveats ?? []),
       ...(lost > 0 && run?.waived.includes('durability') === true
-        ? [`Acknowledged writes were lost (${lost}), which the waiver allows.`]
+        ? [`Acknowledged writes were lost (${lost}), which is allowed because the test waives durability.`]
         : []),
       ...remarkOnStricterRules(view, reports),
       ...remarkOnRate(view),

@@ -45,14 +45,14 @@ function findLackingOperations(view: RunView, minOperations: number): string[] {
   if (succeeded === 0) reasons.push('no operation succeeded');
   else if (succeeded < minOperations)
     reasons.push(
-      `only ${succeeded} operations succeeded, at least ${minOperations} are needed; if the system is that slow, lower --rate or --min-operations`,
+      `only ${succeeded} operations succeeded, but at least ${minOperations} are needed; if the system is that slow, lower --rate or --min-operations`,
     );
   for (const [f, { ok, fail, info }] of Object.entries(view.operations().byFunction)) {
     if (ok > 0) continue;
     const error = view.mostCommonError(f);
     const advice =
       f === 'cas' && succeeded > 0
-        ? '; for a store without compare-and-set, the workloads kv and register take `cas: false`'
+        ? '; if the store has no compare-and-set, give the workload kv or register the option `cas: false`'
         : '';
     reasons.push(
       `${f} never succeeded in ${fail + info} attempts${error === undefined ? '' : `; most often: ${error}`}${advice}`,
@@ -87,7 +87,7 @@ function findVainPartitions(
   if (partitions.length > 0 && partitions.every((fault) => fault.findings?.goesPast === true))
     reasons.push(
       partitions.every((fault) => fault.findings?.noTraffic === true)
-        ? 'the nodes communicated around the blocked links or not at all, so there was no partition; if they never talk to each other, leave out the partitions'
+        ? 'the nodes communicated around the blocked links or did not communicate at all, so there was no partition; if they never talk to each other, leave out the partitions'
         : 'the nodes communicated around the blocked links, so there was no partition',
     );
   else {

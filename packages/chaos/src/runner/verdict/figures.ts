@@ -14,7 +14,7 @@ export function describeFigures({
   if (messages !== undefined && invoked > 0)
     figures.push([
       'Messages',
-      `${each(messages.servers)} per operation between servers (${messages.servers}), ${each(messages.all)} with those of clients`,
+      `${each(messages.servers)} per operation between servers (${messages.servers}), ${each(messages.all)} including the messages of clients`,
     ]);
   for (const { stableLatencies: ms } of checks)
     if (ms !== undefined)

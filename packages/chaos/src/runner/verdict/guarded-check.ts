@@ -116,9 +116,9 @@ export class GuardedCheck {
 
   /** The report of a check that has failed. Only a violation that it had proved still counts. Never rejects. */
   async finishFailed(): Promise<CheckReport> {
-    if (!this.hasProof()) return this.undecided('it has failed');
+    if (!this.hasProof()) return this.undecided('the checker failed');
     return await (this.#result ??= this.#ask()).catch((): CheckReport => ({
-      ...this.undecided('it found a violation, and failed before it could name it'),
+      ...this.undecided('the checker found a violation, but failed before it could describe the violation'),
       verdict: 'invalid',
     }));
   }

@@ -144,7 +144,7 @@ export class HistoryCheck {
   }
 
   #finishNow(check: GuardedCheck): CheckReport {
-    return this.#attempt(() => check.finishNow()) ?? check.undecided('it has failed');
+    return this.#attempt(() => check.finishNow()) ?? check.undecided('the checker failed');
   }
 
   #attempt<Result>(act: () => Result): Result | undefined {

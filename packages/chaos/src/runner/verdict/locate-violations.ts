@@ -129,6 +129,6 @@ export function describeLocation(location: Location | undefined): string {
     .toSorted(byHarshness)
     .map((fault) => `${displayText(fault.description)} at ${formatDuration(startOfInjection(fault) / 1e6)}`);
   if (faults.length > NAMED_FAULTS)
-    faults.push(`${faults.splice(NAMED_FAULTS - 1).length} more faults; none of them was harsher`);
+    faults.push(`${faults.splice(NAMED_FAULTS - 1).length} more faults, none of which was harsher`);
   return ` Seen${location.node === undefined ? '' : ` on ${location.node}`} after: ${faults.join('; ')}.`;
 }

@@ -47,7 +47,7 @@ export function remarkOnCrashes({ application }: RunView, reports: readonly Chec
   const violated = reports.filter(({ verdict }) => verdict === 'invalid').map(({ name }) => name);
   return application !== undefined && violated.join() === 'crashes'
     ? [
-        "Only crashes were found. If a service is meant to exit when it loses another, and to be restarted, give the test `waive: ['crashes']`.",
+        "Only crashes were found. If a service is designed to exit and be restarted when it loses a dependency, give the test `waive: ['crashes']`.",
       ]
     : [];
 }
@@ -100,7 +100,7 @@ export function remarkOnDurability({ run, faults }: RunView, locations: readonly
   if (outage === undefined || locations.length === 0 || run?.waived.includes('durability') === true)
     return [];
   return [
-    `The violation was proved only after faults that a system without durable storage need not survive, the last being: ${displayText(outage.description)}. Its cause may still be an earlier fault. Check what your system promises. Only if it promises no durability, give the test \`waive: ['durability']\`, or \`nemesis: ['single']\` if it must only survive single faults. Either leaves such faults untested, and so hides this loss.`,
+    `The violation was proved only after faults that a system without durable storage need not survive. The last such fault was: ${displayText(outage.description)}. An earlier fault may still be the cause. Check what your system promises. If it promises no durability, give the test \`waive: ['durability']\`. If it only has to survive single faults, give the test \`nemesis: ['single']\`. Both settings leave such faults untested, and so hide this loss.`,
   ];
 }
 
@@ -111,5 +111,5 @@ export function remarkOnShutdowns({ faults }: RunView): string[] {
   );
   return nodes.size === 0
     ? []
-    : [`${[...nodes].join(', ')} outlasted the grace period of a graceful stop, and had to be killed.`];
+    : [`${[...nodes].join(', ')} did not exit within the grace period of a graceful stop, and had to be killed.`];
 }

@@ -60,13 +60,13 @@ export class Comparison {
         operations: [other.index, index].sort((a, b) => a - b),
       });
     else
-      this.#unknownReason ??= `${sentence}; if answers hold details of their node, drop those in the workload's \`results\`, or waive convergence`;
+      this.#unknownReason ??= `${sentence}; if the answers contain node-specific details, remove those details in the workload's \`results\`, or waive convergence`;
   }
 
   /** `readers`: the nodes that must answer. */
   result(readers: readonly string[]): CheckerResult {
     const silent = readers.find((node) => this.#silent.has(node));
-    const unread = `${silent} served reads before the faults, but not every final read: ${this.#silent.get(silent ?? '')}; see its log, or waive convergence`;
+    const unread = `${silent} served reads before the faults, but did not answer every final read: ${this.#silent.get(silent ?? '')}; see its log, or waive convergence`;
     this.#findings.count('nodes', this.#answered.size - this.#findings.count('nodes', 0));
     return this.#findings.result(this.#unknownReason ?? (silent === undefined ? undefined : unread));
   }

@@ -271,7 +271,7 @@ describe('the default run of an application', () => {
       'worker killed',
       'all services killed at once',
     ]);
-    expect(summary).toContain('Services:   api needs queue; worker needs queue (by its traffic)');
+    expect(summary).toContain('Services:   api needs queue; worker needs queue (inferred from traffic)');
     expect(summary).not.toMatch(/accepted work|leader|minority|majority|tolerates|nodes/);
   });
 
@@ -284,7 +284,7 @@ describe('the default run of an application', () => {
     expect(results.reasons[0]).toMatch(
       /^liveness: worker did not resume after queue was restarted: \d+ jobs that were accepted/,
     );
-    expect(summary).toContain('Recovery:   kill never');
+    expect(summary).toContain('Recovery:   after kill: never');
   });
 
   it.each<[string, Flaws, Partial<TestDefinition>, RegExp]>([
@@ -391,7 +391,7 @@ describe('an application without `done`', () => {
     const { results, summary } = await runShop({}, { workload: orders, strict: true });
     expect(results.causes?.map(({ code }) => code)).toEqual(['assumption']);
     expect(summary).toMatch(
-      /^UNKNOWN: .*\n {2}- the test is strict.*\nAssumed: .*no worker had stopped.*\n +Give the workload `done`/m,
+      /^UNKNOWN: .*\n {2}- the test is strict.*\nAssumed: .*no fault left a worker stuck.*\n +Give the workload `done`/m,
     );
   });
 

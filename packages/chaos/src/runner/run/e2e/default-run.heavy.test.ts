@@ -86,7 +86,7 @@ it('says through which node and after which fault an answer came that cannot be 
   await expect(run({ setUp }, { client, nemesis: nemesis({ faults: ['kill-all'] }) })).rejects.toMatchObject({
     code: 'bad_client',
     message: expect.stringMatching(
-      /cached: true }\. It came through n2 after: all nodes killed at once\. .* the system is at fault/,
+      /cached: true }\. The answer came through n2 after: all nodes killed at once\. .* the bug is in the system/,
     ) as string,
   });
 });
@@ -97,7 +97,7 @@ it('does not suspect the system if the client has never worked', async () => {
   const client = clientOf(() => (hasFault ? { type: 'ok', value: { cached: true } } : { type: 'fail' }));
   await expect(run({ setUp }, { client, nemesis: nemesis({ faults: ['kill-all'] }) })).rejects.toMatchObject({
     code: 'bad_client',
-    message: expect.not.stringContaining('the system is at fault') as string,
+    message: expect.not.stringContaining('the bug is in the system') as string,
   });
 });
 
@@ -262,7 +262,7 @@ it('finds a node that is stuck after its isolation, although a restart would rep
   };
   const { results } = await run({ refuses }, { ratePerSecond: 50 });
   expect(results.verdict).toBe('invalid');
-  expect(results.reasons[0]).toMatch(/^liveness: n3, which took writes like every other node/);
+  expect(results.reasons[0]).toMatch(/^liveness: n3, which took writes before the faults/);
 });
 
 it('is inconclusive if a node that recovers late has ended the faults', async () => {
@@ -310,7 +310,7 @@ it('finds a store that forgets, and suggests the waiver that spares it', async (
   expect(results.verdict).toBe('invalid');
   expect(results.reasons.join()).toMatch(/Seen on n\d after: .*all nodes killed at once/);
   expect(results.remarks?.join()).toMatch(
-    /need not survive, the last being: all nodes killed at once.*Only if it promises no durability.*waive: \['durability'\]/,
+    /need not survive\. The last such fault was: all nodes killed at once.*If it promises no durability.*waive: \['durability'\]/,
   );
   expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
 });
@@ -325,7 +325,7 @@ it('judges a system that waits for an operator by the milder faults, unless the 
   expect((await run(waits, { strict: true })).results.verdict).toBe('unknown');
   const pastOvertime = { isOpenEnded: false, startTimeoutMs: 300_000 };
   expect((await run(waits, pastOvertime)).results.reasons).toEqual([]);
-  expect(results.exposure?.notExercised).toContain('no kill hit all nodes, a majority');
+  expect(results.exposure?.notExercised).toContain('the run did not test a kill on all nodes at once or a majority');
   expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
 });
 
@@ -508,7 +508,7 @@ it('ends within seconds of a violation if it is asked to', async () => {
   const { experiment, results } = await run({ setUp, stopAtFirstViolation: true });
   expect(results.verdict).toBe('invalid');
   expect(performance.now() - lostAt).toBeLessThan(10_000);
-  expect(summarize(experiment, results, '')).toContain('the checks cover only what was read until the stop');
+  expect(summarize(experiment, results, '')).toContain('the checks cover only what was read before the run stopped');
 });
 
 it('finds lost writes although no read succeeds until the busy keys are overwritten', async () => {
@@ -551,7 +551,7 @@ it('dates a loss by the earliest lost write, and blames no fault if any may have
     { workload, client: clientOf((_, operation) => store.apply(operation)) },
   );
   expect(results.firstViolationSeconds).toBeLessThan(2);
-  expect(results.reasons[0]).toMatch(/; \d+ more faults; /);
+  expect(results.reasons[0]).toMatch(/; \d+ more faults, none of which was harsher/);
   expect(results.survival?.[0]?.data).toBe('undecided');
 });
 

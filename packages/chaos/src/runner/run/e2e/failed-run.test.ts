@@ -112,7 +112,7 @@ it('reports the violation of a checker that fails after it has proved one', asyn
     })),
   );
   expect(results.verdict).toBe('invalid');
-  expect(results.reasons.join()).toMatch(/second: it found a violation.*oops/);
+  expect(results.reasons.join()).toMatch(/second: the checker found a violation.*oops/);
 });
 
 describe('a failed run has no verdict', () => {

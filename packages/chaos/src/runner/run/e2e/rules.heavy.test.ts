@@ -58,11 +58,11 @@ describe('the rule convergence', () => {
   it('leaves out a standby that never served reads, and says so', async () => {
     const { results } = await runInMemory({ workload: set(), client: setWith('n3', () => READ_ONLY) });
     expect(results.verdict).toBe('valid');
-    expect(results.exposure?.notExercised).toContain('no final read on n3');
+    expect(results.exposure?.notExercised).toContain('no final read succeeded on n3');
   });
 
   it.each([
-    [[], 'invalid', 'liveness: n3, which served reads like every other node, served no read'],
+    [[], 'invalid', 'liveness: n3, which served reads before the faults, served no read'],
     [['liveness'], 'unknown', 'n3 served reads before'],
     [['convergence'], 'valid', ''],
   ] as const)('a node that serves reads no more, with %j waived, is %s', async (waive, verdict, reason) => {
@@ -318,12 +318,12 @@ describe('the rule exposure', () => {
     const { experiment, results } = await runInMemory({ workload: set(), client });
     expect(summarize(experiment, results, '')).toContain(
       [
-        'Exercised:  faults on 1 node; final reads on 2 nodes\nUntested:   no failover seen',
-        'no fault hit n2, n3',
-        'no kill hit all nodes, n2, n3, a majority',
+        'Exercised:  faults on 1 node; final reads on 2 nodes\nUntested:   no failover was seen',
+        'no fault was injected on n2, n3',
+        'the run did not test a kill on all nodes at once, n2, n3 or a majority',
         'not tried: isolation, power loss, pause, rolling restart, clock fault, quick sequence, graceful stop, slow or lossy link, disk fault',
         'no client got through to n3',
-        'no final read on n3',
+        'no final read succeeded on n3',
       ].join('\n            '),
     );
   });

@@ -36,7 +36,7 @@ it.each([
     { nemesis: nemesis({ faults: ['kill'] }), timeLimitSeconds: 8, tolerates: 1 },
   );
   expect(results.verdict, results.reasons.join()).toBe(verdict);
-  expect(results.remarks).toEqual([expect.stringContaining('The runner itself stood still for')]);
+  expect(results.remarks).toEqual([expect.stringContaining('The runner itself stalled for')]);
   expect((await judgeHistory(history)).verdict).toBe(verdict);
 });
 
@@ -54,7 +54,7 @@ it('does not pass an outage during which a synchronous client blocks the runner 
     { nemesis: nemesis({ faults: ['kill'] }), timeLimitSeconds: 8, tolerates: 1 },
   );
   expect(results.verdict).toBe('unknown');
-  expect(results.reasons).toEqual([expect.stringContaining('the runner stood still again and again')]);
+  expect(results.reasons).toEqual([expect.stringContaining('the runner itself stalled repeatedly')]);
   expect((await judgeHistory(history)).reasons).toEqual(results.reasons);
 });
 

@@ -40,6 +40,6 @@ it('names the faults that were skipped or had no effect, unless a later attempt 
     at(seconds + 0.5).stopFault(fault);
   }
   expect(describeExposure(view, start, []).notExercised).toEqual(
-    expect.arrayContaining(['skipped 1 fault: kill', 'no effect seen: loss']),
+    expect.arrayContaining(['skipped 1 fault: kill', 'faults without a visible effect: loss']),
   );
 });

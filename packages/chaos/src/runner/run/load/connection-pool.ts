@@ -146,7 +146,7 @@ export class ConnectionPool {
         const what = this.#connections.has(0)
           ? "the client's setup() failed"
           : 'the client could not connect';
-        const message = `${what} for ${readyTimeoutMs} ms, last at ${this.nodeOf(0) ?? ''}: ${messageOf(cause)}`;
+        const message = `${what} for ${readyTimeoutMs} ms, most recently on ${this.nodeOf(0) ?? ''}: ${messageOf(cause)}`;
         throw new ChaosError('environment_failed', message, { cause });
       }
     }

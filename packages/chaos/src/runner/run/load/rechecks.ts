@@ -145,7 +145,7 @@ export class Rechecks {
     const label = findOverdue();
     if (label === undefined) return await pauseFor(RESUME_MS, signal);
     const waited = formatDuration(view.stalls.runningMs(begin, deadline));
-    this.suspicion = `the faults ended early, because every read of the key ${label} lacked a write for ${waited} without faults; if the system needs that long, raise the workload's convergenceMs`;
+    this.suspicion = `the faults ended early, because every read of the key ${label} lacked a write for ${waited}, although no fault was active; if the system needs that long, raise the workload's convergenceMs`;
   }
 
   /** Notes in the history when the writes that are still missing disappeared. */

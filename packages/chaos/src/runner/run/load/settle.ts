@@ -27,7 +27,7 @@ const WAIT_SHARE = 0.25;
 const MOST_PROLONGATION = 10;
 
 const NOT_REPEATED =
-  "the final operations gave other results later, but the checker did not repeat its answer, so it could not judge them; if the system needs that time, raise the workload's convergenceMs";
+  "the final operations gave different results later, but the checker could not judge those results, because it gave two different answers for the same history; if the system needs time to settle, raise the workload's convergenceMs";
 
 type Events = readonly HistoryEvent[];
 
@@ -99,14 +99,14 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
 
 /** Work that is late looks like work that is lost, and a violation may expire. Only the test can say which it was. */
 function noteLateWork({ workload, remark, assume }: SettleParts, objection: string): void {
-  const said = `The checker had said of earlier final operations: ${objection}`;
+  const said = `The checker had rejected an earlier round of final operations: ${objection}`;
   if (workload.done !== undefined || workload.convergenceMs !== undefined)
     return remark(`The system needed time to settle. ${said}`);
   assume({
     code: 'late_work',
     message: `The runner assumed that the system only needed time to settle. ${said}`,
     remedy:
-      "If the system may be late, give the workload `done` or `convergenceMs`. If it may not, write `done: 'acknowledged'`.",
+      "If the system may finish its work late, give the workload `done` or `convergenceMs`. Otherwise, write `done: 'acknowledged'`.",
   });
 }
 
@@ -152,7 +152,7 @@ class Rounds {
       this.answer = await askCheckers(check.withoutModel(), this.#judged);
     if (this.isOpen)
       print(
-        `Violation, unless the system is still at work: ${this.answer?.sentences[0] ?? 'see the checker'}`,
+        `This is a violation unless the system is still catching up: ${this.answer?.sentences[0] ?? 'see the checker'}`,
       );
     return round;
   }
@@ -265,7 +265,7 @@ async function repeatWrites(
   if (counted === 'none' && rounds.isOpen && !isDeepStrictEqual(rounds.answer, answer))
     parts.report(
       'unsettled',
-      "the final operations took data away while the system was still at work; set the workload's convergenceMs",
+      "the final operations removed data while the system was still working; set the workload's convergenceMs",
     );
 }
 

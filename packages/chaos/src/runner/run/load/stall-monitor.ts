@@ -42,7 +42,7 @@ export class StallMonitor {
     const [last, now] = [this.#lastTick, this.#recorder.now()];
     this.#lastTick = now;
     if (now - last < LEAST_GAP_NS) return;
-    const description = `the runner stood still for ${formatDuration((now - last) / 1e6)}`;
+    const description = `the runner stalled for ${formatDuration((now - last) / 1e6)}`;
     this.stalls.add(last + RUNNING_NS, now);
     this.#recorder.note({ kind: 'runner-stall', at: last + RUNNING_NS, description });
   }

@@ -82,7 +82,7 @@ function followWork(parts: WatchParts): AcceptedWork {
   const { waived = [], recoveryMs = 0 } = check.view.run ?? {};
   // A run with a time limit has no time for the backlog, and lost work is never done.
   const awaitsBacklog = parts.policy.extendsTime && !waived.includes('durability');
-  const remedy = "If it only takes longer, raise the workload's `convergenceMs`. Otherwise correct `done`.";
+  const remedy = "If the jobs only take longer, raise the workload's `convergenceMs`. Otherwise correct `done`.";
   return new AcceptedWork({
     backlogMs: awaitsBacklog ? BACKLOG_FACTOR * recoveryMs : undefined,
     probe: probeOf(workload),
@@ -99,6 +99,6 @@ function followWork(parts: WatchParts): AcceptedWork {
 
 function noteUnseen({ recorder, assume }: WatchParts, { why, remedy }: typeof NO_DONE): void {
   recorder.note({ kind: 'unseen-work', description: 'whether accepted work gets done after each fault' });
-  const message = `The runner could not see which jobs are done, as ${why}. It assumed that no worker had stopped until a restart repaired it.`;
+  const message = `The runner could not see which jobs are done, because ${why}. It assumed that no fault left a worker stuck, which a later restart would have hidden.`;
   assume({ code: 'unseen_work', message, remedy });
 }

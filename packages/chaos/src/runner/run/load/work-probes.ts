@@ -76,7 +76,7 @@ function byDone({ ask, when }: Done, name: string): WorkProbe {
   const readOf = (job: Job): Operation | undefined => {
     const operation = (typeof ask === 'function' ? ask(job) : ask) ?? undefined;
     if (operation === undefined || isOperation(operation)) return operation;
-    throw new TypeError('ask() must return an operation, or undefined for a write that is no job');
+    throw new TypeError('ask() must return an operation, or undefined for a write that is not a job');
   };
   const isDone = (result: Json, job: Job): boolean => {
     const answer: unknown = when(result, job);

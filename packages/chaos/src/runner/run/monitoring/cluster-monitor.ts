@@ -105,7 +105,7 @@ export class ClusterMonitor {
     const { node, term } = leader;
     if (term >= newer.term || this.#staleTerms.get(node) === term) return;
     this.#staleTerms.set(node, term);
-    const description = `${node} took a write as the leader of term ${term}, after ${newer.node} had become that of term ${newer.term}`;
+    const description = `${node} took a write as the leader of term ${term}, after ${newer.node} had become the leader of term ${newer.term}`;
     recorder.note({ kind: 'stale-leader', node, term, at, description });
   }
 
@@ -130,7 +130,7 @@ export class ClusterMonitor {
     this.#leaderSince = recorder.now();
     const facts = guessesLeader(environment)
       ? {
-          description: `${leader.node} is probably the leader, by its messages`,
+          description: `${leader.node} is probably the leader, judging by its messages`,
           isGuess: true,
           at: environment.relay?.leadsSince?.(leader.node) ?? recorder.now(),
         }

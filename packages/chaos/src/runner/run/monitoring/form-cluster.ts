@@ -46,7 +46,7 @@ function runningNode(environment: Environment, node: NodeAddress): RunningNode {
     peerPorts: peerPortsOf(endpoint, environment.routes),
     run: async (argv, options) => {
       if (environment.actions === undefined)
-        throw new ChaosError('environment_unavailable', 'this environment runs no programs on its nodes');
+        throw new ChaosError('environment_unavailable', 'this environment cannot run programs on its nodes');
       return await environment
         .actions(node.id)
         .run(wordsOf(argv), options)

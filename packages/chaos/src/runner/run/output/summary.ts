@@ -67,9 +67,9 @@ function withoutAids({ aids, command }: ExperimentRecord, results: Results): str
   const isOurs = command?.startsWith('seaworthy-chaos run') === true;
   const untested = aids.map((aid) => (aid === 'disk' ? 'power losses' : 'clock faults')).join(', ');
   return labelled('Aids', [
-    `the nodes had the runner's ${aids.join(' and ')}; to see whether the system also fails without that:`,
+    `the nodes had the runner's ${aids.join(' and ')}; to see whether the system also fails without ${aids.length === 1 ? 'it' : 'them'}:`,
     isOurs ? ownCommand(`${command} --nemesis single`) : "give the test `nemesis: ['single']`",
-    `that leaves ${untested} and the other harsh faults untested, so it also passes a system that fails under those`,
+    `such a run leaves ${untested} and the other harsh faults untested, so it cannot find bugs that need those faults`,
   ]);
 }
 
@@ -147,7 +147,7 @@ function crashes({ crashes: all = [] }: Results): string[] {
   const first = all.find(({ isAtStart }) => !isAtStart) ?? all[0];
   if (first === undefined) return [];
   const nodes = [...new Set(all.map(({ node }) => node))].join(', ');
-  const head = all.length === 1 ? describeCrash(first) : `${all.length} of ${nodes}; ${describeCrash(first)}`;
+  const head = all.length === 1 ? describeCrash(first) : `${all.length} on ${nodes}; ${describeCrash(first)}`;
   return labelled('Crashes', [head, ...quoteCrash(first).map((line) => `| ${line}`)]);
 }
 
@@ -197,11 +197,11 @@ function firstViolation(
   if (firstViolationSeconds === undefined) return [];
   // A lost write may show long after it was made.
   const when = (seconds: number): string =>
-    seconds - firstViolationSeconds < 10 ? 'there' : `at ${formatDuration(seconds * 1000)}`;
-  const stopped = stoppedAtSeconds === undefined ? '' : `, which was stopped ${when(stoppedAtSeconds)}`;
+    seconds - firstViolationSeconds < 10 ? 'soon afterwards' : `at ${formatDuration(seconds * 1000)}`;
+  const stopped = stoppedAtSeconds === undefined ? '' : `; the run was stopped ${when(stoppedAtSeconds)}`;
   return labelled('Violation', [
     `the first one concerns an event ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`,
-    ...(stopped === '' ? [] : ['the checks cover only what was read until the stop, so more may be wrong']),
+    ...(stopped === '' ? [] : ['the checks cover only what was read before the run stopped, so there may be more violations']),
   ]);
 }
 
@@ -213,7 +213,7 @@ function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results)
   if ((hasLeader === false && !isGuess) || leaderTerms.length === 0) return [];
   const names = listLeaders(leaderTerms);
   return [
-    `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}${isGuess ? ' (a guess from the messages)' : ''}`,
+    `Leaders:    ${names.length > 2 * MAX_ITEMS ? `${names.length - 1} changes` : names.join(', then ')}${isGuess ? ' (guessed from the messages between the nodes)' : ''}`,
   ];
 }
 
@@ -248,7 +248,7 @@ function exposure(experiment: ExperimentRecord, results: Results): string[] {
   ];
   if (results.exposure === undefined && untested.length === 0) return [];
   return [
-    ...(results.exposure === undefined ? [] : [`Exercised:  ${exercised.join('; ') || 'operations alone'}`]),
+    ...(results.exposure === undefined ? [] : [`Exercised:  ${exercised.join('; ') || 'only operations'}`]),
     ...labelled('Untested', untested.length === 0 ? [unreached(experiment, results)] : untested),
   ];
 }
@@ -313,14 +313,15 @@ function recoveries(results: Results): string[] {
     ({ faultId, milliseconds }) => milliseconds === null || isFelt(faultId),
   );
   if (all.length === 0) return [];
-  const describe = ({ kind, milliseconds }: (typeof all)[number]): string =>
-    `${kind} ${milliseconds === null ? 'never' : formatDuration(milliseconds)}`;
+  const timeOf = ({ milliseconds }: (typeof all)[number]): string =>
+    milliseconds === null ? 'never' : formatDuration(milliseconds);
+  const describe = (one: (typeof all)[number]): string => `after ${one.kind}: ${timeOf(one)}`;
   // A worker or a single node may be stuck while writes are taken.
   const meaning =
     results.verdict === 'valid' || all.every(({ milliseconds }) => milliseconds === null)
       ? ''
-      : ' (a time tells only when writes resumed)';
-  if (all.length <= MAX_ITEMS) return [`Recovery:   ${all.map(describe).join(', ')}${meaning}`];
+      : ' (these times show only when writes resumed)';
+  if (all.length <= MAX_ITEMS) return [`Recovery:   ${all.map(describe).join('; ')}${meaning}`];
   const sorted = all.toSorted(
     (a, b) => (a.milliseconds ?? Number.MAX_VALUE) - (b.milliseconds ?? Number.MAX_VALUE),
   );
@@ -329,6 +330,6 @@ function recoveries(results: Results): string[] {
     (typeof all)[number],
   ];
   return [
-    `Recovery:   ${describe({ ...median, kind: 'median' })}; slowest after ${describe(slowest)}${meaning}`,
+    `Recovery:   median ${timeOf(median)}; slowest ${describe(slowest)}${meaning}`,
   ];
 }

@@ -64,7 +64,7 @@ export function checkExperiment(experiment: Experiment): void {
   if (typeof name !== 'string' || !/^[\w.-]+$/.test(name))
     throw wrong('name', 'letters, digits, dots and dashes', name);
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
-    throw wrong('nodes', 'ids, each once', nodes.join(', '));
+    throw wrong('nodes', 'one or more distinct ids', nodes.join(', '));
   for (const [what, value] of Object.entries({ timeLimitSeconds, concurrency, ratePerSecond }))
     if (!(value > 0)) throw wrong(what, 'a number above 0', value);
   if (keys !== undefined && keys < 1) throw wrong('keys', 'at least 1', keys);
@@ -76,7 +76,7 @@ export function checkExperiment(experiment: Experiment): void {
   if (!Array.isArray(waive) || !waive.every((name) => RULES.some((rule) => rule === name)))
     throw wrong('waive', `a list of some of ${RULES.join(', ')}`, inspect(waive));
   if (nemesis && (typeof nemesis.run !== 'function' || !Array.isArray(nemesis.names ?? [])))
-    throw wrong('nemesis', '{ names, run }, as plannedNemesis makes it', inspect(nemesis, { depth: 0 }));
+    throw wrong('nemesis', '{ names, run }, such as plannedNemesis returns', inspect(nemesis, { depth: 0 }));
 }
 
 function checkClient(experiment: Experiment): void {

@@ -84,7 +84,7 @@ describe('shrinking a failed run', () => {
       seed: 7,
       faults: [{ id: 'f10' }, { id: 'f10#2' }],
     });
-    expect(text).toContain('to: kill, twice.\nHit rate:   fails in 10 of 10 runs of 12 s');
+    expect(text).toContain('to: kill, twice.\nHit rate:   fails in 10 of 10 runs of about 12 s each');
   });
 
   it('starts from the faults that the verdict names, however long after the lost write', async () => {

@@ -103,15 +103,15 @@ export async function shrinkFaults(
   const { runs } = trials.total;
   print(`Shrunk in ${countRuns(runs)} to: ${describePlan(plan)}.`);
   if (hit.candidate.faults.length > simplest.candidate.faults.length)
-    print(`It has also failed, but seldom, with: ${describePlan(simplest.plan)}.`);
-  if (!complete) print('Some of that may not be needed: the search was not finished.');
+    print(`A shorter plan also failed, but rarely: ${describePlan(simplest.plan)}.`);
+  if (!complete) print('The search did not finish, so some of these faults may not be needed.');
   print(`Hit rate:   ${describeRate(tally)}\nPlan:       ${file}\nReport:     ${folder.file('report')}`);
   return { plan, folder, file, runs, complete, ...(tally.runs > 0 && { measured: tally }) };
 }
 
 function describeRate({ runs, failures, milliseconds }: Tally): string {
   if (runs === 0) return 'not measured';
-  return `fails in ${failures} of ${countRuns(runs)} of ${Math.round(milliseconds / runs / 1000)} s`;
+  return `fails in ${failures} of ${countRuns(runs)} of about ${Math.round(milliseconds / runs / 1000)} s each`;
 }
 
 function countRuns(runs: number): string {

@@ -107,7 +107,7 @@ export async function checkFolder(
   // false `valid`.
   if (!existsSync(folder.file('clocks'))) {
     const hasModel = experiment.workload === experiment.model || experiment.workloadOptions === undefined;
-    const advice = `; \`seaworthy-chaos check ${folder.file('history')} --model ${experiment.model}\` checks its history alone`;
+    const advice = `; \`seaworthy-chaos check ${folder.file('history')} --model ${experiment.model}\` checks only its history`;
     throw new ChaosError(
       'bad_run_folder',
       `the run in ${folder.path} did not finish, so it has no verdict${hasModel && experiment.isOwnWorkload !== true ? advice : ''}`,
@@ -151,7 +151,7 @@ async function refuseOtherCheckers(folder: RunFolder, { checks = [] }: Results):
   if (cleared !== undefined)
     throw new ChaosError(
       'bad_arguments',
-      `the checker ${cleared.name} of this run found a violation and the built-in one does not, so the run may have had its own; pass its test file as --test, or remove its results.json`,
+      `the checker ${cleared.name} of this run found a violation, but the built-in checker of that name finds none, so the run may have had a checker of its own; pass its test file as --test, or remove its results.json`,
     );
 }
 

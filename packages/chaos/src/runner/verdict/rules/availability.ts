@@ -45,10 +45,10 @@ function findDoubtOfStalls(view: RunView, share: number): string | undefined {
   const lengthMs = ({ from, to }: Period): number => (to - from - view.stalls.longestWithin(from, to)) / 1e6;
   const [outage] = view.outages.until(view.last.time).flatMap((one) => violationsIn(view, one, lengthMs));
   if (outage !== undefined)
-    return `no write succeeded for ${formatDuration((outage.to - outage.from) / 1e6)} from ${formatDuration(outage.from / 1e6)} on, but the runner stood still again and again in that time; ${remedy}`;
+    return `no write succeeded for ${formatDuration((outage.to - outage.from) / 1e6)} (starting at ${formatDuration(outage.from / 1e6)}), but the runner itself stalled repeatedly during that time; ${remedy}`;
   const { ok, fail, info } = view.operations();
   if (view.stalledFailures === 0 || ok / (ok + fail + info) >= share) return undefined;
-  return `too few operations succeeded, but ${view.stalledFailures} of the others ran while the runner stood still; ${remedy}`;
+  return `too few operations succeeded, but ${view.stalledFailures} of the unsuccessful ones ran while the runner itself was stalled; ${remedy}`;
 }
 
 /** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */
@@ -69,8 +69,8 @@ export function remarkOnOutages(view: RunView): string[] {
   const [longest] = outages;
   if (longest === undefined || totalMs < Math.min(NOTABLE_MS, recoveryMs)) return [];
   const hasAdvice = tolerates === undefined && longest.faults.length > 0 && isOfMinority(longest);
-  const advice = hasAdvice ? ' If the system must serve then, give the test `tolerates: 1`.' : '';
-  const total = outages.length === 1 ? '' : `${formatDuration(totalMs)} in all, and at most for `;
+  const advice = hasAdvice ? ' To make such an outage a violation, give the test `tolerates: 1`.' : '';
+  const total = outages.length === 1 ? '' : `${formatDuration(totalMs)} in total. The longest outage lasted `;
   return [
     `${view.application === undefined ? 'While most nodes could reach each other, no' : 'No'} write succeeded for ${total}${describe(view, longest)}.${advice}`,
   ];
@@ -81,7 +81,7 @@ export function remarkOnRunnerStalls({ stalls }: RunView): string[] {
   const totalMs = stalls.total / 1e6;
   if (totalMs < NOTABLE_MS) return [];
   return [
-    `The runner itself stood still for ${formatDuration(totalMs)}, because its event loop was blocked or its process did not run. That time does not count against the system.`,
+    `The runner itself stalled for ${formatDuration(totalMs)}, because its event loop was blocked or its process did not run. That time does not count against the system.`,
   ];
 }
 
@@ -146,8 +146,8 @@ function longestFirst(view: RunView, periods: readonly Period[]): Period[] {
 
 function describe(view: RunView, outage: Period): string {
   const causes = outage.faults.map((id) => displayText(view.faults.get(id)?.description ?? id));
-  const cause = causes.length === 0 ? 'without a fault' : `with ${causes.join(' and ')}`;
-  return `${formatDuration(lengthOf(view, outage))} ${cause}, from ${formatDuration(outage.from / 1e6)} on`;
+  const cause = causes.length === 0 ? 'while no fault was active' : `with ${causes.join(' and ')}`;
+  return `${formatDuration(lengthOf(view, outage))} (starting at ${formatDuration(outage.from / 1e6)}) ${cause}`;
 }
 
 /** A violation if less than this share of the operations succeeded. */
@@ -157,6 +157,6 @@ function findShortfall(view: RunView, share: number): CheckerViolation[] {
   if (view.firstFailure === undefined || ok / all >= share) return [];
   const { index, f, node, error = 'no reason given' } = view.firstFailure;
   const demanded = share === 1 ? 'all' : `${Number((100 * share).toPrecision(6))} %`;
-  const sentence = `${ok} of ${all} operations succeeded, but ${demanded} must. The first that did not was a ${f}${node === undefined ? '' : ` on ${node}`}: ${error}.`;
+  const sentence = `${ok} of ${all} operations succeeded, but ${demanded} must succeed. The first unsuccessful operation was a ${f}${node === undefined ? '' : ` on ${node}`}: ${error}.`;
   return [{ sentence, operations: [index] }];
 }

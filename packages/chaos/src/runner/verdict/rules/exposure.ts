@@ -18,7 +18,7 @@ export function judgeExposure({
   if (firstWriteAt === undefined || installed.some(({ to }) => firstWriteAt < (to ?? Infinity)))
     return { verdict: 'valid', violations: [] };
   const reason =
-    'every fault was over before the first write was taken; let the workload write from the start, or raise the time limit';
+    'every fault was over before the first write succeeded; let the workload write from the start, or raise the time limit';
   return { verdict: 'unknown', violations: [], reason };
 }
 
@@ -40,10 +40,10 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
   if (installed.length > 0) {
     const failovers = countFailovers(view.leaderTerms);
     if (run.nodes.length > 1 && run.leadership === 'elected')
-      add(failovers, plural(failovers, 'failover'), 'no failover seen');
+      add(failovers, plural(failovers, 'failover'), 'no failover was seen');
     lack(
       run.nodes.filter((node) => !hit.has(node)),
-      'no fault hit',
+      'no fault was injected on',
     );
     const partitions = installed.filter(isPartition);
     if (partitions.length > 0 && partitions.every(({ measured }) => measured?.['bytesLost'] === 0))
@@ -60,20 +60,20 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     HELD_THROUGH_FAULTS
   ];
   if (held !== undefined && installed.length > 0)
-    add(held, `${plural(held, 'lock')} held through a fault`, 'no lock held through a fault');
+    add(held, `${plural(held, 'lock')} held through a fault`, 'no lock was held through a fault');
   lack(view.service.unreached(), 'no client got through to');
   const { asked, answered } = view.comparison.nodes;
   if (answered.length > 0) exposure.exercised.push(`final reads on ${plural(answered.length, 'node')}`);
   lack(
     asked.filter((node) => !answered.includes(node)),
-    'no final read on',
+    'no final read succeeded on',
   );
   const isOwn = run.options === undefined;
   const servers =
     view.application?.services.flatMap(({ nodes, hasClients }) => (hasClients ? nodes : [])) ?? run.nodes;
   if (isOwn && !view.hasFinal) exposure.notExercised.push('final reads');
   else if (isOwn && asked.length === 0 && servers.length > 1 && !run.waived.includes('convergence'))
-    exposure.notExercised.push('convergence, as no final operation is among `reads`');
+    exposure.notExercised.push("convergence, because the workload's `reads` lists none of its final operations");
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
   return exposure;
@@ -90,7 +90,7 @@ function describeMissedFaults({ faults: { all, installed } }: RunView): string[]
   const unfelt = all.filter(({ kind, status }) => status === 'indeterminate' && !felt.has(kind));
   return [
     ...(skipped.size === 0 ? [] : [`skipped ${plural(skipped.size, 'fault')}: ${list(skipped.values())}`]),
-    ...(unfelt.length === 0 ? [] : [`no effect seen: ${list(unfelt.map(({ kind }) => kind))}`]),
+    ...(unfelt.length === 0 ? [] : [`faults without a visible effect: ${list(unfelt.map(({ kind }) => kind))}`]),
   ];
 }
 

@@ -47,7 +47,7 @@ export function judgeLiveness(view: RunView, isRejected: boolean): CheckerResult
     : view
         .writers()
         .map((node) => [
-          `${node}, which took writes like every other node, took no write`,
+          `${node}, which took writes before the faults, took no write`,
           service.through(node, 'write'),
         ]);
   // A node that is slow to catch up may still answer the final reads.
@@ -55,7 +55,7 @@ export function judgeLiveness(view: RunView, isRejected: boolean): CheckerResult
   const readers = (isCompared ? view.silentReaders() : []).map(
     (node) =>
       [
-        `${node}, which served reads like every other node, served no read`,
+        `${node}, which served reads before the faults, served no read`,
         service.through(node, 'read'),
       ] as const,
   );
@@ -78,7 +78,7 @@ function findUnknownReason(view: RunView, writers: readonly Streak[]): string | 
     return 'too few writes were tried after the last fault to show a recovery; let the generator write until the run ends';
   const refusal = onlyRefusal(view);
   if (refusal?.isGuess === false)
-    return `every ${refusal.f} after the last fault was refused, which shows no recovery; let the generator give writes that can succeed, or waive liveness`;
+    return `every ${refusal.f} after the last fault was refused, so the run cannot tell whether the system recovered; let the generator produce writes that can succeed, or waive liveness`;
   const [f, streak] = [...view.service.byFunction].find(([, one]) => isRefusing(view, one)) ?? [];
   return streak && `no ${f} succeeded ${describe(view, streak)}; if that is to be expected, waive liveness`;
 }
@@ -97,7 +97,7 @@ export function unlessGuessed(view: RunView, result: CheckerResult | undefined):
     service.endedAt.refused > faults.healedAt;
   const [first] = result?.violations ?? [];
   return isGuess && first
-    ? { verdict: 'unknown', violations: [], reason: `by guessed refusals, ${first.sentence}` }
+    ? { verdict: 'unknown', violations: [], reason: `if the runner has guessed correctly which answers are refusals, ${first.sentence}` }
     : result;
 }
 
@@ -110,12 +110,12 @@ export function assumptionOfRefusals(view: RunView): Assumption[] {
     return [];
   const { f, value } = answer;
   const how =
-    typeof value === 'object' && value !== null ? ', after `results` has made it a plain value' : '';
+    typeof value === 'object' && value !== null ? ", after converting that result to a plain value in the workload's `results`" : '';
   return [
     {
       code: 'undeclared_refusals',
       message: `After the last fault, ${f} answered only ${show(value)}, which may mean that it changed nothing. The run assumed that the system had recovered.`,
-      remedy: `Name the result with which ${f} refuses in the workload's \`refusals\`${how}.`,
+      remedy: `In the workload's \`refusals\`, declare the result that ${f} returns when it is refused${how}.`,
     },
   ];
 }
@@ -149,5 +149,5 @@ function isRefusing(view: RunView, streak: Streak): boolean {
 function describe({ phases, stalls }: RunView, { takenAt, failures, error }: Streak): string {
   const waited = formatDuration(stalls.runningMs(phases.get('quiet') ?? 0, phases.get('final reads') ?? 0));
   const last = error === undefined ? '' : `, the last with "${error}"`;
-  return `after ${formatDuration(takenAt / 1e6)} of the run, not in ${waited} without faults either: ${failures} attempts did not succeed${last}`;
+  return `after the first ${formatDuration(takenAt / 1e6)} of the run, even during ${waited} without faults: ${failures} attempts did not succeed${last}`;
 }

@@ -25,12 +25,12 @@ it('advises a waiver only if it would change the verdict, and names it in any ca
 });
 
 it('says which anomalies Maelstrom may miss', () => {
-  expect(remarksOn(invalid('rw-register', { type: 'G0' }))).toMatch(/^Maelstrom may miss .* no waiver\.$/);
+  expect(remarksOn(invalid('rw-register', { type: 'G0' }))).toMatch(/^Maelstrom may miss .* cannot be waived\.$/);
   expect(remarksOn(invalid('rw-register', { type: 'G1a' }))).toBe('');
 });
 
 it.each([
-  [50, /^The run reached 5 of its 100 operations per second \(50 in 10/],
+  [50, /^The run reached only 5 of the requested 100 operations per second \(50 in 10/],
   [600, /^$/],
 ])('compares %i operations in 10 s with a rate of 100', (count, remark) => {
   const { view, at } = recordedView({});

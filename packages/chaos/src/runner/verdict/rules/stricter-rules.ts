@@ -13,7 +13,7 @@ export function remarkOnStricterRules(view: RunView, reports: readonly CheckRepo
   if (tool === undefined) return [];
   const worst = reports.some(({ verdict }) => verdict === 'invalid') ? 'invalid' : 'unknown';
   if (worst === 'unknown' && view.end?.troubleCodes?.includes('flooded') === true)
-    return [`${tool} has no limit on messages. The runner's limits protect its memory, and have no waiver.`];
+    return [`${tool} has no limit on messages. The runner's limits protect its memory, and cannot be waived.`];
   const failed = reports.filter(({ verdict }) => verdict === worst);
   const stricter = failed.filter(({ name }) => rules.some((rule) => rule === name));
   const others = failed.filter((report) => !stricter.includes(report));
@@ -32,11 +32,11 @@ export function remarkOnStricterRules(view: RunView, reports: readonly CheckRepo
 function describeRules({ run }: RunView, tool: string, names: readonly string[], decides: boolean): string {
   const subject = names.length === 1 ? `The rule ${names.join()} is` : `The rules ${names.join(' and ')} are`;
   const how = names.includes('protocol')
-    ? ', which goes on after a malformed message, and fails the run only if operations are missing'
+    ? ', which continues after a malformed message, and fails the run only if operations are missing'
     : '';
   const flag = `--waive ${[...(run?.waived ?? []), ...names].join()}`;
   const advice = decides
-    ? `To leave that out, add ${flag}.`
+    ? `To skip ${names.length === 1 ? 'this rule' : 'these rules'}, add ${flag}.`
     : `With ${flag}, the other reasons would remain.`;
   return `${subject} stricter than ${tool}${how}. ${advice}`;
 }
@@ -51,7 +51,7 @@ function remarkOnAnomalies(
     (type?.startsWith('G0') === true && run?.workload === 'txn-rw-register') ||
     (type === 'internal' && violates.some((level) => ['read-uncommitted', 'read-committed'].includes(level)));
   return violations.length > 0 && violations.every(isMissed)
-    ? [`${tool} may miss these anomalies. They violate the isolation level, so they have no waiver.`]
+    ? [`${tool} may miss these anomalies. They violate the isolation level, so they cannot be waived.`]
     : [];
 }
 
@@ -68,6 +68,6 @@ export function remarkOnRate({ end, mainPhase }: RunView): string[] {
   )
     return [];
   return [
-    `The run reached ${Number(reached.toPrecision(2))} of its ${asked} operations per second (${mainPhase.invocations} in ${formatDuration(1000 * seconds)}), and so tested less than it should. Each client waits for its reply or timeout, so look for slow or missing replies, or raise --concurrency.`,
+    `The run reached only ${Number(reached.toPrecision(2))} of the requested ${asked} operations per second (${mainPhase.invocations} in ${formatDuration(1000 * seconds)}), so it tested less than intended. Each client waits for its reply or timeout, so look for slow or missing replies, or raise --concurrency.`,
   ];
 }
