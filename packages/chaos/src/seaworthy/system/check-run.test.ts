@@ -136,7 +136,7 @@ describe('checkRun', () => {
     [
       'too few operations',
       { demands: { nemeses: [], minOperations: 50 } },
-      /only 2 operations succeeded, at least 50/,
+      /only 2 operations succeeded, but at least 50/,
     ],
     ['nodes that should log and do not', { hasRaftLogs: true }, /no node logged any/],
     ['trouble', { troubles: ['the run was interrupted'] }, /interrupted/],
@@ -191,7 +191,7 @@ describe('checkRun', () => {
   it('takes no failure for a success, and needs one success whatever the minimum', () => {
     const events = joined(good.slice(0, -1), history([10, get(5, 'invoke')], [11, get(5, 'fail')]));
     expect(run(events, { demands: { nemeses: [], minOperations: 3 } }).reasons).toEqual([
-      'only 2 operations succeeded, at least 3 are needed; if the system is that slow, lower --rate or --min-operations',
+      'only 2 operations succeeded, but at least 3 are needed; if the system is that slow, lower --rate or --min-operations',
     ]);
     expect(run([], { demands: { nemeses: [], minOperations: 0 } }).reasons).toEqual([
       'no operation succeeded',
