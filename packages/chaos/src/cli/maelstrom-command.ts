@@ -27,7 +27,7 @@ const SHARE = 'expected total, or a number from 0 to 1';
 const RATE = 'expected operations per second, from 0 to 100000';
 const WORKLOADS = Object.keys(REQUESTS);
 
-/** The flags that `run` lacks, or reads otherwise. */
+/** The flags that `run` does not have, or interprets differently. */
 const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology: true }).extend({
   bin: z.string().min(1, 'expected a program'),
   workload: z
@@ -140,8 +140,9 @@ async function namesOf({ nodes, node, nodesFile }: Flags): Promise<string[]> {
 }
 
 /**
- * The interval at which every named fault, and each sequence, comes once, and partitions as often as in Maelstrom. There, the first
- * begins at once, and another after every two intervals. Here, a fault and its gap take one and a half.
+ * The longest interval at which every named fault and each sequence fits once, and partitions occur as often as in
+ * Maelstrom. In Maelstrom, the first partition begins at once, and another follows every two intervals. In this runner,
+ * a fault and its gap take one and a half intervals.
  */
 function longestInterval(names: readonly string[], timeLimit: number, asked: number): number {
   const furtherPartitions = names.includes('partition') ? Math.ceil(timeLimit / (2 * asked) - 0.5) : 0;

@@ -22,7 +22,7 @@ export class SeriesRunner {
   #mostAtOnce = Infinity;
   #wasLoaded = false;
   #batch: RunInstance[] = [];
-  /** Of the first instances of the batch. */
+  /** The attempts that have begun, one for each of the first instances of the batch. */
   #attempts: Promise<Attempt>[] = [];
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -35,7 +35,10 @@ export class SeriesRunner {
     setMaxListeners(0, this.signal);
   }
 
-  /** Loads the test for the first run, which shows its mistakes, and ends all loads after `act`. Returns the exit code. */
+  /**
+   * Loads the test for the first run, so that its mistakes are reported early. Then calls `act`, and afterwards ends
+   * all processes that have loaded the test. Returns the exit code.
+   */
   async use(act: (facts: TestFacts) => Promise<number>): Promise<number> {
     try {
       await this.#fillBatch(1);
@@ -48,7 +51,7 @@ export class SeriesRunner {
     }
   }
 
-  /** Performs a run and its repetitions. `jobs` runs go on side by side. */
+  /** Performs a run and its repetitions. `jobs` is the number of runs that are performed in parallel. */
   async run(request: RunRequest, jobs = 1): Promise<RunOutcome> {
     const attempt = (restrictions: Restrictions): Promise<Attempt> =>
       this.#attempt(request, restrictions, jobs).catch(async (error: Error & { violatedIn?: string }) => {

@@ -36,7 +36,7 @@ export interface RunRequest {
   readonly showsProgress: boolean;
   /** Set for a run of shrinking: the settings that repeat it, less its plan. */
   readonly ofShrinking?: RunSettings;
-  /** Set if this run has only to be reported, because its process ended after it had found a violation. */
+  /** Set if the run only needs to be reported, because its process ended after it had found a violation. */
   readonly abandoned?: { readonly directory: string; readonly why: string };
 }
 

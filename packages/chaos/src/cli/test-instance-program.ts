@@ -11,13 +11,16 @@ import { ownInstance, type RunInstance } from './series.ts';
 import type { Calls, FromInstance, SentError, ToInstance } from './test-instance.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
-/** An error of what the file has begun, such as `listen` on a port that is taken, comes a moment after its last line. */
+/**
+ * An error from something that the test file has started, such as `listen` on a port that is in use, arrives a moment
+ * after the file's last line has run.
+ */
 const LATE_ERROR_MS = 100;
 
 const [interrupted, failed] = [new AbortController(), new AbortController()];
 const heard = new Set<NodeJS.Signals>();
 let own: RunInstance | undefined;
-/** Apart from the reason of `failed`, whose stack `fetch` replaces. */
+/** Kept separately from the reason of `failed`, because `fetch` replaces the stack of that error. */
 let crash: Error | undefined;
 
 const calls: Calls = {
@@ -59,7 +62,7 @@ function toSent(thrown: unknown): SentError {
   return { error, code: thrown instanceof ChaosError ? thrown.code : undefined };
 }
 
-// The run is wound up, since it may have found a violation.
+// The run is shut down in an orderly way, since it may already have found a violation.
 process.on('uncaughtException', (error) => {
   if (process.listenerCount('uncaughtException') > 1 || crash !== undefined) return;
   const message = `an uncaught error: ${messageOf(error)}`;

@@ -4,7 +4,7 @@ import type { Cancel, Clock } from '@seaworthy/core';
 
 /** After the abort, `act` has this long to settle with its own result or error. */
 export const GRACE_MS = 100;
-/** A timer of Node.js that is set to more fires at once. */
+/** A Node.js timer with a longer delay than this fires immediately. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /** Not the `systemClock` of core, because the watchdog process loads this file and must start quickly. */

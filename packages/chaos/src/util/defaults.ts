@@ -1,4 +1,7 @@
-/** The defaults that the help states. They stand apart from their modules, which the help must not load. */
+/**
+ * The defaults that the help prints. They are kept separate from the modules that use them, so that printing the help
+ * does not load those modules.
+ */
 export const DEFAULTS = {
   nodes: 3,
   rate: 100,

@@ -1,4 +1,4 @@
-/** A seeded source of chance. */
+/** A seeded random number generator. */
 export interface Random {
   /** In [0, 1). */
   fraction(): number;

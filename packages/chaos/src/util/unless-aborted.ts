@@ -1,4 +1,7 @@
-/** Settles as `work` does, or rejects with the signal's reason as soon as that is aborted. The work itself goes on. */
+/**
+ * Settles as `work` does, or rejects with the signal's reason as soon as the signal is aborted. The work itself
+ * continues.
+ */
 export function unlessAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
   return new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason as Error);

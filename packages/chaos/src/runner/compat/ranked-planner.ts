@@ -1,4 +1,5 @@
-// The planner of `planFaults`, which knows only the built-in faults. It ranks them by name, and a seed keeps its plan.
+// The planner of `planFaults`, which knows only the built-in faults. It ranks them by name, so that a seed keeps giving
+// the same plan.
 import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../util/random.ts';

@@ -1,4 +1,5 @@
-// An experiment that is spread from another may have both names of a field; neither is then dropped in silence.
+// An experiment that was copied from another with `...` may have a field under both its current and its former name.
+// Neither value is then silently dropped.
 import { definedOf } from '../../util/defined-of.ts';
 import { warn } from '../../util/unknown-names.ts';
 import type { ExtraWorkloadName } from '../workloads/workload-names.ts';

@@ -1,4 +1,5 @@
-// An application is services that depend on each other. A history states them in one note, before the first fault.
+// An application is a set of services that depend on each other. A history lists them in one note, before the first
+// fault.
 
 /** The nodes of one role. Roles whose nodes share a leader are one service. */
 export interface Service {
@@ -55,7 +56,10 @@ export function isBackend(application: Application, service: Service): boolean {
   return !needsOthers && dependentsOf(application, service).length > 0;
 }
 
-/** Whether only proxies need a service, and it holds no data. A backend or a cluster without a volume has its data in its container. */
+/**
+ * Whether a service holds no data and is needed only by proxies. A backend or a cluster is assumed to hold data even
+ * without a volume, since it can keep data inside its container.
+ */
 export function isBehindProxy(application: Application, service: Service): boolean {
   const dependents = dependentsOf(application, service);
   const holdsData =
@@ -63,7 +67,10 @@ export function isBehindProxy(application: Application, service: Service): boole
   return !holdsData && dependents.length > 0 && dependents.every(({ isProxy }) => isProxy);
 }
 
-/** Whether the replicas of a service keep data together. Those of an API or a worker share only what they need. */
+/**
+ * Whether the replicas of a service store data jointly. Replicas of an API or a worker do not: they only share their
+ * dependencies.
+ */
 export function isCluster(application: Application, service: Service): boolean {
   const { hasLeader = false, hasPeerTraffic = false } = service;
   const needsOthers = application.dependencies.some(({ from }) => from === service.name);

@@ -11,7 +11,7 @@ export const ASSUMPTION_CODES = [
 /** Something that the runner inferred because the test did not declare it. A valid verdict holds only if it is true. */
 export interface Assumption {
   readonly code: (typeof ASSUMPTION_CODES)[number];
-  /** What was seen, and what the runner took it for. */
+  /** What the runner saw, and how it interpreted that. */
   readonly message: string;
   /** The declaration that removes it. */
   readonly remedy: string;

@@ -26,7 +26,7 @@ export const EFFECTS = [
   'restarts-with-skew',
   /** The fault has several steps, each of which comes while the system recovers from the one before. */
   'interrupts-recovery',
-  /** The steps of the fault were drawn by lot, and overlap. */
+  /** The steps of the fault were chosen at random, and overlap. */
   'overlaps-at-random',
   'resets-connections',
   /** The nodes of the fault come back under their names, but at other addresses. */
@@ -40,7 +40,7 @@ export type Effect = (typeof EFFECTS)[number];
 /** What a fault may take away at once. `node` and `minority` include the node of the plan's `target`. */
 export type Reach = 'leader' | 'node' | 'minority' | 'role' | 'majority' | 'all';
 
-/** Whether the other nodes must go on without those of the fault. */
+/** Whether the other nodes must continue without the nodes of the fault. */
 export function removesNodes(effects: readonly Effect[]): boolean {
   return (['stops', 'shuts-down', 'pauses', 'isolates'] as const).some((effect) => effects.includes(effect));
 }

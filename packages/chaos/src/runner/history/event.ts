@@ -16,7 +16,7 @@ export type Value = string | number | null;
  */
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
-/** Operations on one key, whose history is judged alone. */
+/** Operations on one key. The history of each key is judged separately. */
 export type KeyFunction = 'read' | 'get' | 'write' | 'put' | 'append' | 'delete' | 'cas';
 
 /** Operations on many keys, which are judged together by their revisions. */
@@ -127,7 +127,7 @@ export interface FaultStep {
 
 /** What the runner's own faults have found out, and the verdict depends on. */
 export interface FaultFindings {
-  /** The nodes' traffic did not stop at the cut, or they sent none. */
+  /** Set if the nodes' traffic bypassed the cut, or if they sent none. */
   readonly goesPast?: boolean;
   readonly noTraffic?: boolean;
   /** The intact links fell silent too. */
@@ -135,7 +135,7 @@ export interface FaultFindings {
   /** A path round the cut was seen, or cannot be ruled out. */
   readonly bypassed?: boolean;
   readonly mayBeBypassed?: boolean;
-  /** Of a leader that was cut off: the node that replaced it, or whether it rightly or wrongly went on leading. */
+  /** For a leader that was cut off: the node that replaced it, or whether it rightly or wrongly remained the leader. */
   readonly successor?: string;
   readonly keepsRole?: boolean;
   readonly leadsAsBefore?: boolean;
@@ -143,7 +143,7 @@ export interface FaultFindings {
   readonly killedNodes?: string;
 }
 
-/** The nodes of the cluster, and what the runner keeps from working. */
+/** The nodes of the cluster, and the nodes and links that the runner has currently disabled. */
 export interface Topology {
   readonly nodes: readonly string[];
   readonly stopped: readonly string[];
@@ -179,11 +179,16 @@ export const NOTE_KINDS = [
 /** Something seen on the time axis: a leader was elected, a node came back. */
 export interface NoteRecord {
   /**
-   * `crash`: a node exited or restarted, and the runner had not caused it. `exit`: one that violates no rule. `protocol`: a node
-   * printed what is no valid message. `topology`: the runner stops, pauses or starts a node, or changes the cut links.
-   * `services`: those of an application. `stall`: one of them has not resumed after a fault. `unseen-work`: why the runner cannot see
-   * whether they do. `stale-leader`: a node took a write as the leader of an older term. `runner-stall`: the runner itself has stood
-   * still from `at` until now. `missing-data`: what the reads between the faults have lacked.
+   * - `crash`: a node exited or restarted, and the runner had not caused it.
+   * - `exit`: an exit that violates no rule.
+   * - `protocol`: a node printed something that is not a valid message.
+   * - `topology`: the runner stopped, paused or started a node, or changed the cut links.
+   * - `services`: the services of an application.
+   * - `stall`: a service has not resumed its work after a fault.
+   * - `unseen-work`: the runner cannot see whether the services resume their work.
+   * - `stale-leader`: a node took a write as the leader of an older term.
+   * - `runner-stall`: the runner itself was stalled from `at` until now.
+   * - `missing-data`: the writes that the reads between the faults have lacked.
    */
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;

@@ -1,4 +1,5 @@
-// What the record of a fault says. A test's own nemesis need not state the effects, nor did 0.2.0, and then only the name tells.
+// Interprets the record of a fault. A test's own nemesis need not state the fault's effects, and histories of 0.2.0 do
+// not. The effects are then inferred from the name of the kind.
 import type { Effect } from './effects.ts';
 import type { FaultRecord } from './event.ts';
 
@@ -28,11 +29,11 @@ export function hasEffect(fault: Named, effect: Effect): boolean {
 /** Whether the fault is meant to take the leader away. */
 export function aimsAtLeader({ kind, effects, reach, measured = {} }: FaultRecord): boolean {
   if (effects !== undefined) return reach === 'leader';
-  // A fault that is a value, and so has `undoMs`, brings its own evidence.
+  // A fault that was defined as a value has `undoMs`, and supplies its own evidence.
   return 'undoMs' in measured ? kind === 'partition-leader' : kind.includes('leader');
 }
 
-/** Whether a node of a change of members belongs to the cluster during the fault, and after it. */
+/** For a node in a membership change: whether it belongs to the cluster during the fault, and after the fault. */
 export function membershipOf(
   { kind, nodes, measured }: FaultRecord,
   node: string,

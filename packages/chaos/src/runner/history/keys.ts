@@ -1,6 +1,6 @@
 import type { KeysPlan, KeysRange } from './transaction.ts';
 
-/** A key at one revision. Of a deleted one, the version is 0 and the value empty. */
+/** A key at one revision. A deleted key has the version 0 and an empty value. */
 export interface Item {
   readonly key: string;
   readonly value: string;

@@ -60,7 +60,7 @@ export interface HistorySink {
   end(): Promise<void>;
 }
 
-/** A write for each line would take a tenth of the runner's time. */
+/** Lines are written in batches, because one write per line would take a tenth of the runner's time. */
 const BATCH = { ms: 50, characters: 65_536 };
 
 /** Appends to a file. Lines are buffered while the disk is slow, so that recording never blocks a client. */
@@ -199,8 +199,9 @@ export class Recorder {
   }
 
   /**
-   * Keeps the events of `step` from the file and the listeners until it has ended, and then records them as the function that it
-   * returns has changed them. `held` grows while `step` runs.
+   * Withholds the events of `step` from the file and the listeners until `step` has ended. `step` returns a function,
+   * which is applied to each withheld event before it is recorded. `held` grows while `step` runs.
+   *
    * @internal
    */
   async revise(step: (held: readonly HistoryEvent[]) => Promise<Revision | undefined>): Promise<void> {
@@ -270,7 +271,7 @@ function marksOf({
   };
 }
 
-/** Only warns, because the run itself can be judged all the same. */
+/** Only warns, because the live run can still be judged. */
 function checkFault(f: 'start' | 'stop', value: FaultRecord): void {
   const shape = readShape(JSON.parse(JSON.stringify({ process: 'nemesis', type: 'info', f, value })));
   if (!shape.ok)

@@ -1,4 +1,5 @@
-// The runner describes a run in the first and the last note of its history, so that the history alone gives the verdict.
+// The runner describes a run in the first and the last note of its history, so that the verdict can be derived from
+// nothing but the history.
 import type { Assumption } from './assumption.ts';
 import type { HistoryEvent, NoteRecord } from './event.ts';
 import type { Json } from './operation.ts';
@@ -68,7 +69,7 @@ export interface RunEnd {
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
   readonly troubleCodes?: readonly ReasonCode[];
-  /** What the runner inferred as the run went on. Missing if it inferred nothing, and up to 0.5.0. */
+  /** What the runner assumed during the run. Missing if it assumed nothing, and in histories up to 0.5.0. */
   readonly assumptions?: readonly Assumption[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;

@@ -2,9 +2,9 @@ import type { HistoryEvent } from './event.ts';
 import { noteOf } from './run-notes.ts';
 
 /**
- * The periods in which the runner itself stood still, because its event loop was blocked or its process was stopped. It sent no
- * operation then, and its proxies carried no message, so that time says nothing about the system. Times are nanoseconds since the
- * start of the run.
+ * The periods in which the runner itself was stalled, because its event loop was blocked or its process was stopped. It
+ * sent no operation then, and its proxies carried no message, so that time says nothing about the system. Times are
+ * nanoseconds since the start of the run.
  */
 export class RunnerStalls {
   /** In their order, and without overlaps. */
@@ -25,7 +25,7 @@ export class RunnerStalls {
     this.#total += to - from;
   }
 
-  /** For how long the runner stood still between two moments. */
+  /** For how long the runner was stalled between two moments. */
   within(from: number, to: number): number {
     return this.#lengthsWithin(from, to).reduce((all, length) => all + length, 0);
   }
@@ -35,7 +35,7 @@ export class RunnerStalls {
     return this.#lengthsWithin(from, to).reduce((most, length) => Math.max(most, length), 0);
   }
 
-  /** For how many milliseconds the runner was at work between two moments. */
+  /** For how many milliseconds the runner was running, and not stalled, between two moments. */
   runningMs(from: number, to: number): number {
     return (to - from - this.within(from, to)) / 1e6;
   }

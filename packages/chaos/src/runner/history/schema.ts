@@ -8,7 +8,7 @@ import { PHASES, RULES } from './run-notes.ts';
 const index = z.number().int().nonnegative();
 const value = z.union([z.string(), z.number(), z.null()]);
 
-/** A client's event as it may stand in a file. Histories written by other tools may lack `index`, `time` and `key`. */
+/** A client's event as it may appear in a file. Histories written by other tools may lack `index`, `time` and `key`. */
 const operationEvent = z.looseObject({
   index: index.optional(),
   time: z.number().nonnegative().optional(),

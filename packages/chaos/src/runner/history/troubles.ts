@@ -1,4 +1,5 @@
-// A run stores its problems as sentences, with their codes beside them. Those of 0.2.0 and of `checkRun` have no codes.
+// A run stores its problems as sentences, with a parallel list of their codes. Problems that 0.2.0 stored, or that are
+// passed to `checkRun`, have no codes.
 import type { Reason, ReasonCode } from './reason.ts';
 
 interface StoredTroubles {

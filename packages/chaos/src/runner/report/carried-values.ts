@@ -32,7 +32,7 @@ export function findCarried(text: string, values: readonly KeyedValue[]): string
   try {
     ({ body } = parseExact(text) as { body: unknown });
   } catch {
-    // A text that was cut is no JSON any more.
+    // A truncated text is no longer valid JSON.
     return undefined;
   }
   for (const wanted of possible) {

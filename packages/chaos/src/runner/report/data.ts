@@ -102,7 +102,7 @@ export interface StoryEvent {
   readonly index?: number;
   /** Of a fault whose injection took long. */
   readonly inForceFrom?: number;
-  /** Set if the violation consists of it. */
+  /** Set if this event is part of the violation itself, and not only of its context. */
   readonly isEvidence: boolean;
 }
 

@@ -4,7 +4,7 @@ import { hasEffect } from '../history/fault-record.ts';
 import { startOfInjection } from '../history/start-of-injection.ts';
 import type { FaultWindow } from './data.ts';
 
-/** A shorter injection is not worth a second time. */
+/** If an injection takes less than this, the report does not show separately when the fault came into force. */
 const NOTABLE_INJECTION_NS = 100e6;
 
 /** A report shows a fault from the start of its injection. */

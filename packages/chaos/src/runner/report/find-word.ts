@@ -1,7 +1,10 @@
 const WORD_CHARACTER = /\w/;
 const DIGIT = /\d/;
 
-/** Where `word` next stands in `text` by itself, or -1. So `k1` is not found in `k12`, nor `5` in `1.5`. */
+/**
+ * The next position at which `word` occurs in `text` as a whole word, or -1. So `k1` is not found in `k12`, nor `5` in
+ * `1.5`.
+ */
 export function findWord(text: string, word: string, from = 0): number {
   if (word === '') return -1;
   const continues = (edge: number, way: 1 | -1): boolean => {

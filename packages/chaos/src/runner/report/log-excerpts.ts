@@ -1,5 +1,5 @@
-// Chooses the part of each log that fits into a report, and gives its lines their times. The work is bounded as the result is: a
-// large log is read only around the moments that matter.
+// Chooses the part of each log that fits into a report, and assigns a time to each line. The work is bounded like the
+// result, because a large log is read only around the moments that matter.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 

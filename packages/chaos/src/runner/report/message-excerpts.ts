@@ -10,7 +10,10 @@ import type { MessageExcerpt } from './data.ts';
 const MOST = { excerpts: 6, operations: 4, messages: 16, carriers: 8 };
 
 interface Focus extends Omit<MessageExcerpt, 'messages'> {
-  /** The smaller, the more a message that was sent at this time tells; infinite for one that is not shown. */
+  /**
+   * Rates a message that was sent at this time. A smaller number means a more relevant message, and infinity means that
+   * it is not shown.
+   */
   readonly distance: (sent: number) => number;
   /** The values of the violation, and when its first operation began. An equal value before that is of another operation. */
   readonly sought?: { readonly values: readonly KeyedValue[]; readonly since: number };
@@ -83,7 +86,7 @@ function findFocuses(history: Iterable<HistoryEvent>, checks: readonly CheckRepo
   let isCounter = false;
   for (const event of history) {
     const { kind, node = '', description = '', run } = noteOf(event) ?? {};
-    // The amounts of a counter repeat, and so tell no add from another.
+    // The amounts that are added to a counter repeat, so an amount does not identify an add.
     isCounter ||= run?.workload.endsWith('counter') === true;
     if (kind === 'crash' || kind === 'protocol')
       focuses.push({

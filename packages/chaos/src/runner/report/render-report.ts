@@ -36,9 +36,9 @@ export interface ReportInput {
 }
 
 /**
- * One self-contained HTML page about a run: its verdict, what explains it, and everything that happened on one time
- * axis. The page reaches for nothing outside itself, and its policy forbids it to; values from the history are only
- * ever shown as text.
+ * One self-contained HTML page about a run: its verdict, the evidence for it, and all events on one time axis. The page
+ * loads no external resource, and its Content-Security-Policy forbids that. Values from the history are only ever shown
+ * as text.
  */
 export function renderReport(input: ReportInput): string {
   const { experiment, results } = input;

@@ -14,13 +14,13 @@ export interface Told {
 }
 
 /**
- * Of a violation with more operations, the `first` and the `last` ones are told. A failure belongs to a stall only if it is among the
- * first `attempts`.
+ * If a violation has too many operations, the story shows only the `first` and the `last` ones. A failure belongs to a
+ * stall only if it is among the first `attempts`.
  */
 const MOST = { first: 3, last: 9, attempts: 20, words: 6, wordLength: 200 };
 /** How the sentences of the linearizability checker refer to an operation. */
 const REFERENCE = /process \d+'s [^()]*\(index (\d+)/g;
-/** The parts of a sentence whose numbers are no keys or values. */
+/** The parts of a sentence whose numbers are neither keys nor values. */
 const OTHER_NUMBERS = /\(index [^)]*\)|\b(?:process|position) \d+|\b[\d.]+ (?:ms|s|min)\b/g;
 
 /**

@@ -10,7 +10,10 @@ import { findOperations, findReadsOfLost, type Told } from './story-operations.t
 
 type Notes = PairedHistory['notes'];
 
-/** A single moment or a loss of service may be due to any fault before it, and is told with at least this number of them. */
+/**
+ * A violation that consists of a single event, or of a loss of service, may be due to any earlier fault. Its story
+ * includes at least this many of the preceding faults.
+ */
 const NEAREST_FAULTS = 2;
 
 /** Undefined unless the run is invalid and a violation has a place in time. `isWhole`: the history is no excerpt. */
@@ -52,7 +55,10 @@ export function tellViolation(
   return undefined;
 }
 
-/** An operation stands at its answer. One without an answer may have taken effect at any time from its invocation on. */
+/**
+ * An operation is placed at the time of its answer. An operation without an answer is placed at its invocation, since
+ * it may have taken effect at any time from then on.
+ */
 function toEvent({ operation: { invoke, completion }, isEvidence, remark }: Told): StoryEvent {
   const time = completion === undefined || completion.type === 'info' ? invoke.time : completion.time;
   return { time, kind: 'operation', index: invoke.index, text: remark ?? '', isEvidence };

@@ -1,5 +1,5 @@
-// The errors of a node that only the runner's disk or clock causes. A program may log one and go on, so it counts only where it
-// has ended a process, a thread or the operations.
+// Recognizes the errors in a node's log that only the runner's disk or clock causes. A program may log such an error
+// and continue. So the error counts only if it has ended a process or a thread, or if operations kept failing with it.
 import type { Aid } from '../environment/environment.ts';
 import { readEnd, withError } from '../environment/process/exits/log-tail.ts';
 import type { Effect } from '../history/effects.ts';
@@ -30,7 +30,10 @@ export function quoteAidError(aid: Aid, texts: readonly string[]): string | unde
   return undefined;
 }
 
-/** The errors that can explain the failure of a run. Those that only stop a system explain no wrong answer of one that has taken writes. */
+/**
+ * The errors that can explain the failure of a run. If the system has taken writes and then given a wrong answer, an
+ * error that merely stops the system does not explain that answer.
+ */
 export function fatalErrorsOf(outcome: RunOutcome, hasWritten: boolean): string[] {
   const { folder, results } = outcome;
   const logs = logsOf(outcome);
@@ -65,7 +68,8 @@ function contextOf({ node, time }: Crash, { folder, results }: RunOutcome): Exit
   return {
     log: readEnd(folder.logFile(node), 0),
     quotes: isComplete && hasRestarted ? all.map(({ log }) => log) : undefined,
-    // A run without the disk has no power loss, so it would pass whichever was the cause.
+    // A run without the runner's disk has no power losses, so it would pass whether the disk or the power loss caused
+    // the crash.
     hasOtherCause: before.slice(-1).some((fault) => hasEffect(fault, 'loses-unsynced-data')),
   };
 }

@@ -2,7 +2,10 @@ import type { Aid, Caveat, Environment } from '../environment/environment.ts';
 import type { Assumption } from '../history/assumption.ts';
 import type { Reason } from '../history/reason.ts';
 
-/** That the system failed only because of these aids of the runner. Each has the name of the group of faults that need it. */
+/**
+ * The assumption that the system failed only because of these aids. Each aid has the same name as the group of faults
+ * that need it.
+ */
 export function assumptionOfAids(aids: readonly Aid[], message: string): Assumption {
   const except = aids.map((aid) => `'${aid}'`).join(', ');
   const remedy = `Leave those faults out with \`nemesis: nemesis({ except: [${except}] })\`, or give the test an explicit list of faults.`;

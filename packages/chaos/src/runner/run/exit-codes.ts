@@ -1,6 +1,6 @@
 import type { Verdict } from '../verdict/results.ts';
 
-/** As Jepsen's. */
+/** The same exit codes as Jepsen's. */
 export const EXIT = { valid: 0, invalid: 1, unknown: 2, badArguments: 254, crash: 255 } as const;
 
 /** Follows `crashed:` when the code of a test has ended its process. */

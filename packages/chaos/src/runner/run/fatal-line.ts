@@ -1,4 +1,4 @@
-// A program may log an error and go on. This file tells such a line from the one with which its process ended.
+// A program may log an error and continue. This file distinguishes such a line from the error that ended the process.
 import { stripVTControlCharacters } from 'node:util';
 
 import { unfoldRecord } from '../environment/process/exits/json-record.ts';
@@ -8,13 +8,16 @@ import { isTrace } from '../environment/process/exits/stack-frames.ts';
 export interface ExitContext {
   /** The output of all starts of the node. */
   readonly log: string;
-  /** The quotes of all its exits. Missing if some may have none, or if the runner has ended no earlier start. */
+  /**
+   * The lines that were quoted for each exit of the node. Missing if some exits may not have been recorded, or if the
+   * runner has not ended an earlier start of the node.
+   */
   readonly quotes: readonly (readonly string[])[] | undefined;
   /** Whether the fault before the exit explains it too. */
   readonly hasOtherCause: boolean;
 }
 
-/** The first level that a line names. A part of a path is none. */
+/** Matches the first log level in a line. A word within a path is not a level. */
 const LEVEL =
   /(?<![\w/.-])(?:(?<mild>[Ww]arn(?:ing)?|WARN(?:ING)?|WRN|INFO|NOTICE|DEBUG|(?<=\[|level=|": ?")(?:info|notice|debug)|"level": ?[234]0)|(?<fatal>[Ff]atal|FATAL|FTL|panic|PANIC|CRITICAL|crit|emerg)|[Ee]rror|ERROR|ERR|SEVERE)(?![\w/.-])/;
 const GOES_ON = /\b(?:instead|fall(?:s|ing)? ?back|ignor(?:ed|ing)|continuing)\b/i;
@@ -23,7 +26,7 @@ const UNCAUGHT = /^Node\.js v\d/;
 /** The lines that belong to the error before them, besides its trace. */
 const SEQUEL = /^(?:$|[\s}\]]|Caused by: |note: |exit status \d)/;
 
-/** Whether a line of a log says by itself that the program goes on. */
+/** Whether the wording of a log line shows that the program continues. */
 export function isWarning(line: string): boolean {
   const { mild, fatal } = LEVEL.exec(stripVTControlCharacters(line))?.groups ?? {};
   return mild !== undefined || (fatal === undefined && GOES_ON.test(line));

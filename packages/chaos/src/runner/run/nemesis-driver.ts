@@ -40,21 +40,26 @@ interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'policy' | 'rec
   readonly missingData: MissingDataHold | undefined;
 }
 
-/** Takes the nemesis of an experiment through a run: it has it plan, tells it how the run goes, and reports what it leaves out. */
+/**
+ * Drives the nemesis of an experiment through a run: asks it for a plan, keeps it informed about the run, and reports
+ * the faults that it leaves out.
+ */
 export class NemesisDriver {
   /** The kinds of faults that must take effect. */
   required: readonly string[];
   leftOut: FaultPlan['leftOut'] = [];
-  /** Of a default run: what the faults of a thorough run of this test would do, in this environment. */
+  /**
+   * Set in a default run: the effects that the faults of a thorough run of this test would have in this environment.
+   */
   thoroughEffects: readonly string[] | undefined;
-  /** That of the experiment, until the plan of an open-ended run needs more. */
+  /** The experiment's time limit, unless the plan of an open-ended run needs more time. */
   timeLimitSeconds: number;
   readonly #experiment: Experiment;
   readonly #parts: DriverParts;
-  /** The kinds of faults of which the user was told that they cannot be injected. */
+  /** The kinds of faults that have already been announced as impossible to inject. */
   readonly #announced = new Set<string>();
   readonly #problems: Reason[] = [];
-  /** A plan of which the run may not reach all faults before its time is over. */
+  /** The plan, if the run's time may be over before all its faults have been injected. */
   #cutShort: FaultPlan | undefined;
   #start = 0;
   #haltedAt: number | undefined;
@@ -97,7 +102,8 @@ export class NemesisDriver {
     const plan = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
     if (extendsTime) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
     progress.timeLimitSeconds = this.timeLimitSeconds;
-    // Such a run does not reach the end of its plan, so the time shows its progress.
+    // Such a run does not reach the end of its plan, so the progress line shows the elapsed time instead of the
+    // position in the plan.
     const hasFillers = plan?.faults.some(({ isFiller }) => isFiller) === true;
     if (endsAtLimit || hasFillers) this.#cutShort = plan;
     progress.plan = endsAtLimit || hasFillers ? [] : (plan?.faults ?? []);
@@ -126,7 +132,7 @@ export class NemesisDriver {
     return [...new Set(FAULTS.flatMap(({ fault }) => (kinds.has(fault.name) && fault.effects) || []))];
   }
 
-  /** Resolves when the faults and the time of the run are over, with what makes the run inconclusive. */
+  /** Resolves when the faults and the run's time are over. Returns the problems that make the run inconclusive. */
   async run(
     hooks: Required<Pick<NemesisContext, 'leader' | 'beforeFault'>>,
     work: LiveRun['work'],
@@ -172,13 +178,16 @@ export class NemesisDriver {
       await untilView(() => !this.#lacksOperations(), Infinity, end);
     }
     clearTimeout(timer);
-    // A run that was stopped owes no further faults.
+    // A run that was stopped early is not blamed for the faults that it did not reach.
     return this.#problems.filter(
       ({ code }) => code !== 'fault_without_effect' || !(end.aborted || isCutShort),
     );
   }
 
-  /** A stored plan is played whole, so it must end where the run did, and lack the fillers that came too late. */
+  /**
+   * A stored plan is replayed in full. It must therefore end where the run ended, and must not contain the fillers that
+   * were never injected.
+   */
   async #storeReached(): Promise<void> {
     const { view, folder, policy } = this.#parts;
     const plan = this.#cutShort;
@@ -195,7 +204,10 @@ export class NemesisDriver {
     return ((this.#haltedAt ?? this.#parts.recorder.now()) - this.#start) / 1e6;
   }
 
-  /** A worker may be much slower than the clients, so this wait takes time from the faults only of an application with a time limit. */
+  /**
+   * A worker may be much slower than the clients, so the clock of the faults stops during this wait. The exception is
+   * an application with a time limit, which must end on time.
+   */
   async #awaitWork<Result>(wait: () => Promise<Result>): Promise<Result> {
     const { recorder, policy, view } = this.#parts;
     if (policy.extendsTime || view.application === undefined) this.#haltedAt = recorder.now();
@@ -257,7 +269,10 @@ export class NemesisDriver {
     return run;
   }
 
-  /** A run does not go on for operations that it would not reach at its rate so far, or while nothing succeeds. */
+  /**
+   * Whether the run should continue until enough operations have succeeded. It does not if its rate so far is too low
+   * to reach that number, or if no write is succeeding.
+   */
   #lacksOperations(): boolean {
     const { view, recorder, recoveryMs, minOperations, policy } = this.#parts;
     // A run with a time limit makes up for the outages that it has caused.

@@ -1,5 +1,6 @@
-// A default run asks more of a system than its test did, and guesses how it starts. On direct evidence that this has made the run
-// fail, the test is repeated on a new cluster with a restriction, and the repetition gives the verdict.
+// A default run demands more of a system than its test asked for, and guesses how the system starts. If there is direct
+// evidence that this made the run fail, the test is repeated on a new cluster with a restriction, and the repetition
+// gives the verdict.
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { Aid } from '../environment/environment.ts';
 import { describeAssumption, type Assumption } from '../history/assumption.ts';
@@ -10,9 +11,9 @@ import { assumptionOfAids } from './environment-reasons.ts';
 import type { RunOptions, RunOutcome } from './run-experiment.ts';
 import { RunFolder } from './storing/run-folder.ts';
 
-/** What a run does otherwise than its experiment says. */
+/** The ways in which a repeated run deviates from its experiment. */
 export interface Restrictions {
-  /** Set if the system does not recover from an outage by itself: what happened in an earlier run. */
+  /** Set if the system did not recover from an outage in an earlier run. Describes what happened in that run. */
   readonly afterOutage?: string;
   /** Set if a write may be so late that its absence must not end the faults. */
   readonly hasLateWrites?: boolean;
@@ -26,7 +27,7 @@ export interface Restrictions {
   readonly mustServe?: boolean;
   /** Set if this instance of the test has seen the writes of an earlier run. */
   readonly isReused?: boolean;
-  /** A violation of an earlier run that nothing explains, so that this one cannot be valid. */
+  /** A violation of an earlier run that nothing explains. It keeps this run from being valid. */
   readonly unexplained?: Reason;
 }
 
@@ -38,7 +39,9 @@ export interface AttemptFacts {
   lateSetUps: readonly string[];
   hasServed: boolean;
   hasWritten: boolean;
-  /** Set if a missing write has ended the faults: the reason that the run has unless its final reads prove a loss. */
+  /**
+   * Set if a missing write has ended the faults. It becomes a reason for UNKNOWN unless the final reads prove a loss.
+   */
   suspicion?: string | undefined;
 }
 
@@ -58,7 +61,7 @@ const OF_EARLY_END: readonly ReasonCode[] = [
   'assumption',
 ];
 
-/** Each repetition adds a restriction, so there are few. */
+/** Runs a test, and repeats it where necessary. Each repetition adds a restriction, so there can be only a few. */
 export async function runAndRepeat(
   attempt: (restrictions: Restrictions) => Promise<Attempt>,
   { output, signal }: Pick<RunOptions, 'output' | 'signal'>,
@@ -107,7 +110,7 @@ function showsMore(again: Attempt, last: Attempt): boolean {
   );
 }
 
-/** What has kept a run from a verdict of its own, so that it cannot replace an earlier one. */
+/** The error that kept a run from reaching a verdict of its own. Such a run cannot replace an earlier one. */
 function failureOf(attempt: Attempt): string | undefined {
   if (attempt.outcome === undefined) return messageOf(attempt.error);
   if (isInvalid(attempt)) return undefined;
@@ -136,7 +139,7 @@ function assuming(before: Restrictions, assumption: Assumption): Restrictions {
   return { ...before, assumptions: [...before.assumptions, assumption] };
 }
 
-/** The runs that may replace the last one, to be tried in this order. Empty if it stands. */
+/** The runs that may replace the last one, to be tried in this order. Empty if the last run's result is final. */
 function repetitionsOf(last: Attempt, before: Restrictions): Restrictions[] {
   const { outcome, directory } = last;
   if (outcome?.results.verdict === 'valid') return [];
@@ -209,7 +212,10 @@ function assumptionOfLateWrite({ outcome, suspicion, directory }: Attempt): Assu
   };
 }
 
-/** The faults before such an outage have no verdict without final reads, which only a new cluster can answer. */
+/**
+ * The faults before such an outage cannot be judged without final reads. The cluster no longer answers those reads, so
+ * the run is repeated on a new cluster.
+ */
 function assumptionOfOutage({ results, folder }: RunOutcome): Assumption | undefined {
   const { causes, crashes = [], faults } = results;
   const outage = causes?.find(({ code }) => code === 'needs_operator');

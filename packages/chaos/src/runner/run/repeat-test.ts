@@ -12,7 +12,7 @@ import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
 export interface RepeatOptions {
   /** How many runs, at most. Default 1. */
   readonly count?: number | undefined;
-  /** How many runs go on side by side. Default 1. */
+  /** How many runs are performed in parallel. Default 1. */
   readonly jobs?: number | undefined;
   /** The seed of the first run; each further run has the next one. */
   readonly seed: number;

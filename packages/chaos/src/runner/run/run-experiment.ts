@@ -150,7 +150,7 @@ async function runOnce(
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const policy = policyOfRun(experiment, afterOutage !== undefined);
   const workload = resolveWorkload(experiment);
-  // A short deadline is meant for the environment; a built-in checker must not miss it on a busy machine.
+  // A short `callTimeoutMs` is meant for the environment. A built-in checker must not time out on a busy machine.
   const limits = {
     timeLimitMs: options.checkTimeLimitMs,
     callTimeoutMs: Math.max(callTimeoutMs, CALL_TIMEOUT_MS),
@@ -218,7 +218,7 @@ async function runOnce(
   if (isReused && builtInOptions(groups[0].workload) === undefined) run.runErrors.push(REUSED_TEST);
   onWaiting = (what) => run.awaits(what);
   const stopStamping = stampLogs(made, run.recorder, folder);
-  // None of these hides a violation. Without one, the run ends with the last.
+  // None of these errors hides a violation. If no violation is found, the run throws the last of them.
   const errors: unknown[] = [];
   const note = (error: unknown): void => void errors.push(error);
   let record: ExperimentRecord | undefined;
@@ -260,7 +260,7 @@ async function runOnce(
     ...run.remarks,
     ...(environment.caveats ?? []).flatMap(({ text, without }) => (without ? [] : text)),
   ];
-  // A Node.js program has the module for its clock under any faults.
+  // A Node.js program always gets the module that controls its clock, so a run with other faults would have it too.
   const aids = facts.aids.filter((aid) => aid !== 'clock' || made.system.runtime !== 'node');
   const final: ExperimentRecord = {
     ...record,
@@ -309,7 +309,9 @@ function aidsOf({ disks, hasReplacedClocks }: Environment): Aid[] {
 
 /** A run is inconclusive with fewer successful operations than this share of those planned. */
 const MIN_SHARE = 1 / 4;
-/** A thorough run spends much of its time in outages, so no more of it counts towards that number. */
+/**
+ * A thorough run spends much of its time in outages, so at most this much of it counts towards the planned operations.
+ */
 const THOROUGH_SECONDS = 120;
 
 function minOperationsOf(

@@ -82,7 +82,7 @@ export const OPERATION_TIMEOUT_MS = 2000;
 const KEPT_CHARACTERS = 32 * 1_048_576;
 const CHECK_INTERVAL_MS = 250;
 const QUIET_MS = 3000;
-/** After a late recovery the clients go on for this long, so that they see what the faults have left. */
+/** After a late recovery, the clients continue for this long, so that they can observe any damage from the faults. */
 const AFTER_RECOVERY_MS = 1000;
 
 /**
@@ -118,7 +118,7 @@ export class Run {
   readonly #rechecks: Rechecks | undefined;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
-  /** Aborted by the caller, or by one of those. */
+  /** Aborted by the caller, or by one of `#failures`. */
   readonly #interrupted: AbortSignal;
   /** Aborted by an interruption, or when the rest of the run could not change its verdict. */
   readonly #decided = new AbortController();
@@ -189,7 +189,7 @@ export class Run {
       missingData: parts.stopsAtMissingWrite ? hold : undefined,
     });
     this.recorder.subscribe((event) => {
-      // The runner has waited for longer than the rest of the run would.
+      // The runner has already waited longer for the stalled work than the rest of the run would, so it stops here.
       if (noteOf(event)?.kind === 'stall') this.#stop();
     });
     this.#failures = [parts.failure ?? [], this.#clients.misuse, this.#liveCheck.failure].flat();
@@ -201,7 +201,10 @@ export class Run {
       stop.addEventListener('abort', () => next.abort(stop.reason));
   }
 
-  /** How many operations must succeed. The rate does not tell that if the generator has ended or waited. */
+  /**
+   * How many operations must succeed. If the generator has ended or waited, that number cannot be derived from the
+   * rate.
+   */
   get minOperations(): number {
     return this.#clients.isLimitedByGenerator
       ? (this.#experiment.minOperations ?? 1)
@@ -271,7 +274,7 @@ export class Run {
       () => this.recorder.end(),
     ]);
     this.#progress.stop();
-    // A client program that never answered, or answered too often, may show that only as it is closed.
+    // That a client program never answered, or answered too often, may become apparent only when it is closed.
     if (failures.length === 0) this.#clients.misuse.throwIfAborted();
     if (failures.length === 1 && failures[0] instanceof ChaosError) throw failures[0];
     if (failures.length > 0) throw new AggregateError(failures, messageOf(failures[0]));

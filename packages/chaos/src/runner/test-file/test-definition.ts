@@ -66,7 +66,10 @@ export interface TestDefinition<Port extends string = string> {
   readonly port?: number;
   /** With `compose`: the services that may reach outside the run. Default: none. */
   readonly allowOutside?: readonly string[];
-  /** With `compose`: the services that prepare the system and then exit. All others go on running. Default: a guess. */
+  /**
+   * With `compose`: the services that prepare the system and then exit. All others keep running. Default: the runner
+   * guesses.
+   */
   readonly setUpServices?: readonly string[];
   /** The nodes run on these machines. */
   readonly ssh?: SshOptions;
@@ -78,7 +81,7 @@ export interface TestDefinition<Port extends string = string> {
   readonly thorough?: boolean;
   /** About how long a fault, and the gap after it, lasts. Default 3 s. */
   readonly interval?: Duration;
-  /** The most faults at once. Default 1. */
+  /** The maximum number of simultaneous faults. Default 1. */
   readonly overlap?: number;
   /** Operations per second, in total. Default 100. */
   readonly rate?: number;
@@ -190,7 +193,7 @@ const PLACEMENT = {
 export type PlacementField = keyof typeof PLACEMENT;
 export type Placement = Pick<ParsedTest, PlacementField>;
 
-/** Validates these fields alone, and `more`. Throws `bad_arguments`. */
+/** Validates only these fields, and `more`. Throws `bad_arguments`. */
 export function parsePlacement(what: string, given: unknown, more: z.ZodRawShape): Placement {
   const placement = parseDefinition(what, schema.pick(PLACEMENT).extend(more), given) as Placement;
   const conflict = findMisplacement(placement);

@@ -26,7 +26,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   const { keys, minOperations, operationTimeoutMs, maelstrom } = test;
   const workload = workloadOf(test);
   const given = nemesisOf(test, plan);
-  // A plan says by itself whether it is thorough.
+  // A stored plan already records whether it is thorough.
   const faults = test.thorough === true && plan === undefined ? thoroughNemesis(given) : given;
   const roles = readRoles(
     maelstrom === undefined ? test : { ...test, nodes: maelstromNodes(test.nodes ?? DEFAULTS.nodes) },
@@ -85,8 +85,9 @@ function countReplicas({ withFaults, byNode }: Roles): number {
 }
 
 /**
- * The entries that a leader is left with, and the requests that a sequence interrupts, are as many as the clients. So `kv` and
- * `register` get more under the default faults, unless each would be a program, and only as many as their check is quick for.
+ * More clients mean more uncommitted entries on a deposed leader, and more requests that a sequence interrupts. So `kv`
+ * and `register` get more clients under the default faults, up to the number for which their check stays quick. This
+ * does not apply if each client would be a separate program.
  */
 function defaultConcurrency(
   roles: Roles,

@@ -1,6 +1,6 @@
-// Every check of a run has one form, the `CheckReport`, from which the verdict and all reports are made. Three fields of
-// `results.json` are older than that form and keep their own: `linearizability`, `keys` and `invariants`. This file
-// converts between the two.
+// Every check of a run produces a `CheckReport`, from which the verdict and all reports are made. Three fields of
+// `results.json` are older than that type and keep their own format: `linearizability`, `keys` and `invariants`. This
+// file converts between the two formats.
 import { keysChecks } from './keys-results.ts';
 import type { CheckReport, ExperimentRecord, Results } from './results.ts';
 
@@ -22,7 +22,7 @@ export function hasWrongAnswer({ checks = [], rules = [], keys, invariants }: Re
   return ofData.some((report) => report?.verdict === 'invalid');
 }
 
-/** The check of the invariants. Of a system that need not log anything, only a violation counts. */
+/** The report on the invariants. If the system is not expected to log Raft events, only a violation is reported. */
 export function invariantChecks(
   { invariants }: Pick<Results, 'invariants'>,
   hasRaftLogs: boolean,
@@ -49,7 +49,7 @@ export const INVARIANTS = 'invariants';
 export function workloadChecks({ checks, linearizability, keys }: Results): readonly CheckReport[] {
   const { anomalies, operations, ...rest } = linearizability;
   const all = checks ?? [{ name: 'linearizable', ...rest, violations: anomalies, counts: { operations } }];
-  // A run of ordered keys alone has no single-key operations.
+  // A run that uses only ordered keys has no single-key operations.
   return keys !== undefined && operations === 0 ? all.filter(({ model }) => model === undefined) : all;
 }
 

@@ -55,7 +55,7 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
     check.throwIfFailed();
     return results;
   } catch (error) {
-    // The checkers are built in, so the mistake is in the history, and their own error tells it best.
+    // The checkers are built in, so the mistake is in the history, and the checker's original error describes it best.
     throw error instanceof ChaosError && error.code === 'bad_test' ? (error.cause ?? error) : error;
   }
 }

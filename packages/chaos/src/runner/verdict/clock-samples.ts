@@ -1,9 +1,12 @@
 import type { ClockSample } from './results.ts';
 
-/** The samples of all nodes together that a run keeps. */
+/** The maximum number of samples that a run keeps, for all nodes together. */
 const MAX_SAMPLES = 10_000;
 
-/** Appends a sample. A full list is halved: samples go that differ least from their neighbours, so jumps stay. */
+/**
+ * Appends a sample. When the list is full, half of it is dropped: the samples that differ least from their neighbours,
+ * so that jumps of a clock remain visible.
+ */
 export function addClockSample(samples: ClockSample[], sample: ClockSample, most = MAX_SAMPLES): void {
   if (samples.push(sample) <= most) return;
   const nodes = new Set(samples.map(({ node }) => node));

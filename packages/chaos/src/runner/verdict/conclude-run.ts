@@ -59,14 +59,14 @@ export interface RunFacts {
 export interface RunFindings extends RunFacts {
   readonly view: RunView;
   readonly checks: readonly CheckReport[];
-  /** The reports of the workload's part in the rules. */
+  /** The reports of the rules that the workload checks itself, such as `durability`. */
   readonly rules?: readonly CheckReport[];
   /** It may be iterated several times. */
   readonly history: Iterable<HistoryEvent>;
   readonly runCheckers: readonly RunChecker[];
   /** Remarks on how the run was set up. */
   readonly caveats?: readonly string[];
-  /** Set if the run ended at a violation, so that it owes no further faults or operations. */
+  /** Set if the run was stopped at a violation. Too few faults or operations are then no reason for UNKNOWN. */
   readonly wasStopped?: boolean;
 }
 
@@ -101,7 +101,7 @@ export function concludeRun(findings: RunFindings): Results {
   for (const [at, violation] of ruled.findLast(({ name }) => name === 'crashes')?.violations.entries() ?? [])
     if (later[at] !== undefined) located.set(violation, locateMoment(later[at].time, view.faults.all));
   const [stall] = stalls[0]?.violations ?? [];
-  // Its sentence names the fault.
+  // The sentence of a stall already names its fault, so no faults are appended.
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
   const assumptions = [...(view.end?.assumptions ?? []), ...assumptionOfRefusals(view)];
@@ -177,7 +177,7 @@ function findUnknownReasons(
   if (hasReason(runErrors, 'interrupted') && view.phases.has('set-up') && !view.phases.has('main'))
     return unknownReasons;
   if (hasReason(runErrors, 'flooded')) return unknownReasons;
-  // The faults that a run did not reach say nothing beyond why it did not.
+  // If the faults ended early, a reason for each fault that was not reached would only repeat that fact.
   const reached = (kind: string): boolean => view.faults.all.some((fault) => fault.kind === kind);
   const isCutShort = view.application !== undefined && hasReason(runErrors, 'not_recovered');
   const nemeses = requirements.nemeses.filter((kind) => !isCutShort || reached(kind));
@@ -191,7 +191,10 @@ function findUnknownReasons(
   return unknownReasons;
 }
 
-/** A strict test accepts no assumption. Their sentences stand beside the reasons wherever those are shown. */
+/**
+ * A strict test accepts no assumption. The reason gives only their codes, because every output that shows the reasons
+ * also prints the assumptions in full.
+ */
 function objectTo(assumptions: readonly Assumption[]): Reason[] {
   const codes = [...new Set(assumptions.map(({ code }) => code))].join(', ');
   const count = assumptions.length === 1 ? 'an assumption' : `${assumptions.length} assumptions`;
@@ -202,7 +205,7 @@ function objectTo(assumptions: readonly Assumption[]): Reason[] {
 
 function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean): boolean {
   if (run !== undefined || end !== undefined) return run === undefined || end?.events !== events.main - 1;
-  // Older releases wrote no last note, but began this phase in every run that did not end early.
+  // Older releases wrote no closing note, but they entered the phase `last look` in every run that did not end early.
   return phases.has('set-up') && !phases.has('last look') && !endedEarly;
 }
 
@@ -212,7 +215,7 @@ function isInvalid({ verdict }: CheckReport): boolean {
   return verdict === 'invalid';
 }
 
-/** Invalid beats unknown beats valid. `own`: those of the reports that the workload's checkers gave. */
+/** Invalid outranks unknown, which outranks valid. `own` are the reports that came from the workload's checkers. */
 function conclude(
   reports: readonly CheckReport[],
   own: readonly CheckReport[],
@@ -226,11 +229,12 @@ function conclude(
       code: 'violation',
       message: one.sentence + describeLocation(located.get(one)),
     }));
-  // These look like a violation, and cast doubt on nothing else. Only a doubtful start can mislead a rule.
+  // These problems can produce a false violation, but they do not put a valid result in doubt. All three can mislead a
+  // checker of the workload. Only a doubtful start can also mislead a rule.
   const doubts = unknownReasons.filter(({ code }) =>
     ['doubtful_start', 'unsettled', 'reused_test'].includes(code),
   );
-  // Waiting makes no history linearizable.
+  // `unsettled` does not excuse a violation of linearizability, because a longer wait would not have removed it.
   const excuses = doubts.filter(
     ({ code }) =>
       code === 'doubtful_start' ||
@@ -250,7 +254,7 @@ function conclude(
   return { verdict: causes.length > 0 ? 'unknown' : 'valid', causes };
 }
 
-/** The report with its check named in each sentence, since the reasons of a run stand in one list. */
+/** Prefixes each sentence of the report with the name of its check, since all reasons of a run share one list. */
 function withName({ name, model, verdict, violations, reason }: CheckReport): CheckReport {
   const label = model === undefined ? name : 'not linearizable';
   const sentences = violations.map((one) => `${label}: ${describeViolation(one)}`);

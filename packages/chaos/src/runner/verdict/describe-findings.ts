@@ -6,7 +6,7 @@ export interface Finding {
   readonly details: readonly string[];
 }
 
-/** The sentence of a violation, after its names if it is an anomaly of transactions. */
+/** The sentence of a violation. For an anomaly of transactions, the name and type of the anomaly come first. */
 export function describeViolation({ sentence, type, name, violates }: CheckerViolation): string {
   if (violates === undefined || name === undefined) return sentence;
   const isRepeated = type === undefined || type === name.replaceAll(' ', '-');
@@ -38,7 +38,7 @@ export function describeIsolation({
     (level) => `${level} (${levels?.[level] === 'proved' ? 'proved' : 'no violation found'})`,
   );
   const facts = [
-    // An inconclusive run shows no level, and its mistake is the reason of its verdict.
+    // An inconclusive check proves no level, and the test's mistake is already listed as the reason for its verdict.
     ...(verdict === 'unknown' ? [] : mistakes.map(({ sentence }) => ['Mistake', sentence])),
     ...(verdict === 'unknown' || held.length === 0 ? [] : [['Holds', held.join(', ')]]),
     ...(violated.length === 0 ? [] : [['Violated', `${violated.join(', ')}, and all stronger levels`]]),

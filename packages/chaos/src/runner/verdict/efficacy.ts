@@ -16,12 +16,12 @@ export interface RunRequirements {
   readonly minOperations: number;
 }
 
-/** By each required name. */
+/** For each required name, the faults that were attempts to inject it. */
 type Attempts = ReadonlyMap<string, readonly FaultWindow[]>;
 
 /**
- * Why a run without anomalies is still inconclusive: a cluster that felt no fault, or was hardly used, may
- * have any bug. Empty if the run is conclusive.
+ * The reasons why a run without anomalies is still inconclusive. A cluster that no fault affected, or that was hardly
+ * used, may have any bug. Empty if the run is conclusive.
  */
 export function findInconclusiveReasons(
   view: RunView,
@@ -40,7 +40,7 @@ export function findInconclusiveReasons(
 
 function findLackingOperations(view: RunView, minOperations: number): string[] {
   const reasons: string[] = [];
-  // The command `check` reads only one of the files with the run's operations.
+  // The closing note has the full count, whereas the command `check` reads only one of the two files of operations.
   const succeeded = view.end?.succeeded ?? view.succeeded;
   if (succeeded === 0) reasons.push('no operation succeeded');
   else if (succeeded < minOperations)
@@ -78,7 +78,7 @@ function findVainPartitions(
   elections: number,
 ): string[] {
   const reasons: string[] = [];
-  // The nemesis leaves out the partitions that nobody named, if the nodes never talk to each other.
+  // If the nodes never talk to each other, the nemesis drops the partitions that the test did not ask for by name.
   const isLeftOut = (fault: FaultRecord): boolean =>
     fault.effects !== undefined && !required.has(fault.kind) && showsNoTraffic(fault);
   const partitions = all.filter(
@@ -91,7 +91,7 @@ function findVainPartitions(
         : 'the nodes communicated around the blocked links, so there was no partition',
     );
   else {
-    // The partitions before it were recorded as installed, but the same path may have led round them.
+    // Earlier partitions were recorded as installed, but the nodes may have bypassed those by the same path.
     const bypassed = partitions.find((fault) => fault.findings?.bypassed === true);
     if (bypassed !== undefined)
       reasons.push(`no partition counts, since ${bypassed.reason ?? 'one was bypassed'}`);
@@ -111,7 +111,7 @@ function findVainPartitions(
 function needsElection(fault: FaultWindow, windows: readonly FaultWindow[]): boolean {
   const { status, from, to } = fault;
   const { keepsRole, successor } = fault.findings ?? {};
-  // A system without failover keeps its primary, however well that is cut off.
+  // A system without failover keeps its primary, even if the primary is completely cut off.
   if (!aimsAtLeader(fault) || status !== 'installed' || keepsRole === true || successor !== undefined)
     return false;
   // Another fault may have left the other nodes without a majority.

@@ -40,7 +40,10 @@ const checkerResult = z
 const CALL = new Script('act()');
 const SANDBOX = createContext({ act: undefined });
 
-/** One check by a test's checker. A method fails with `bad_test` if the checker throws, hangs or answers nonsense, or has done so before. */
+/**
+ * Wraps one check by a test's checker. A method fails with `bad_test` if the checker throws, hangs or returns a
+ * malformed result, and also if the checker has done so in an earlier call.
+ */
 export class GuardedCheck {
   readonly #checker: Checker<ReportedResult>;
   readonly #check: Check<ReportedResult>;
@@ -104,12 +107,15 @@ export class GuardedCheck {
     return await (this.#result ??= this.#ask());
   }
 
-  /** Whether the checker says that the events prove a violation, whatever follows. It is asked even if it has failed or finished. */
+  /**
+   * Whether the checker says that the events so far prove a violation, whatever follows. The checker is asked even if
+   * it has already failed or finished.
+   */
   hasProof(): boolean {
     try {
       this.#wasViolated ||= this.#call('isViolated()', () => this.#check.isViolated?.()) === true;
     } catch {
-      // It has no proof.
+      // A checker that throws here has proved nothing.
     }
     return this.#wasViolated && !this.#hasRetracted;
   }
@@ -123,7 +129,7 @@ export class GuardedCheck {
     }));
   }
 
-  /** A report in place of the checker's. */
+  /** A report with the verdict `unknown`, for a checker that cannot give its own. */
   undecided(reason: string): CheckReport {
     const { name, model } = this.#checker;
     return { name, ...(model === undefined ? {} : { model }), verdict: 'unknown', violations: [], reason };

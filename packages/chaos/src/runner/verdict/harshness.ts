@@ -2,7 +2,9 @@ import { reachesMajority, type Effect } from '../history/effects.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { hasEffect } from '../history/fault-record.ts';
 
-/** From the effect that most often costs data to the mildest one. A fault with none of them is taken to be like the last but one. */
+/**
+ * The effects, from the one that most often loses data to the mildest. A fault with none of them ranks second to last.
+ */
 const HARSHEST_FIRST: readonly Effect[] = [
   'loses-unsynced-data',
   'impairs-disk',

@@ -10,9 +10,12 @@ import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
 import type { CheckReport } from './results.ts';
 import { isRuleViolated } from './rules/judge-rules.ts';
 
-/** Checkers get events in batches, because the deadline of each call costs a thread. */
+/** Checkers get events in batches, because Node.js starts a watchdog thread for the timeout of each call. */
 const BATCH = 1000;
-/** Fewer transactions beside the main workload may well show nothing; their check is then left out of the results. */
+/**
+ * If fewer transactions than this ran beside the main workload, an undecided check of them is to be expected, and is
+ * left out of the results.
+ */
 const ENOUGH_BESIDE = 500;
 
 /**
@@ -29,10 +32,12 @@ export class HistoryCheck {
   readonly #ruleChecks: readonly (readonly [name: string, GuardedCheck])[];
   #batch: HistoryEvent[] = [];
   #besideTransactions = 0;
-  /** Set if the test's own checkers may count on final operations, or on the time that the last jobs need. */
+  /**
+   * Set if the test's own checkers may depend on the final operations, or on the last jobs having had time to finish.
+   */
   #needsWholeRun = false;
 
-  /** `beside` get the transactions that run beside the workload, and `checkers` and `rules` do not. */
+  /** Only the checkers in `beside` receive the transactions that run beside the main workload. */
   constructor(
     checkers: readonly Checker<ReportedResult>[],
     limits: CheckLimits = {},
@@ -44,7 +49,7 @@ export class HistoryCheck {
     this.#ruleChecks = rules.map((checker) => [checker.name, new GuardedCheck(checker, limits)]);
   }
 
-  /** The check of a run. `besides`: the names of the workloads that ran beside its own. */
+  /** Creates the check of a run. `besides` names the workloads that ran beside the main one. */
   static of(workload: Workload, limits: CheckLimits, besides?: readonly string[]): HistoryCheck {
     const check = new HistoryCheck(checkersOf(workload), limits, besideCheckers(besides), workload.rules);
     const isComplete = workload.final === undefined && workload.done === 'acknowledged';
@@ -70,13 +75,16 @@ export class HistoryCheck {
     if (beside.length > 0) for (const check of this.#besideChecks) this.#attempt(() => check.observe(beside));
   }
 
-  /** The checks of the workload that are not of linearizability. They have seen all events so far. */
+  /** The workload's checks other than those of linearizability. They have seen all events so far. */
   withoutModel(): readonly GuardedCheck[] {
     this.flush();
     return this.#checks.filter(({ hasModel }) => !hasModel);
   }
 
-  /** Replaces the checks of {@link withoutModel} by those of the final operations that the history keeps. */
+  /**
+   * Replaces the checks of {@link withoutModel} after the final operations were repeated. The new checks have seen the
+   * round that the history keeps as final.
+   */
   replace(checks: readonly GuardedCheck[]): void {
     const former = this.withoutModel();
     this.#checks = this.#checks.map((check) => checks[former.indexOf(check)] ?? check);
@@ -108,7 +116,8 @@ export class HistoryCheck {
     const { run, end, phases } = this.view;
     const hasFailed =
       end === undefined ? run !== undefined : end.troubleCodes?.includes('run_failed') === true;
-    // Such a checker would take for lost what was not read, or was still under way.
+    // In a run that failed before its end, such a checker would report data as lost that was merely unread or still on
+    // its way.
     const needsProof = this.#needsWholeRun && hasFailed && !phases.has('last look');
     const reports: CheckReport[] = [];
     for (const check of this.#checks) {
@@ -131,7 +140,7 @@ export class HistoryCheck {
     return reports;
   }
 
-  /** The reports of the workload's part in the rules. */
+  /** The reports of the rules that the workload checks itself, such as `durability`. */
   finishRules(): CheckReport[] {
     this.flush();
     return this.#rules().map((check) => this.#finishNow(check));

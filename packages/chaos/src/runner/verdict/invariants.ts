@@ -1,5 +1,5 @@
-// The invariants that clients cannot see. The runner compares the final states of the nodes itself. It knows no log
-// format, so it leaves the nodes' logs to a function that comes with the system, and takes over what that finds.
+// Checks the invariants that clients cannot see. The runner compares the final states of the nodes itself. It knows no
+// log format, so the system supplies a function that checks the nodes' logs, and the runner adopts its findings.
 import type { FinalState, InvariantViolation, LeaderTerm, Results } from './results.ts';
 
 /** What the logs of all nodes show. */
@@ -20,7 +20,7 @@ export type CheckLogs = (
 // Declared here because the environments, which are a lower layer, have no use for it.
 declare module '../environment/system.ts' {
   interface SystemUnderTest {
-    /** Of `seaworthyServer`: checks the logs of its nodes after a run. */
+    /** Checks the logs of the nodes after a run. `seaworthyServer` provides it. */
     readonly checkLogs?: CheckLogs;
   }
 }

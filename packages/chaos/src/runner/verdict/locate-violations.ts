@@ -15,16 +15,20 @@ type Answer = OperationEvent & { readonly invocation: OperationEvent };
 /** Where and when a violation happened. */
 export interface Location {
   /**
-   * In nanoseconds: the answer to the operation that dates it, or else the last answer to its operations. Final reads only
-   * reveal what went wrong earlier, so they count only if there is no other operation.
+   * When the violation happened, in nanoseconds. This is the time of the answer to the operation that the checker names
+   * in `at`, or else of the last answer to any of the violation's operations. Final reads only reveal what went wrong
+   * earlier, so they count only if there is no other operation.
    */
   readonly time: number;
-  /** No fault that had ended by then is to blame. */
+  /** A fault that had ended before this time cannot have caused the violation. */
   readonly since: number;
-  /** When it showed, and through which node. */
+  /** When the violation became visible, and through which node. */
   readonly seenAt: number;
   readonly node: string | undefined;
-  /** The faults between those two moments, or else the last ones before that had not ended when its first operation began. */
+  /**
+   * The faults that the sentence names: those between `time` and `seenAt`. If there are fewer than two, these are the
+   * last two suspects instead.
+   */
   readonly faults: Windows;
   /** Every fault that may have caused it. */
   readonly suspects: Windows;
@@ -33,7 +37,7 @@ export interface Location {
 const NEAREST_FAULTS = 2;
 const NAMED_FAULTS = 3;
 
-/** Locates those of the violations that name operations. */
+/** Locates each violation that names operations. */
 export function locateViolations(
   history: Iterable<HistoryEvent>,
   violations: readonly CheckerViolation[],
@@ -55,7 +59,7 @@ export function locateViolations(
       locations.set(violation, { ...narrowed, time, node: last.node });
       continue;
     }
-    // A wrong answer by itself may be due to anything before it.
+    // A violation that consists of a single wrong answer may be due to any earlier fault.
     const isAlone = all.length === 1 && !view.isWrite(last.invocation);
     const first = events.get(at) ?? all.reduce((a, b) => (b.invocation.time < a.invocation.time ? b : a));
     const since = isAlone ? 0 : first.invocation.time;
@@ -78,7 +82,10 @@ function findAbsence(
   return missing.find((one) => one.key === key && (one.writes?.includes(at) ?? true));
 }
 
-/** The faults between the last read that had a write and the first that lacked it. Undefined if there was none. */
+/**
+ * The faults between the last read that returned a write and the first read that lacked it. Undefined if no fault lies
+ * between these reads.
+ */
 function narrowDown(
   absence: MissingData,
   write: Answer | undefined,
@@ -122,7 +129,9 @@ function findEvents(history: Iterable<HistoryEvent>, named: ReadonlySet<number>)
   return events;
 }
 
-/** What follows the sentence of a violation; empty if no fault came before it. The harshest faults come first. */
+/**
+ * The text that is appended to a violation's sentence, with the harshest faults first. Empty if no fault came before.
+ */
 export function describeLocation(location: Location | undefined): string {
   if (location === undefined || location.faults.length === 0) return '';
   const faults = location.faults

@@ -1,11 +1,14 @@
-// A test's own nemesis lists the faults that must take effect by names, which may stand for several kinds.
+// A test's own nemesis names the faults that must take effect. One such name may stand for several kinds of faults.
 import type { FaultRecord } from '../history/event.ts';
 import { FAULT_GROUPS, FAULT_KINDS } from '../nemesis/faults/kinds.ts';
 
-/** The nemesis `operators` records its work under these kinds, and reports by itself what it left undone. */
+/** The nemesis `operators` records its work under these kinds, and reports any unfinished task itself. */
 const OPERATOR_TASKS = ['replace', 'access', 'certificates', 'backup'];
 
-/** By each required name, the faults that were attempts at it. A name that is the kind of a planned fault means that kind alone. */
+/**
+ * For each required name, the faults that were attempts to inject it. If a name is exactly the kind of a planned fault,
+ * it matches only that kind.
+ */
 export function attemptsByName<Fault extends FaultRecord>(
   names: readonly string[],
   faults: readonly Fault[],
@@ -28,7 +31,8 @@ export function attemptsByName<Fault extends FaultRecord>(
 
 function isCaseOf(kind: string, name: string, required: ReadonlySet<string>): boolean {
   if (name === 'operators' && OPERATOR_TASKS.includes(kind)) return true;
-  // `partition-one-way` is a kind of its own, not a case of `partition-one`; so is any kind that is required itself.
+  // `partition-one-way` is a kind of its own, and not a case of `partition-one`. The same holds for any kind that is
+  // required under its own name.
   const areBuiltIn = [kind, name].every((each) => FAULT_KINDS.some((known) => known === each));
   return !areBuiltIn && !required.has(kind) && kind.startsWith(`${name}-`);
 }

@@ -65,7 +65,7 @@ export interface Crash {
   readonly description: string;
   /** Nanoseconds since the start of the run. */
   readonly time: number;
-  /** Set if it came before the first operation and fault, so that it violates no rule. */
+  /** Set if the crash came before the first operation and the first fault. Such a crash violates no rule. */
   readonly isAtStart: boolean;
   /** The error that the node logged, with its location, or else its last lines. */
   readonly log: readonly string[];
@@ -81,7 +81,10 @@ export interface Survival {
   /** The class, such as `partitions`. */
   readonly name: string;
   readonly faults: number;
-  /** `violated` if a violation came next to such a fault. In a run that is not valid, the other classes are `undecided`. */
+  /**
+   * `violated` if this class is the only suspect for a violation. `safe` if the data was checked and found intact, and
+   * `undecided` otherwise.
+   */
   readonly data: 'safe' | 'violated' | 'undecided';
   /** The operations that began during these faults, and how many of them succeeded. */
   readonly operations: number;
@@ -97,7 +100,7 @@ export interface Results {
   readonly causes?: readonly Reason[];
   /** What the runner inferred because the test did not declare it. Missing in the results of older releases. */
   readonly assumptions?: readonly Assumption[];
-  /** What stands beside the verdict without changing it, such as a long outage. */
+  /** Remarks that are shown with the verdict but do not change it, such as a long outage. */
   readonly remarks?: readonly string[];
   /** How the system fared under each class of fault that took effect. */
   readonly survival?: readonly Survival[];
@@ -108,7 +111,7 @@ export interface Results {
   /** The rules that the test switched off. */
   readonly waived?: readonly Rule[];
   readonly crashes?: readonly Crash[];
-  /** The exits that violate no rule: of services that are no nodes, and those that a fault explains. */
+  /** The exits that violate no rule: those of services that are not nodes, and those that a fault explains. */
   readonly exits?: readonly Crash[];
   readonly exposure?: Exposure;
   /** Set for an application: its services, and what each needs. */
@@ -120,7 +123,7 @@ export interface Results {
   readonly messages?: { readonly all: number; readonly servers: number; readonly operations: number };
   /** When the first violation happened, in seconds since the start; missing if no violation has a time. */
   readonly firstViolationSeconds?: number;
-  /** The ids of the faults that its sentence names. */
+  /** The ids of the faults that the sentence of the first violation names. */
   readonly faultsBeforeViolation?: readonly string[];
   readonly memory?: MemoryUse;
   /** The first of `checks` that has a model. Without one, the model is `none`, and there are no operations. */
@@ -146,7 +149,7 @@ export interface Results {
     /** Each fault with its window; `to` is null if it was never healed. */
     readonly windows: readonly (FaultRecord & { readonly from: number; readonly to: number | null })[];
   };
-  /** From each heal to the first write that was taken and was invoked after it. */
+  /** For each fault, the time from its end until the system accepted a write that was invoked after that end. */
   readonly recoveries: readonly {
     readonly faultId: string;
     readonly kind: string;
@@ -180,7 +183,7 @@ export interface ExperimentRecord {
   /** When the run was stopped because a checker had found a violation, in seconds since the start. */
   readonly stoppedAtSeconds?: number;
   readonly memory?: MemoryUse;
-  /** Workloads of ordered keys that ran beside it. */
+  /** The extra workloads that ran beside the main one, such as those of ordered keys. */
   readonly besides?: readonly string[];
   /** The kinds of faults. */
   readonly nemeses: readonly string[];
@@ -207,11 +210,14 @@ export interface ExperimentRecord {
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles?: readonly string[];
   readonly troubleCodes?: readonly ReasonCode[];
-  /** Set if the run repeats one from whose outage the system did not recover by itself: what happened there. */
+  /**
+   * Set if this run is a repetition, because the system did not recover from an outage in an earlier run. Describes
+   * what happened in that run.
+   */
   readonly afterOutage?: string;
-  /** What the environment has guessed, or has run otherwise than the user described it. */
+  /** What the environment has guessed, and where it deviated from the user's description of the system. */
   readonly caveats?: readonly string[];
-  /** @internal What the nodes had only for the default faults: `disk`, `clock`. */
+  /** @internal The runner's aids, `disk` and `clock`, that the nodes had only because the default faults need them. */
   readonly aids?: readonly string[];
   /** The shell command that runs it again, where that is known. */
   readonly command?: string;

@@ -36,13 +36,16 @@ function classIn({ run, application }: RunView, fault: FaultRecord): string {
   return `${name} of ${application !== undefined && fault.reach === 'all' ? 'all services' : 'a majority'}`;
 }
 
-/** The delay that lets a kill find a service in the middle of its work must not be charged with the outage. */
+/**
+ * Whether the fault only slows a link so that a kill finds the service in the middle of its work. The outage that
+ * follows must be attributed to the kill, and not to that delay.
+ */
 function onlyPrepares({ application, faults }: RunView, fault: FaultWindow): boolean {
   const isWithin = ({ from }: FaultWindow): boolean => from > fault.from && from < (fault.to ?? Infinity);
   return application !== undefined && hasEffect(fault, 'degrades-links') && faults.installed.some(isWithin);
 }
 
-/** An application may leave it to its restart policy to connect again. */
+/** An application may exit on purpose when it loses a connection, and rely on its restart policy to reconnect. */
 export function remarkOnCrashes({ application }: RunView, reports: readonly CheckReport[]): string[] {
   const violated = reports.filter(({ verdict }) => verdict === 'invalid').map(({ name }) => name);
   return application !== undefined && violated.join() === 'crashes'
@@ -53,9 +56,12 @@ export function remarkOnCrashes({ application }: RunView, reports: readonly Chec
 }
 
 /**
- * The class of faults that is known to have violated the data. A loss that a later read reveals may be due to any fault in
- * between, and one fault may go on causing violations under the next. So a class must be the only suspect of the first violation,
- * which came after it had begun; or the only suspect of some violation, and a suspect of all.
+ * The class of faults that is known to have damaged the data. A loss that a later read reveals may be due to any fault
+ * in between, and one fault may keep causing violations while the next is active. So a class is blamed in only two
+ * cases:
+ *
+ * - It is the only suspect for the first violation, and had begun before that violation.
+ * - It is the only suspect for some violation, and one of the suspects for every violation.
  */
 function findCulprit(view: RunView, locations: readonly Location[]): string | undefined {
   const cases = locations
@@ -72,7 +78,7 @@ function findCulprit(view: RunView, locations: readonly Location[]): string | un
   return isFirst || cases.every(({ classes }) => classes.includes(name)) ? name : undefined;
 }
 
-/** In the order in which the classes first came. `locations`: of the violations of data. */
+/** Lists the classes in the order of their first fault. `locations` are those of the violations that concern data. */
 export function describeSurvival(view: RunView, isSafe: boolean, locations: readonly Location[]): Survival[] {
   const { impacts } = view.faults;
   const installed = view.faults.installed.filter((fault) => !onlyPrepares(view, fault));

@@ -15,7 +15,10 @@ export function summarizeFaults({ faults: { all } }: RunView): Results['faults']
   };
 }
 
-/** A run that ends early does not wait for the recovery from its last faults. A stall is no recovery, although writes are taken. */
+/**
+ * A run that ends early does not wait for the recovery from its last faults, so those are left out. A system whose
+ * workers have stalled has not recovered, even if it takes writes.
+ */
 export function listRecoveries({ faults, notes }: RunView, endedEarly: boolean): Results['recoveries'] {
   const healed = faults.all.filter(({ status, to }) => status !== 'skipped' && to !== null);
   const stalled = notes.some(({ kind }) => kind === 'stall') ? healed.at(-1) : undefined;
@@ -33,7 +36,7 @@ export function remarkOnStaleLeaders({ notes }: RunView): string[] {
   return [`${first.description}, ${formatDuration((first.at ?? first.time) / 1e6)} into the run.${more}`];
 }
 
-/** The leaders in their order. One that is elected again stands once, since that is no failover. */
+/** The leaders in their order. A leader that is re-elected is listed only once, since that is not a failover. */
 export function listLeaders(leaderTerms: readonly LeaderTerm[]): string[] {
   return leaderTerms.map(({ node }) => node).filter((node, at, all) => node !== all[at - 1]);
 }

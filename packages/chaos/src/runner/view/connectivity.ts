@@ -54,7 +54,8 @@ export function connectivityOf(
       [first],
     );
   const connected = present.map(groupOf).sort((a, b) => b.length - a.length)[0] ?? [];
-  // What a cluster tolerates was declared for its first size, so members that it now lacks for a majority count as failed.
+  // `tolerates` was declared for the cluster's initial size. So if the connected nodes are no majority, the members
+  // that were removed count as failed.
   const lacking = 2 * connected.length > nodes.length ? 0 : Math.max(0, runNodes.length - nodes.length);
   return {
     nodes: [...nodes, ...runNodes.filter((node) => !nodes.includes(node)).slice(0, lacking)],

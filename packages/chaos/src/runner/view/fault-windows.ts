@@ -9,7 +9,7 @@ const LONGEST_OPERATION_NS = 60e9;
 /** A fault with its times; `to` is null until it is healed. */
 export type FaultWindow = FaultRecord & { readonly from: number; readonly to: number | null };
 
-/** What the clients got from the start of one fault on. */
+/** How the clients' operations fared from the start of one fault on. */
 interface Impact {
   /** The operations that met the fault, and how many of them succeeded. */
   operations: number;
@@ -86,7 +86,11 @@ export class FaultWindows {
     this.#windows.set(fault.id, keepsReason ? { ...ended, reason } : ended);
   }
 
-  /** A pause may hold up every client in an operation that began before it, so that counts too. `refusingSince`: of refusals that show the recovery. */
+  /**
+   * Counts an operation for each fault that it overlapped, even if it began before the fault, since a pause may block
+   * every client in such an operation. `refusingSince` is when the refusals began, if refusals are what shows the
+   * recovery.
+   */
   add(
     invocation: OperationEvent,
     { type, time }: OperationEvent,

@@ -27,7 +27,7 @@ export interface Period {
   readonly isUnrecovered: boolean;
 }
 
-/** Periods without a gap. One without a majority stands alone. */
+/** Consecutive periods without a gap. A period without a majority is never joined to others. */
 export type Outage = readonly Period[];
 
 export class Outages {

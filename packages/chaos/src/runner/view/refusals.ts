@@ -1,21 +1,25 @@
-// Tells the writes that the system took from those that it refused. A refusal may need no quorum, so it must not hide the writes
-// that fail beside it. But a shop that is sold out refuses all, so a node that has given nothing else for a while serves.
+// Distinguishes the writes that the system took from those that it refused. A refusal may need no quorum, so refusals
+// must not hide the writes that fail at the same time. But a shop that is sold out refuses every write, so a node that
+// has given only refusals for a while counts as serving.
 import type { OperationEvent } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import type { RunStart } from '../history/run-notes.ts';
 import type { WriteOutcome } from '../history/writes.ts';
 
-/** Of a history without a note on its run, or with one of 0.3.0. */
+/** The refusals to assume for a history that declares none, because it has no note on its run or comes from 0.3.0. */
 const UNDECLARED = { cas: false, acquire: false, dequeue: null };
 
-/** That while, as a share of the time for a recovery. A write hangs after half of it. */
+/**
+ * How long a node must give only refusals to count as serving, as a share of `recoveryMs`. A write that has waited for
+ * half of this time counts as hanging.
+ */
 const SERVING_SHARE = 1 / 6;
 
 /** The answers of a function to its writes. Answers are JSON text. */
 interface Answers {
   readonly first: string;
   readonly last: string;
-  /** When the write began that got `last` first, without another answer since, and the one that got it last. */
+  /** When the first and the latest write began in the current unbroken series of the answer `last`. */
   readonly from: number;
   readonly to: number;
   /** When the last write began that got another answer. */
@@ -50,8 +54,8 @@ export class Refusals {
   }
 
   /**
-   * Set if every write since `time` was refused, or got again and again an answer that its function did not give at first. That is
-   * how a refusal of any form looks. It decides nothing but whether the run records an assumption.
+   * Set if every write since `time` either was refused, or repeatedly got an answer that differs from its function's
+   * first answer. Any kind of refusal looks like that. The result decides only whether the run records an assumption.
    */
   onlyNewAnswerSince(time: number): { readonly f: string; readonly value: Json } | undefined {
     const recent = [...this.#answers].filter(([, { to }]) => to >= time);

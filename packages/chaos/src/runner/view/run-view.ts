@@ -1,5 +1,5 @@
-// The one fold of a history. Every wait, rule and figure reads it, during a run and in `analyze` alike. It holds no
-// completed operation, so its size does not grow with their number.
+// The single summary of a history, updated event by event. Every wait, rule and figure reads it, both during a run and
+// in `analyze`. It keeps no completed operation, so its size does not grow with their number.
 import type { Application } from '../history/application.ts';
 import {
   isCheckedApart,
@@ -108,7 +108,10 @@ export class RunView {
     });
   }
 
-  /** Whether the system may wait for an operator after its latest outage. One that has come back by itself before does not. */
+  /**
+   * Whether the system may be waiting for an operator after its latest outage. A system that has already recovered from
+   * a stop of all its nodes without help is not.
+   */
   get mayNeedOperator(): boolean {
     return !this.faults.hasSurvivedTotalOutage && (this.run?.nodes.length ?? 0) > 1;
   }
@@ -137,7 +140,9 @@ export class RunView {
     return [...this.#open.values()].filter((one) => one.request === undefined && this.isWrite(one));
   }
 
-  /** The nodes that must serve reads in the end. If only one served them, that may have gone with its role. */
+  /**
+   * The nodes that must serve reads at the end. None if only one node served reads, since that may depend on its role.
+   */
   readers(): string[] {
     const readers = this.service.serving('read');
     return readers.length > 1 ? this.#remaining(readers) : [];

@@ -118,7 +118,10 @@ export class Service {
     });
   }
 
-  /** The nodes that must recover for such operations: all, if all served them. Otherwise a failover may change which do. */
+  /**
+   * The nodes that must serve this kind of operation again after a fault. If every node served it at first, all must.
+   * Otherwise none must, since a failover may change which nodes serve it.
+   */
   alike(kind: Kind): string[] {
     const serving = this.serving(kind);
     return serving.length > 1 && serving.length === this.#sampled(kind).length ? serving : [];
@@ -132,7 +135,7 @@ export class Service {
     return [...nodesWith(false)].filter((node) => !nodesWith(true).has(node)).sort();
   }
 
-  /** The streaks of the system and of these nodes, by the words for their failure. */
+  /** The streaks of the system and of these nodes. Each key is the phrase that describes a failure of that streak. */
   subjects(writers: readonly string[], readers: readonly string[]): Map<string, Streak> {
     return new Map([
       ['the system took no write', this.writes],

@@ -13,7 +13,7 @@ import type { Goal } from './goals.ts';
 
 /** Longer than the first attempts of a driver to connect again, and than the usual timeouts of five and ten seconds. */
 const OUTAGE_MS = 10_000;
-/** Longer than drivers try that give up after ten attempts, or after a minute. */
+/** Long enough for drivers to give up that stop after ten attempts, or after a minute. */
 const EXTENDED_OUTAGE_MS = 70_000;
 /** TCP sends again 12.6 s after a loss, and then only after 25 s. */
 const SILENCE_MS = 10_500;

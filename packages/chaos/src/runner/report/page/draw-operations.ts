@@ -6,7 +6,10 @@ import { fail, info, operationAt } from './model.ts';
 import { firstOpenAt, type Row } from './rows.ts';
 import type { Shades } from './shades.ts';
 
-/** Narrower than this, in CSS pixels, an operation is not drawn for itself but joins the cells of its pixels. */
+/**
+ * An operation that is narrower than this, in CSS pixels, is not drawn individually, but merged into the pixels that it
+ * covers.
+ */
 const narrow = 2;
 
 /** The longest tail of an indeterminate operation, in CSS pixels. */

@@ -40,7 +40,7 @@ function commandLine(text: string): HTMLElement {
   return h('div', { class: 'command' }, command, copy);
 }
 
-/** A path below the report, spelt so that it can be nothing else: no scheme, no host, no script. */
+/** A path relative to the report, encoded so that a browser cannot read it as a scheme, a host or a script. */
 function relative(path: string): string {
   return `./${path
     .split('/')

@@ -52,7 +52,7 @@ export function argument({ f, value: given }: Operation): string {
   return given.map((part: Operation['value']) => value(part)).join(' → ');
 }
 
-/** An operation in a few signs: `get k1 → 5`, `put k1 = 5`, `cas k1 3 → 5 refused`. */
+/** A compact form of an operation: `get k1 → 5`, `put k1 = 5`, `cas k1 3 → 5 refused`. */
 export function summary(operation: Operation): string {
   if (operation.text !== undefined && operation.text !== '') return clip(visible(operation.text), 200);
   const steps = describeSteps(operation);

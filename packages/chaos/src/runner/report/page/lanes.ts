@@ -2,7 +2,10 @@ import type { FaultWindow } from '../data.ts';
 import type { Model } from './model.ts';
 import type { Row } from './rows.ts';
 
-/** Left of the time axis, where lanes have their names; plots keep the same, so that all axes lie under one another. */
+/**
+ * The width of the area left of the time axis, which holds the names of the lanes. Plots use the same width, so that
+ * all time axes are aligned.
+ */
 export const gutter = 92;
 export const padRight = 18;
 
@@ -55,7 +58,7 @@ export function layOut(model: Model, rows: readonly Row[]): Lanes {
   return { axis, faults, steps, nodes, clocks, rows: operations, height: top + 8 };
 }
 
-/** Puts windows that overlap into lanes of their own, as few as will do. */
+/** Distributes overlapping windows over as few lanes as possible. */
 export function packFaults(faults: readonly FaultWindow[], end: number): FaultWindow[][] {
   const lanes: FaultWindow[][] = [];
   for (const fault of faults) {

@@ -21,7 +21,7 @@ export interface LogRow {
 
 export interface Query {
   readonly text: string;
-  /** Set for a key or a value, which must stand by itself. Other text is found anywhere, in either case. */
+  /** Set for a key or a value, which must match as a whole word. Other text matches anywhere, ignoring case. */
   readonly isWord: boolean;
   /** Set if the word counts only where it follows "key". */
   readonly isNamedKey?: boolean;

@@ -18,7 +18,7 @@ import type { Timeline } from './timeline.ts';
 
 /** A list holds this number of rows at first, and grows by it. */
 const PAGE_ROWS = 400;
-/** The list follows the timeline once that has stood still for this time. */
+/** The list follows the timeline once the timeline has not moved for this long. */
 const FOLLOW_MS = 80;
 
 export interface Logs {
@@ -218,7 +218,7 @@ class LogsSection implements Logs {
     );
   }
 
-  /** From a match, the time leads to the lines around it. */
+  /** On a line that matches the search, the time links to the lines around that match. */
   #makeTime(time: number): HTMLElement {
     if (this.#query.text === '') return h('span', { class: 'time' }, format.moment(time));
     const props = { class: 'link time', title: 'Show all lines in this time range' };

@@ -96,7 +96,7 @@ function describeDelay({ sent, arrived }: Message): string {
   return arrived !== null && arrived > sent ? `+${format.duration(arrived - sent)}` : '';
 }
 
-/** The diagram shows sender and receiver already. A text that was cut is no JSON any more. */
+/** The diagram already shows the sender and the receiver. A truncated text is no longer valid JSON. */
 function bodyOf({ text }: Message): string {
   return text.replace(/^.*?"body"\s*:\s*/, '').replace(/(?:,\s*"(?:src|dest|id)"\s*:[^,{}]*)*}$/, '');
 }

@@ -5,7 +5,7 @@ import { moment } from './format.ts';
 import { gutter, padRight } from './lanes.ts';
 import { faultColour } from './fault-class.ts';
 
-/** uPlot stands in a script element of its own, before this one. */
+/** uPlot is loaded by a separate script element, before this script. */
 export const Plot = (globalThis as unknown as { uPlot: typeof uPlot }).uPlot;
 
 export interface PlotOptions {

@@ -6,7 +6,7 @@ import * as format from './format.ts';
 import { type LatencyMode, makeLatencyPlot } from './latency.ts';
 import { makeRatePlot } from './rate.ts';
 
-/** Latency and rate over time; `start` draws them once they stand in the page and have a size. */
+/** Latency and rate over time. `start` draws the plots once they are attached to the page and have a size. */
 export function makePlots(context: Context): { readonly element: HTMLElement; readonly start: () => void } {
   const { functions } = context.model.data.operations;
   const latencyBox = plotBox('Latency of operations over time, on a logarithmic scale');

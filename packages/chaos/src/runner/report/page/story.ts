@@ -7,7 +7,10 @@ import { around, spanOfViolation } from './span.ts';
 import { describeEvent } from './story-text.ts';
 import type { Timeline } from './timeline.ts';
 
-/** How many of a long run of faults, steps and leaders are shown at first: before the story's first operation, and after it. */
+/**
+ * How many events of a long series of faults, steps and leaders are shown initially: before the story's first
+ * operation, and after it.
+ */
 const SHOWN = { before: { first: 2, last: 3 }, between: { first: 6, last: 4 } };
 
 /** The first violation in the order of time; undefined if the run has none that has a place in time. */
@@ -67,7 +70,10 @@ export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): 
   );
 }
 
-/** Each operation, log line and piece of evidence alone, and the events between them together. */
+/**
+ * Groups the events. Each operation, log line and piece of evidence is a group of its own, and the events between them
+ * form one group.
+ */
 function splitAtOperations(events: readonly StoryEvent[]): StoryEvent[][] {
   const runs: StoryEvent[][] = [[]];
   for (const event of events) {

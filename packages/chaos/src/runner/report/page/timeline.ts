@@ -184,7 +184,7 @@ export class Timeline extends OperationPane<Target> {
       drawOperations(frame, lanes, { rows, shades, mask: highlight?.mask ?? selection.mask });
       drawNotes(frame, lanes);
       drawViolationFlags(frame, lanes, inView);
-      // From close by, the operations of further violations would hide those of the first.
+      // When zoomed in, the highlighted operations of further violations would hide those of the first.
       const outlined = inView[0] === alarms[0] && !this.view.isWhole ? inView.slice(0, 1) : inView;
       const others = highlight === undefined ? outlined.flatMap((mark) => mark.operations) : [];
       this.mark(frame, [...others, ...this.#marked], (number) => this.#box(frame, number));
@@ -196,7 +196,10 @@ export class Timeline extends OperationPane<Target> {
     });
   }
 
-  /** The highlight while it is looked at. Elsewhere, or from afar, dimmed operations would only hide their outcomes. */
+  /**
+   * The highlight, while it is in view. If the view is elsewhere or zoomed far out, dimming the other operations would
+   * only hide their outcomes.
+   */
   #highlightIn({ from, to }: Span): Highlight | undefined {
     if (this.#highlight === undefined) return undefined;
     const { span } = this.#highlight;
@@ -242,7 +245,7 @@ export class Timeline extends OperationPane<Target> {
     }
   }
 
-  /** What is pinned to an operation moves with it, as far as the edge. */
+  /** Whatever is pinned to an operation moves with that operation, until it reaches the edge of the view. */
   protected follow({ target, point }: Shown<Target>): Point {
     return target.kind === 'operation' ? { x: this.cardXOf(this.boxOf(target.number)), y: point.y } : point;
   }

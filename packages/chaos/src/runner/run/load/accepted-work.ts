@@ -1,6 +1,6 @@
-// Follows the jobs that a system accepts, and waits until they are done. The clients are held while the runner looks, so
-// that a worker which is slower than they are catches up. They send a few jobs at growing intervals, since one may be lost on a
-// broken connection, or be needed to wake a worker.
+// Follows the jobs that a system accepts, and waits until they are done. The clients are paused while the runner
+// checks, so that a worker that is slower than the clients can catch up. At growing intervals the clients send a few
+// new jobs, because a job may be lost on a broken connection, or may be needed to wake a worker.
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { formatDuration } from '../../../util/temporal.ts';
@@ -33,15 +33,15 @@ export interface WorkParts {
   readonly backlogMs: number | undefined;
   /** Called with the cause if the probe shows no job as done. Nothing is awaited from then on. */
   readonly onUnseen: (why: string) => void;
-  /** Told what the run waits for, and undefined when it goes on. */
+  /** Called with what the run waits for, and with undefined when the wait is over. */
   readonly onWaiting: (what: string | undefined) => void;
   readonly signal: AbortSignal;
 }
 
-/** What a look at the jobs has shown, or why its read failed. */
+/** The result of one check of the jobs, or the error of the read that failed. */
 type Sight =
   | {
-      /** Of all open jobs, and of those that were accepted before the batches. */
+      /** The unfinished jobs: `all` of them, and the number that were accepted `earlier` than the batches. */
       readonly all: Undone;
       readonly earlier: number;
       /** Whether a whole batch is done. */
@@ -55,7 +55,10 @@ export class AcceptedWork implements WorkWaits {
   #open: Job[] = [];
   #isSeen: boolean;
   #hasClients = true;
-  /** Set if jobs take longer than `convergenceMs` even without faults, as those of a batch do: how long the first ones took. */
+  /**
+   * How long the first jobs took, if that was longer than `convergenceMs` even without faults, as in a system that
+   * processes jobs in batches. Otherwise 0.
+   */
   #slowMs = 0;
 
   constructor(parts: WorkParts) {
@@ -81,7 +84,10 @@ export class AcceptedWork implements WorkWaits {
     return this.#isSeen ? 0 : (this.#parts.backlogMs ?? 0);
   }
 
-  /** Work that is not seen to get done without faults is not awaited after them either. */
+  /**
+   * Checks that jobs get done before the first fault. If they do not, the run does not wait for jobs after faults
+   * either.
+   */
   async calibrate(): Promise<void> {
     const { convergenceMs, backlogMs = 0 } = this.#parts;
     if (!this.#isSeen) return;
@@ -107,7 +113,10 @@ export class AcceptedWork implements WorkWaits {
     return backlogMs === undefined ? undefined : await this.#await('all', backlogMs + this.#slowMs);
   }
 
-  /** Called when the clients have stopped. The final reads would take a job for lost that is still waiting. They judge what is left. */
+  /**
+   * Waits for the remaining jobs after the clients have stopped, since the final reads would report a waiting job as
+   * lost. Any job that is still unfinished afterwards is left for the final reads to judge.
+   */
   async awaitRest(): Promise<void> {
     this.#hasClients = false;
     const { backlogMs, view } = this.#parts;
@@ -128,7 +137,7 @@ export class AcceptedWork implements WorkWaits {
     }
   }
 
-  /** The patience begins anew whenever fewer of the earlier jobs are left. */
+  /** The deadline restarts whenever the number of unfinished earlier jobs falls. */
   async #follow(wanted: 'new' | 'all', patienceMs: number): Promise<string | undefined> {
     const { alone, signal, onWaiting, nowMs } = this.#parts;
     const batches: Job[][] = [];
@@ -154,7 +163,7 @@ export class AcceptedWork implements WorkWaits {
     for (let holdMs = wanted === 'all' ? Infinity : FIRST_HOLD_MS; !isOver(); holdMs *= 2) {
       const batch = wanted === 'new' ? await this.#nextBatch() : [];
       if (batch.length > 0) batches.push(batch);
-      // Whether the system accepts work is the matter of another wait.
+      // A different wait checks whether the system accepts work at all.
       if (wanted === 'new' && batches.length === 0) return undefined;
       onWaiting('accepted work to get done');
       if (await alone((read) => isDone(read, holdMs))) return undefined;

@@ -8,7 +8,7 @@ export interface CheckerAnswer {
   readonly sentences: readonly string[];
 }
 
-/** Finishes the checks after `events`, which end with the final operations. A checker that fails has no say. */
+/** Finishes the checks after `events`, which end with the final operations. A checker that fails is ignored. */
 export async function askCheckers(
   checks: readonly GuardedCheck[],
   events: readonly HistoryEvent[],
@@ -25,7 +25,8 @@ export async function askCheckers(
       if (verdict === 'invalid') answer.count += Math.max(1, counts?.['violations'] ?? violations.length);
       answer.sentences.push(...violations.map(({ sentence }) => sentence));
     } catch {
-      // The run reports that at its end. An objection of another checker still needs its time to settle.
+      // The run reports the checker's failure at its end. If another checker objects, the system must still get its
+      // time to settle.
     }
   }
   return answer;

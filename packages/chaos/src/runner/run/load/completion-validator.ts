@@ -118,7 +118,7 @@ export class CompletionValidator {
     this.#hadValue.set(f, hasValue || this.#hadValue.get(f) === true);
   }
 
-  /** As text, which {@link decode} takes. A number comes out of that as it went in. */
+  /** Returns the value as text, which {@link decode} takes. A number survives that round trip unchanged. */
   #storedValue(invocation: Invocation, field: string, value: unknown): string | null {
     if (value === null || typeof value === 'string') return value;
     const hasNumbers = this.#workload.storeModel === 'register';

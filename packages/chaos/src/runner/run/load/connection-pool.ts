@@ -55,7 +55,7 @@ export class ConnectionPool {
     else if (!signal.aborted) await this.#setUpOnAnyNode(signal);
   }
 
-  /** Adds a process that talks to the first of `nodes` alone. */
+  /** Adds a process that talks only to the first of `nodes`. */
   addReader(process: number, nodes: readonly NodeAddress[]): void {
     this.#readers.set(process, nodes);
   }

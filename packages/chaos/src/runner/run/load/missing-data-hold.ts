@@ -23,7 +23,10 @@ export class MissingDataHold {
     return this.#rechecks.suspicion !== undefined;
   }
 
-  /** Nothing tells how late the jobs of a system may be if they were not seen to get done even without faults. */
+  /**
+   * Whether the next fault must wait. It does not if jobs were not seen to finish even without faults, since nothing
+   * then says how late a write may be.
+   */
   isDue({ work }: LiveRun): boolean {
     return !this.#isGivenUp && work?.isSeen !== false && this.#rechecks.hasSuspect;
   }

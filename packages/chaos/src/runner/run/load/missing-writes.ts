@@ -9,7 +9,7 @@ const ANY_WRITE = -1;
 export interface Absence {
   /** The key as a violation names it. */
   readonly label: string;
-  /** When the read before began, which did not lack it. */
+  /** When the last read began that did not lack the write. */
   readonly since: number;
   /** When the first read that lacked it ended, and when the latest one began. */
   readonly firstAt: number;
@@ -21,7 +21,7 @@ export class MissingWrites {
   /** By key, and then by the index of the write. The key that has lacked something for longest comes first. */
   readonly #absences = new Map<string, Map<number, Absence>>();
   readonly #lastReadAt = new Map<string, number>();
-  /** The longest that a write was missing before it turned up. */
+  /** The longest time for which a write was missing before it appeared. */
   #lagNs = 0;
 
   keys(): string[] {
@@ -40,7 +40,7 @@ export class MissingWrites {
         absences.set(write, absence);
       }
       for (const [write, { firstAt, lastAt }] of known ?? [])
-        // One read alone may have begun before the write was acknowledged.
+        // If only one read lacked the write, that read may have begun before the write was acknowledged.
         if (!absences.has(write) && lastAt >= firstAt)
           this.#lagNs = Math.max(this.#lagNs, read.time - firstAt);
       this.#lastReadAt.set(key, read.time);
@@ -54,8 +54,8 @@ export class MissingWrites {
   }
 
   /**
-   * The first key of which a write has been missing for twice as long as any that turned up later. So a system that is only late
-   * is suspected a few times at the most, however long the run is.
+   * The first key with a write that has been missing for twice as long as any write that eventually appeared. Because
+   * that threshold doubles, a system that is merely slow is suspected only a few times, however long the run is.
    */
   findSuspect(): string | undefined {
     return this.keys().find((key) =>

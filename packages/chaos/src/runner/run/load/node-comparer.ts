@@ -7,7 +7,7 @@ import { canonical } from '../../view/comparison.ts';
 import { DoubtedReads } from '../../workloads/doubted-reads.ts';
 
 export interface NodeComparerOptions {
-  /** By node: the client processes that read from it alone. */
+  /** For each node, the client processes that read only from that node. */
   readonly processes: ReadonlyMap<string, readonly number[]>;
   /** The nodes that must answer; the others may serve no reads, as a standby does. */
   readonly required: readonly string[];
@@ -31,7 +31,10 @@ interface Lane {
 }
 
 interface Reader {
-  /** Only the first one counts when it fails. A node or a client's pool may have no room for the others, which are then dropped. */
+  /**
+   * Only a failure of the first lane counts against the node. The node or the client's pool may have no room for
+   * further connections, so any other lane that fails is dropped.
+   */
   readonly lanes: Lane[];
   readonly isRequired: boolean;
   /** Of its latest reads, how many failed in a row, and since when. */

@@ -1,4 +1,4 @@
-/** A deadline that begins anew whenever a count, such as that of undone jobs, is lower than ever. */
+/** A deadline that restarts whenever a count, such as the number of unfinished jobs, reaches a new minimum. */
 export class Patience {
   readonly #ms: number;
   readonly #nowMs: () => number;

@@ -1,7 +1,7 @@
-// Some workloads keep data that only their final reads would look at again, so a loss would show long after its cause. Between two
-// faults, the clients therefore read such keys again. These reads never decide a verdict, since a read may be stale. They date a loss
-// that the final reads prove. In a run that stops at a violation, a write that stays missing also ends the faults, so that the final
-// reads come at once.
+// Some workloads keep data that only their final reads would look at again, so a loss would become visible long after
+// its cause. Between two faults, the clients therefore read such keys again. These _rechecks_ never decide a verdict,
+// since a read may be stale. They only show when a loss happened that the final reads prove. In a run that stops at the
+// first violation, a write that stays missing also ends the faults, so that the final reads come at once.
 import { strict as assert } from 'node:assert';
 
 import { pauseFor } from '../../../util/pause-for.ts';
@@ -42,7 +42,10 @@ export interface RecheckParts {
 }
 
 export class Rechecks {
-  /** Set once a write has stayed missing while the faults were held. It is the reason of a run whose final reads prove no loss. */
+  /**
+   * Set once a write has stayed missing while the faults were held. It becomes a reason for UNKNOWN if the final reads
+   * prove no loss.
+   */
   suspicion: string | undefined;
   readonly #parts: RecheckParts;
   readonly #reads: KeyReads;

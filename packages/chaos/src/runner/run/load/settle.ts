@@ -1,5 +1,6 @@
-// An application may still work off its jobs when the clients have stopped. The built-in workloads repeat their final reads
-// until nothing is missing. For a test's own checker the runner waits, and performs them again if that rejects them.
+// An application may still be working on its jobs when the clients have stopped. The built-in workloads repeat their
+// final reads until nothing is missing. For a test's own checker, the runner first waits, and then repeats the final
+// operations if the checker rejects them.
 import { isDeepStrictEqual } from 'node:util';
 
 import { pauseFor } from '../../../util/pause-for.ts';
@@ -23,7 +24,10 @@ import type { ComparedNodes, WorkloadRunner } from './workload-runner.ts';
 const PAUSE_MS = 500;
 /** The share by which a wait that may be needless is allowed to prolong a run. */
 const WAIT_SHARE = 0.25;
-/** A changed answer with as many violations, such as a total in one sentence, prolongs the wait up to this factor. */
+/**
+ * A checker's answer may change while its number of violations stays the same, for example if one sentence gives a
+ * total. That counts as progress too, but prolongs the wait at most by this factor.
+ */
 const MOST_PROLONGATION = 10;
 
 const NOT_REPEATED =
@@ -61,7 +65,7 @@ export async function settleAndRead(parts: SettleParts): Promise<void> {
 async function readWhenSettled(parts: SettleParts): Promise<number> {
   const { workload, clients, recorder, check, work } = parts;
   const { convergenceMs = CONVERGENCE_MS } = workload;
-  // Waiting makes no history linearizable.
+  // Waiting cannot remove a violation of linearizability, so it helps only if there is another kind of checker.
   const mayHelp = builtInOptions(workload) === undefined && check.withoutModel().length > 0;
   const isSettled = workload.done === 'acknowledged' && workload.convergenceMs === undefined;
   const finals = mayHelp && !isSettled ? clients.listedFinals : 'none';
@@ -110,7 +114,9 @@ function noteLateWork({ workload, remark, assume }: SettleParts, objection: stri
   });
 }
 
-/** The rounds of final operations. The one that the checkers have judged last stays final in the history. */
+/**
+ * The rounds of final operations. Only the round that the checkers have judged last is marked as final in the history.
+ */
 class Rounds {
   unread = 0;
   revision = supersede;
@@ -169,8 +175,9 @@ class Rounds {
   }
 
   /**
-   * A checker that does not repeat its answer keeps state, or looks beyond its operations. It is not asked again, so from then on only
-   * a lasting objection of another checker gives a verdict.
+   * Judges the history with `round` as its final operations. A checker that gives two different answers for the same
+   * history keeps state, or depends on something other than its operations. Such a checker is not asked again, so from
+   * then on only a lasting objection of another checker gives a verdict.
    */
   async judge(round: Events, taken: readonly OperationEvent[] = []): Promise<void> {
     const { check, report } = this.#parts;
@@ -275,7 +282,10 @@ async function isDrained(rounds: Rounds, earlier: Events): Promise<boolean> {
   return rest?.filter(isAnswer).flatMap(({ value }) => value ?? []).length === 0;
 }
 
-/** The rejected results stand if they alternate with the accepted ones. That they return once may only show that this is a drain. */
+/**
+ * Restores the violation if rejected and accepted results alternate. A single return of the rejected results is not
+ * enough, since a drain may return to them once it is empty.
+ */
 async function confirmWrites(rounds: Rounds, rejected: Events, accepted: Events): Promise<void> {
   let relapse: Events | undefined;
   for (
@@ -300,7 +310,7 @@ async function wait({ onWaiting, signal }: SettleParts, milliseconds: number): P
   await pauseFor(milliseconds, signal);
 }
 
-/** An event of final operations that are repeated, as that of a read which the runner made for itself. */
+/** Marks an event of a superseded round of final operations as a read that the runner made for itself. */
 function supersede(event: HistoryEvent): HistoryEvent {
   if (event.process === 'nemesis' || isCheckedApart(event)) return event;
   const { final: _, ...rest } = event;
@@ -317,7 +327,10 @@ function resultsOf(round: Events): string {
   return results.sort().join();
 }
 
-/** Which of three rounds of final operations have what one round at the time of the last would have returned. */
+/**
+ * Given three rounds of final operations, decides which results equal what a single round would have returned at the
+ * time of the last.
+ */
 function chooseRounds(...rounds: Events[]): 'first' | 'last' | 'joined' | 'none' {
   const answers = rounds.map((round) => round.filter(isAnswer).map(({ value }) => value));
   const [first = '', second = '', last = ''] = answers.map(canonical);

@@ -8,7 +8,9 @@ const LEAST_GAP_NS = 1e9;
 /** This much of each gap counts as running. Otherwise no wait would end if a client blocks the event loop in every call. */
 const RUNNING_NS = 0.5e9;
 
-/** Notes in the history when the runner itself has stood still, and gives the waits of a run a clock that leaves those times out. */
+/**
+ * Records in the history when the runner itself has stalled, and gives the waits of a run a clock without those times.
+ */
 export class StallMonitor {
   /** The view has them too, except while the recorder holds events back. */
   readonly stalls: RunnerStalls = new RunnerStalls();
@@ -20,7 +22,7 @@ export class StallMonitor {
     this.#recorder = recorder;
   }
 
-  /** A monotonic time in milliseconds, which stands still while the runner does. */
+  /** A monotonic time in milliseconds, which does not advance while the runner is stalled. */
   readonly runningMs = (): number => {
     this.tick();
     return (this.#recorder.now() - this.stalls.total) / 1e6;

@@ -10,8 +10,9 @@ interface NodeClients {
 }
 
 /**
- * Holds back the last free process of a node that has stopped answering. Soon after a leader is lost, all other processes wait for
- * it, directly or through their nodes. Nobody would then use the first moments of its successor, or ask the old leader afterwards.
+ * Holds back the last free process of a node that has stopped answering. Soon after a leader is lost, all other
+ * processes are waiting for that leader, directly or through their nodes. Without a process in reserve, no client would
+ * test the first moments of the new leader, or send a request to the old leader after it was replaced.
  */
 export class Standby {
   readonly #mostMs: number;

@@ -17,7 +17,10 @@ import type { WorkloadRunner } from './workload-runner.ts';
 
 /** Services connect to each other only once they have work. */
 const WARM_UP_MS = 1000;
-/** In times for a recovery. Queues take up to a minute and a half to repeat a job that its worker has lost. */
+/**
+ * How long a backlog may make no progress, as a multiple of `recoveryMs`. Queues take up to a minute and a half to
+ * retry a job that its worker has lost.
+ */
 export const BACKLOG_FACTOR = 3;
 
 const NO_DONE = {

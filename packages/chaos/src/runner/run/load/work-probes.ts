@@ -36,8 +36,9 @@ export function probeOf(workload: Workload): WorkProbe | undefined {
 }
 
 /**
- * A counter does not tell which adds it has. An add is taken for done once the counter has grown, since the last read before that add,
- * by as much as the adds that were accepted from then up to it. What it lacks beyond that is put down to the oldest adds.
+ * A counter does not show which adds it includes. So an add counts as done once the counter has grown, since the last
+ * read before that add, by the number of adds that were accepted from that read up to and including this add. If the
+ * counter is short by more than this explains, the oldest adds count as not done.
  */
 function byCounter(): WorkProbe {
   const counters = new Map<string, { accepted: number; lastRead: number }>();

@@ -119,7 +119,10 @@ const FINAL_MS = 120_000;
 const READERS_PER_NODE = 4;
 /** The longest that a failover takes, in election timeouts. */
 const FAILOVER_TIMEOUTS = 2;
-/** As a multiple of the test's rate. Each process still waits for its answer, so a slow system gets no more than it takes. */
+/**
+ * The raised rate, as a multiple of the test's rate. Each process still waits for its answer, so a slow system is not
+ * overloaded.
+ */
 const RAISED_RATE = 20;
 
 /** Runs the workload through the phases of a run, with one client per process. */
@@ -243,7 +246,7 @@ export class WorkloadRunner implements ClientControl {
   async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
     const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
     const end = this.nowMs() + this.#main.running.timeMs + FINAL_MS + this.#extraFinalMs;
-    // A client that never worked will not begin to.
+    // If no operation has ever succeeded, retrying the final reads would only waste time.
     const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs + this.#extraFinalMs : 0;
     let unread = 0;
     if (this.#hasReadFinals) this.#main.running.rewindFinal();
@@ -273,7 +276,9 @@ export class WorkloadRunner implements ClientControl {
     return unread;
   }
 
-  /** The final operations, if they are a list. A generator decides by itself how long it goes on. */
+  /**
+   * What kind of final operations the workload lists. `none` also for a generator, which decides itself when to stop.
+   */
   get listedFinals(): 'none' | 'reads' | 'writes' {
     const all = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
     if (all.length === 0) return 'none';
@@ -351,7 +356,10 @@ export class WorkloadRunner implements ClientControl {
     return reads.includes(operation.f) || isReadOnlyTransaction(operation);
   }
 
-  /** Each node gets further processes, whose numbers lead to that node as those of the others do. They open on first use. */
+  /**
+   * Adds reader processes for each node. Their numbers map to nodes in the same way as those of the other processes.
+   * They connect on first use.
+   */
   #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): (read: Operation) => Promise<void> {
     const first = Math.ceil(this.#processes.length / nodes.length) * nodes.length;
     const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;

@@ -15,7 +15,7 @@ import type { ClockSample } from '../../verdict/results.ts';
 export interface ClusterMonitorOptions {
   readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock' | 'listens' | 'relay'>;
   readonly recorder: Recorder;
-  /** When the last write began that a node has taken. */
+  /** When the latest write that this node has taken was invoked. */
   readonly writtenAt?: (node: string) => number;
   /** Between two status polls of a node. Default 200. */
   readonly intervalMs?: number;
@@ -95,7 +95,10 @@ export class ClusterMonitor {
     ]);
   }
 
-  /** A leader that is cut off may keep its role for a while, but not after it has taken a write that began in a later term. */
+  /**
+   * Also detects stale leaders. A leader that is cut off may keep its role for a while, but it must not take a write
+   * that was invoked after a later term began.
+   */
   async #poll(address: NodeAddress): Promise<void> {
     const { recorder, writtenAt } = this.#options;
     const at = writtenAt?.(address.id) ?? -1;
@@ -122,7 +125,8 @@ export class ClusterMonitor {
     if (leader === undefined || this.#end.signal.aborted) return;
     const known = this.#leader;
     if (known !== undefined && leader.term < known.term) return;
-    // Without terms, an older claim is no failover just because the latest claimant is silent.
+    // In a system without terms, a node with an older claim to leadership does not become the leader again just because
+    // the latest claimant is silent.
     const claims = [...this.#poller.claimants];
     if (known?.term === leader.term && claims.indexOf(leader.node) <= claims.indexOf(known.node)) return;
     this.#leader = leader;

@@ -61,7 +61,7 @@ export class CrashMonitor {
     const { node, log = [], agoMs = 0 } = exit;
     const at = Math.max(0, this.#recorder.now() - Math.round(Math.max(0, agoMs) * 1e6));
     const cause = this.#expected.causeOf(exit, at);
-    // The exit of a member that the runner has removed is the evidence of that fault, and no news.
+    // The exit of a member that the runner has removed is the expected effect of that fault, so it gets no note.
     if (this.#isOver || at > this.#stoppedAt || cause === 'removal') return;
     const kind = exit.isOfOtherService === true || cause !== undefined ? 'exit' : 'crash';
     const key = `${this.#phases.findLastIndex((time) => time <= at)} ${kind} ${node}`;

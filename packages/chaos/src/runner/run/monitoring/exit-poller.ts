@@ -60,7 +60,8 @@ export class ExitPoller {
     await this.#check(node, true);
     this.#starts.delete(node);
     this.#crashed.delete(node);
-    // The restart of a node that runs starts nothing, but what it has printed so far has not ended it either.
+    // Restarting a node that is still running starts nothing. Its log so far can be skipped even then, since none of
+    // those lines ended the process.
     if (starts) this.#logOf(node).skip();
     const result = await call();
     if (starts) this.#starts.set(node, {});

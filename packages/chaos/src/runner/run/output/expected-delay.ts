@@ -1,8 +1,9 @@
-// A plan has no time for the starts of nodes or for elections, which may be most of a run.
+// Estimates the remaining time of a run. A plan does not include the time that nodes need to start or to elect a
+// leader, although that may be most of the run.
 import { FAULTS } from '../../nemesis/faults/index.ts';
 import type { ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
 
-/** A longer set-up has built or installed something. */
+/** A set-up that takes longer than this has probably built or installed something, which a restart does not repeat. */
 const LONGEST_START_MS = 10_000;
 /** The set-up counts as much as this many slow faults. */
 const SET_UP_WEIGHT = 3;

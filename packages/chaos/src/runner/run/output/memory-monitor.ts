@@ -1,6 +1,6 @@
 import type { MemoryUse } from '../../verdict/results.ts';
 
-/** When there are more samples, every second one goes, and the interval doubles. */
+/** When there are more samples than this, every second sample is dropped, and the interval doubles. */
 const MAX_SAMPLES = 120;
 
 /** Samples the memory of the runner's process. */

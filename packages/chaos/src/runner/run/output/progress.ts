@@ -35,7 +35,7 @@ export class Progress {
   timeLimitSeconds: number;
   /** The faults of the run, if its nemesis has a plan. */
   plan: readonly ScheduledFault[] = [];
-  /** Set if the plan has no gaps in which nodes could start. */
+  /** Set if the plan leaves no time between its faults for nodes to start, so that each restart delays the plan. */
   lacksGaps = false;
   readonly #options: ProgressOptions;
   #timer: NodeJS.Timeout | undefined;
@@ -74,7 +74,7 @@ export class Progress {
     if (name === 'main') this.#mainStart = this.#options.recorder.now();
   }
 
-  /** Until the main phase, the line says only this. */
+  /** Sets what the run is waiting for. Before the main phase, the status line shows nothing else. */
   awaits(what: string): void {
     this.#awaited = what;
     this.#phase = `waiting for ${what}`;
@@ -85,7 +85,7 @@ export class Progress {
     this.#heldFor = what;
   }
 
-  /** Prints a line that stays. */
+  /** Prints a line that the next status line does not overwrite. */
   print(text: string): void {
     const { output } = this.#options;
     if (this.#drawn) output.write('\r\x1b[K');

@@ -61,7 +61,7 @@ export function listAssumptions({ assumptions = [] }: Results): string[] {
   return assumptions.flatMap(({ message, remedy }) => labelled('Assumed', [message, remedy]));
 }
 
-/** The group `single` needs neither aid. */
+/** Advises how to run the test without the runner's aids. The faults of the group `single` need neither aid. */
 function withoutAids({ aids, command }: ExperimentRecord, results: Results): string[] {
   if (aids === undefined || !mayBeDueToAids(results)) return [];
   const isOurs = command?.startsWith('seaworthy-chaos run') === true;
@@ -73,7 +73,7 @@ function withoutAids({ aids, command }: ExperimentRecord, results: Results): str
   ]);
 }
 
-/** Where a fault explains the failure as well, a run with fewer faults would only hide it. */
+/** If a fault explains the failure equally well, advice to run with fewer faults would only hide the bug. */
 function mayBeDueToAids(results: Results): boolean {
   const { causes = [], faults, firstViolationSeconds = Infinity, faultsBeforeViolation = [] } = results;
   if (!causes.some(({ code }) => ['violation', 'too_few_operations', 'not_recovered'].includes(code)))
@@ -117,7 +117,7 @@ function isolation(check: CheckReport, { verdict }: Results): string[] {
   const names = allowed
     .filter((one) => one !== example)
     .map(({ name, type = '', sentence }) =>
-      // A level may forbid an anomaly, and allow the one that needs the order of time or of a process.
+      // A level may forbid an anomaly, but allow its variant that depends on real-time or process order.
       /-(realtime|process)$/.test(type) ? type : (name ?? sentence),
     );
   const findings = describeIsolation({ ...check, allowed: example === undefined ? [] : [example] });
@@ -296,7 +296,7 @@ function kinds(windows: Windows, status: 'installed' | 'indeterminate'): string 
   return parts.length === 0 ? '' : ` (${parts.join(', ')})`;
 }
 
-/** Why the faults of a kind that never took effect did not. */
+/** For each kind of fault that never took effect, the reasons why. */
 function withoutEffect(windows: Windows): string[] {
   const installed = new Set(windows.filter(({ status }) => status === 'installed').map(({ kind }) => kind));
   const lines = windows
@@ -305,7 +305,10 @@ function withoutEffect(windows: Windows): string[] {
   return [...new Set(lines)];
 }
 
-/** How soon after each fault a write was taken. A system has not recovered from a fault that it may not have felt. */
+/**
+ * How soon after each fault a write was taken. A fault without evidence of an effect gets no recovery time, since the
+ * system may have had nothing to recover from.
+ */
 function recoveries(results: Results): string[] {
   const isFelt = (faultId: string): boolean =>
     results.faults.windows.some(({ id, status }) => id === faultId && status === 'installed');

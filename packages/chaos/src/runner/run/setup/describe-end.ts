@@ -26,11 +26,11 @@ interface Circumstances {
   /** Each is aborted with an error that has ended the run. */
   readonly failures: readonly AbortSignal[];
   readonly isPerformed: boolean;
-  /** That of the test, if the generator could have kept it up. */
+  /** The test's rate. Undefined if the generator ended or waited, and so could not have kept that rate. */
   readonly ratePerSecond: number | undefined;
 }
 
-/** What the last note of a history says, so that the history alone gives the verdict. */
+/** The contents of the last note of a history. With it, the verdict can be derived from nothing but the history. */
 export function describeEnd(
   run: EndedRun,
   { view, relay, failures, isPerformed, ratePerSecond }: Circumstances,

@@ -7,7 +7,7 @@ import { builtInOptions, hasOwnGenerator } from '../../workloads/built-in.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import type { Experiment } from './experiment.ts';
 
-/** What the first note of a history says, so that the history alone gives the verdict. */
+/** The contents of the first note of a history. With it, the verdict can be derived from nothing but the history. */
 export function describeRun(
   experiment: Experiment,
   environment: Environment,

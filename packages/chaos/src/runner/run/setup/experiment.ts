@@ -26,7 +26,7 @@ export interface Experiment extends OlderExperimentFields {
   readonly makeEnvironment: (options: Omit<EnvironmentOptions, 'system'>) => Promise<Environment>;
   /** Connects a client process to its node. Give exactly one of `client` and `makeClient`. */
   readonly client?: Client;
-  /** Makes a client that chooses among the nodes by itself, for `kv`, `register`, transactions and ordered keys. */
+  /** Makes a client that decides for itself which node to use, for `kv`, `register`, transactions and ordered keys. */
   readonly makeClient?: MakeClient;
   readonly workload: WorkloadName | Workload;
   /**

@@ -12,7 +12,7 @@ export interface Candidate {
   readonly times: number;
 }
 
-/** A person takes in a plan of this many faults at a glance. */
+/** A plan of this many faults is short enough to understand at a glance. */
 export const FEW_FAULTS = 3;
 /** The start and the end of a run take about this long, so shorter faults are repeated. */
 const FILL_MS = 8000;
@@ -27,7 +27,7 @@ export function candidateOf(faults: readonly PlayedFault[], leastTimes = 1): Can
   return { faults, times: faults.length === 0 ? leastTimes : times };
 }
 
-/** Ever more of the faults around the violation. */
+/** Candidates with more and more of the faults around the violation. */
 export function windowsAround({ suspects, seconds = Infinity }: Failure): Candidate[] {
   if (suspects.length === 0)
     return [
@@ -37,7 +37,7 @@ export function windowsAround({ suspects, seconds = Infinity }: Failure): Candid
   return [...sizes].map((size) => candidateOf(suspects.slice(0, size)));
 }
 
-/** The candidates with fewer faults or steps, those first that are most likely to fail and remove most. */
+/** The candidates with fewer faults or steps. Those that are most likely to fail, and that remove most, come first. */
 export function simplerThan({ faults, times }: Candidate): Candidate[] {
   const half = Math.ceil(faults.length / 2);
   const groups = faults.length > FEW_FAULTS ? [faults.slice(0, half), faults.slice(half)] : [];

@@ -155,7 +155,10 @@ function byLikelihood(windows: readonly Window[], results: Results): Window[] {
   ];
 }
 
-/** Another node leads in a new cluster, so a fault that happened to hit the leader, or a follower, must aim at one. */
+/**
+ * A different node may lead in a new cluster. So a fault that happened to affect the leader must now target the leader,
+ * and likewise for a follower.
+ */
 function aimedAsIn(
   { nodes, from }: Window,
   { action }: ScheduledFault,

@@ -8,7 +8,7 @@ import { noRuns, type Hit, type Tally, type Trials } from './trials.ts';
 const CONFIDENCE = 0.9;
 const MOST_PASSES = 8;
 const START_AND_END_SECONDS = 8;
-/** The runs that measure a plan. With few, there is time for no more. */
+/** How many runs measure a plan: `full` normally, and `few` if the time is nearly used up. */
 const MEASURED_RUNS = { full: 10, few: 4 };
 /** The share of the time that is kept for measuring. */
 const MEASURING_SHARE = 0.45;
@@ -18,7 +18,7 @@ const TOO_MANY_PASSES = 3;
 export interface Limits {
   /** The fewest passes after which a candidate is given up. */
   readonly leastPasses: number;
-  /** When a plan of few faults is good enough, in the time of all runs. */
+  /** The time, summed over all runs, after which a plan of few faults is accepted as it is. */
   readonly aimMs: number;
 }
 
@@ -113,7 +113,7 @@ export function runsFor(probability: number, tally: Pick<Tally, 'runs' | 'failur
 /** The faults that the run had before it was stopped. */
 function reachedIn({ candidate, failure }: Hit): Candidate {
   const { suspects } = failure;
-  // A fault keeps the aim with which it has failed.
+  // A fault keeps the target with which it caused the failure.
   const faults = suspects.flatMap(({ id }) => candidate.faults.find((fault) => fault.id === id) ?? []);
   return faults.length === candidate.faults.length ? { ...candidate, faults } : candidateOf(faults);
 }

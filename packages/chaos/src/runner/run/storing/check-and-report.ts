@@ -68,7 +68,8 @@ export async function finishCheck(
     requirements: { nemeses: requiredKinds(experiment, view), minOperations },
     history,
     runCheckers: [invariantsChecker({ logs, hasRaftLogs, ending }), ...runCheckers],
-    // Since 0.6.0, the history has the outage of an earlier run as an assumption.
+    // A history whose last note has `assumptions` already lists the outage of an earlier run there. Other stored runs
+    // have that outage only in `afterOutage`.
     caveats: [
       (view.end?.assumptions ? undefined : experiment.afterOutage) ?? [],
       experiment.caveats ?? [],
@@ -87,8 +88,9 @@ export async function finishCheck(
 }
 
 /**
- * Completes the folder of a run that has just ended. If that had `errors`, only a violation is a result. Otherwise this rejects with
- * the last of them, and the folder stays incomplete, so that not even `analyze` gives it a verdict.
+ * Completes the folder of a run that has just ended. A run that had `errors` gets results only if it found a violation.
+ * Otherwise this rejects with the last error, and the folder stays incomplete, so that not even `analyze` gives it a
+ * verdict.
  */
 export async function concludeAndStore(
   folder: RunFolder,
@@ -146,7 +148,10 @@ function requiredKinds(experiment: ExperimentRecord, { faults }: RunView): reado
   return injected.length === 0 ? nemeses : injected;
 }
 
-/** A label has no say in the verdict, so a `describe` that fails costs a warning and not the report. */
+/**
+ * A label does not affect the verdict, so a `describe` that fails causes only a warning, and the report is still
+ * written.
+ */
 function describerOf(workload: Workload | undefined): ReportInput['describe'] {
   if (workload?.describe === undefined) return undefined;
   let hasWarned = false;

@@ -1,5 +1,6 @@
-// A second check may lack what the first one had, such as the variables of the test. So results that another verdict replaces stay in
-// the folder, as `results-1.json` and `index-1.html`, `results-2.json` and so on.
+// A second check may lack something that the first one had, such as the variables of the test. So when `analyze`
+// reaches a different verdict, the earlier results stay in the folder, as `results-1.json` and `index-1.html`,
+// `results-2.json` and so on.
 import { existsSync } from 'node:fs';
 import { copyFile, readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -25,7 +26,7 @@ export async function keepOtherResults(folder: RunFolder, verdict: Verdict): Pro
   }
 }
 
-/** A sentence for each other verdict that the run has had, with the files in which it first stood. */
+/** A sentence for each other verdict that the run has had, which names the first files with that verdict. */
 export async function remarkOnOtherResults(folder: RunFolder, verdict: Verdict): Promise<string[]> {
   const remarks = new Map<Verdict, string>();
   for (const number of [...numbersOfKept(folder), undefined]) {

@@ -1,4 +1,5 @@
-// A thread can die while its process goes on. No exit shows that, so the runner looks for it when the service has stopped.
+// A thread can die while its process keeps running. No exit reveals that, so when the system has stopped serving, the
+// runner searches the logs for such an exception.
 import { StampReader } from '../../environment/logs/stamps.ts';
 import { readLastException } from '../../environment/process/exits/log-tail.ts';
 import type { Results } from '../../verdict/results.ts';

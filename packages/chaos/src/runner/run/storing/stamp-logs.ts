@@ -58,7 +58,7 @@ export function stampLogs(
     timer = setTimeout(poll, pollMs).unref();
   };
   let timer = setTimeout(poll, 0).unref();
-  // What a node has logged before its answer then stands before that answer.
+  // Sampling at each event ensures that a line that a node logged before its answer is listed before that answer.
   const unsubscribe = recorder.subscribe(({ time }) => {
     if (time >= dueAt) sample(time);
   });

@@ -8,7 +8,10 @@ import { ENOUGH_FAILURES, type Outage, type Period } from '../../view/outages.ts
 import type { RunView } from '../../view/run-view.ts';
 import { unlessGuessed } from './liveness.ts';
 
-/** Outages are remarked on from this total on. A shorter one counts only if the system did not end it by itself. */
+/**
+ * Outages get a remark once they add up to this time. A shorter outage counts towards that total only if it lasted
+ * until its fault was healed.
+ */
 const NOTABLE_MS = 5000;
 /** An election with a split vote takes up to this many election timeouts. */
 const ELECTION_TIMEOUTS = 4;
@@ -36,8 +39,9 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
 }
 
 /**
- * A synchronous client blocks the runner for as long as the system does not answer, so a stall may be the effect of an outage and
- * not its cause. Undefined if the promises of the test hold either way. An outage with a single stall is taken for an accident.
+ * A synchronous client blocks the runner for as long as the system does not answer, so a stall may be the effect of an
+ * outage and not its cause. Returns the reason for UNKNOWN if the verdict depends on which it was. A single stall
+ * within an outage is assumed to be a coincidence.
  */
 function findDoubtOfStalls(view: RunView, share: number): string | undefined {
   if (view.stalls.total === 0) return undefined;
@@ -51,7 +55,7 @@ function findDoubtOfStalls(view: RunView, share: number): string | undefined {
   return `too few operations succeeded, but ${view.stalledFailures} of the unsuccessful ones ran while the runner itself was stalled; ${remedy}`;
 }
 
-/** An outage beyond the time for a recovery is always remarked on, unless it is among the violations. */
+/** An outage that lasts `recoveryMs` or longer always gets a remark, unless it is reported as a violation. */
 export function remarkOnOutages(view: RunView): string[] {
   const { nodes = [], recoveryMs = Infinity, tolerates, leadership, electionTimeoutMs = 0 } = view.run ?? {};
   const electionMs = leadership === 'fixed' ? 0 : ELECTION_TIMEOUTS * electionTimeoutMs;
@@ -86,8 +90,9 @@ export function remarkOnRunnerStalls({ stalls }: RunView): string[] {
 }
 
 /**
- * A system that tolerates failures gets as long for a failover as for any recovery. That time begins with the outage, for as long as
- * no more nodes have failed in all than it tolerates, and anew with each period after that.
+ * A system that tolerates failures gets `recoveryMs` for a failover, as for any recovery. That time is counted from the
+ * start of the outage, for as long as no more nodes have failed in total than the system tolerates. After that, it is
+ * counted separately for each period of the outage.
  */
 function violationsIn(
   view: RunView,
@@ -103,7 +108,7 @@ function violationsIn(
   return [...whole, ...outage.slice(whole.length > 0 ? start.length : 0).filter(isViolation)];
 }
 
-/** Consecutive periods as one. */
+/** Merges consecutive periods into one. */
 function joined(periods: Outage): Period[] {
   const [first, last] = [periods[0], periods.at(-1)];
   if (first === undefined || last === undefined) return [];
@@ -113,7 +118,10 @@ function joined(periods: Outage): Period[] {
   return [{ ...last, from: first.from, faults, failures, failedNodes }];
 }
 
-/** Whether nothing was wrong but the failure of at most this many nodes. The evidence of a fault is taken only at its end. */
+/**
+ * Whether at most `most` nodes had failed, and nothing else was wrong. A fault that is still active is assumed to have
+ * an effect, because its evidence is collected only at its end.
+ */
 function isDueTo(
   { faults }: RunView,
   { faults: ids, failedNodes = Infinity }: Period,
@@ -124,7 +132,7 @@ function isDueTo(
   return failedNodes <= most && ids.every(hasEffect);
 }
 
-/** Nothing can stand in for the only node of a service. */
+/** False if a fault affected the only node of a service, since no replica can take over then. */
 function hasReplicas({ application, faults }: RunView, period: Period): boolean {
   const single =
     application?.services.filter((service) => !isReplicated(service)).flatMap(({ nodes }) => nodes) ?? [];
@@ -135,7 +143,7 @@ function hasEnoughFailures({ failures }: Period): boolean {
   return failures >= ENOUGH_FAILURES;
 }
 
-/** The time in which the runner stood still does not count. */
+/** Time in which the runner was stalled does not count. */
 function lengthOf({ stalls }: RunView, { from, to }: Period): number {
   return stalls.runningMs(from, to);
 }

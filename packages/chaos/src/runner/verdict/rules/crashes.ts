@@ -23,12 +23,15 @@ export function describeCrash({ description, time, isAtStart }: Crash): string {
   return `${description}, ${isAtStart ? 'while the system started' : `${formatDuration(time / 1e6)} into the run`}`;
 }
 
-/** The few lines of its log that stand under a crash in a summary. */
+/** The few lines of the node's log that the summary prints under a crash. */
 export function quoteCrash({ log }: Crash): readonly string[] {
   return withError(log, QUOTED_LINES);
 }
 
-/** A service that exits until its peers are up is usual, and one that waits for an operator may refuse to start. */
+/**
+ * Two kinds of crashes are excused. Many services exit at the start until their peers are up. And a system that waits
+ * for an operator after an outage may refuse to start.
+ */
 export function judgeCrashes(view: RunView, _: RunStart, awaitsOperator: boolean): CheckerResult {
   const excusedFrom = awaitsOperator && view.mayNeedOperator ? view.faults.latestOfMajority?.from : undefined;
   const crashes = findCrashes(view).filter(

@@ -27,9 +27,12 @@ const RULES: Partial<Record<Rule | 'availability', Judge>> = {
 };
 
 /**
- * The reports of the rules that the test does not waive. `ofWorkload`: those of the workload's own part in them. A history of an
- * older release does not describe its run, and lacks the operations that the rules need. `awaitsOperator`: the system has not come
- * back from its latest outage. `isRejected`: a checker of the workload has found a violation.
+ * The reports of the rules that the test does not waive. A history of an older release gets none, because it does not
+ * describe its run and lacks the operations that the rules need.
+ *
+ * - `ofWorkload`: the reports of the rules that the workload checks itself.
+ * - `awaitsOperator`: the system has not recovered from its latest outage.
+ * - `isRejected`: a checker of the workload has found a violation.
  */
 export function judgeRules(
   view: RunView,

@@ -1,5 +1,5 @@
-// Whether the system takes writes again after the last fault: in all, of each function, and through each node. And whether each
-// node serves reads.
+// The rule `liveness`. After the last fault, the system must take writes again. That is judged for the system as a
+// whole, for each function, and for each node. Each node must also serve reads again.
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
 import type { Assumption } from '../../history/assumption.ts';
@@ -8,7 +8,7 @@ import { ENOUGH_FAILURES } from '../../view/outages.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { Streak } from '../../view/service.ts';
 
-/** Whether a longer quiet phase could add nothing. */
+/** Whether the system has recovered, so that a longer quiet phase would show nothing new. */
 export function hasRecovered(view: RunView): boolean {
   const { service, faults } = view;
   if (service.writes.takenAt < 0) return true;
@@ -28,7 +28,11 @@ export function hasRecovered(view: RunView): boolean {
   );
 }
 
-/** Undefined for a run that ended early, and so has not waited for the recovery. A stall that a run of 0.5.0 guessed needs a history that `isRejected`. */
+/**
+ * Undefined for a run that ended early, and so has not waited for the recovery. A stored history may have a stall that
+ * was only guessed (`isGuess`). Such a stall is a violation only if a checker has also rejected the history
+ * (`isRejected`).
+ */
 export function judgeLiveness(view: RunView, isRejected: boolean): CheckerResult | undefined {
   const { service, phases, comparison } = view;
   const stall = view.notes.find(({ kind }) => kind === 'stall');
@@ -40,7 +44,7 @@ export function judgeLiveness(view: RunView, isRejected: boolean): CheckerResult
     };
   if (stall !== undefined) return { verdict: 'invalid', violations: [{ sentence: `${stall.description}.` }] };
   if (!phases.has('final reads')) return undefined;
-  // A workload that never wrote has no such promise to test, or is inconclusive already.
+  // If no write was ever taken, either the workload has no writes, or the run is already inconclusive.
   if (service.writes.takenAt < 0) return { verdict: 'valid', violations: [] };
   const writers: (readonly [subject: string, Streak])[] = isStuck(view, service.writes)
     ? [['the system took no write', service.writes]]
@@ -88,7 +92,10 @@ function onlyRefusal({ refusals, faults }: RunView): RunView['refusals']['latest
   return refusals.changedAt < faults.healedAt ? refusals.latest : undefined;
 }
 
-/** Where some writes fail even without a fault, guessed refusals alone would make an outage of them. */
+/**
+ * Turns a violation into `unknown` if it rests on a guess. In a system where some writes fail even without a fault, the
+ * other writes may only have been mistaken for refusals, and there would then be no outage.
+ */
 export function unlessGuessed(view: RunView, result: CheckerResult | undefined): CheckerResult | undefined {
   const { refusals, service, faults } = view;
   const isGuess =
@@ -129,8 +136,9 @@ function isStuck(view: RunView, streak: Streak): boolean {
 }
 
 /**
- * The writes may end before one is taken in the quiet phase. A recovery that was seen still stands after refusals, which a
- * healthy system gives too, and after one error before that phase.
+ * The generator may end before a write is taken in the quiet phase. If a write was taken after the last fault, that
+ * recovery still counts, provided that only refusals followed, which a healthy system gives too. One error before the
+ * quiet phase is also tolerated.
  */
 function isInDoubt(view: RunView, streak: Streak): boolean {
   const { takenAt, errors, errorAt } = streak;
@@ -138,7 +146,10 @@ function isInDoubt(view: RunView, streak: Streak): boolean {
   return isStuck(view, streak) && !(takenAt >= view.faults.healedAt && isHealthy);
 }
 
-/** Whether the attempts went on long enough: those of a generator that ended early say nothing of the recovery. */
+/**
+ * Whether writes or reads kept failing for long enough to prove a violation. The few attempts of a generator that ended
+ * early say nothing about the recovery.
+ */
 function isRefusing(view: RunView, streak: Streak): boolean {
   const triedMs = view.stalls.runningMs(view.phases.get('quiet') ?? Infinity, streak.last?.time ?? 0);
   return (

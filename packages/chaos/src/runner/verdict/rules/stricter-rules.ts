@@ -4,10 +4,13 @@ import type { CheckerViolation } from '../../checkers/checker.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { CheckReport } from '../results.ts';
 
-/** A run is remarked on if it stays below `share` of its rate. With less than `seconds` or `operations`, that may be chance. */
+/**
+ * A run gets a remark if it reaches less than `share` of its rate. If the run is shorter than `seconds`, or plans fewer
+ * than `operations`, a low rate may be chance.
+ */
 const LOW_RATE = { share: 0.25, seconds: 2, operations: 40 };
 
-/** Says which of the reasons against a valid verdict the system's own tool does not have. */
+/** Says which of the failed checks the other tool, such as Maelstrom, does not make. */
 export function remarkOnStricterRules(view: RunView, reports: readonly CheckReport[]): string[] {
   const { tool, rules = [] } = view.run?.stricterThan ?? {};
   if (tool === undefined) return [];
@@ -57,7 +60,7 @@ function remarkOnAnomalies(
 
 /** Says so if the clients began far fewer operations than the test asks for. */
 export function remarkOnRate({ end, mainPhase }: RunView): string[] {
-  // A run that was stopped at a violation owes no further operations.
+  // A run that was stopped at a violation is not expected to reach its rate.
   const asked = end?.wasStopped === true ? 0 : (end?.ratePerSecond ?? 0);
   const seconds = mainPhase.nanoseconds / 1e9;
   const reached = mainPhase.invocations / seconds;
