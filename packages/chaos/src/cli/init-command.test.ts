@@ -23,6 +23,6 @@ it('writes the test that the manual shows, of at most 50 lines', async () => {
 it('overwrites nothing', async () => {
   const folder = await init();
   await writeFile(join(folder, 'test.mjs'), 'mine');
-  await expect(initCommand(folder, () => undefined)).rejects.toThrow('test.mjs exists');
+  await expect(initCommand(folder, () => undefined)).rejects.toThrow('test.mjs already exists');
   expect(await readFile(join(folder, 'test.mjs'), 'utf8')).toBe('mine');
 });

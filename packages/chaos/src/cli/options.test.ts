@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { commandOf, readSettings } from './options.ts';
 
 describe('settings', () => {
-  it('become a command with every one of them, quoted for a shell', () => {
+  it('are all turned into flags of a command, quoted for a shell', () => {
     const file = { timeLimit: '2m', api: 'etcd', nemesis: ['kill', 'pause'], minOperations: 0, keep: false };
     const settings = readSettings({ ...file, operators: true, server: "a b; 'c'" }, 'a file');
     expect(commandOf(settings)).toBe(
@@ -16,7 +16,7 @@ describe('settings', () => {
     expect(readSettings({ door: 'etcd', api: 'own' }, 'a file')).toEqual({ api: 'own' });
   });
 
-  it('that are unknown are refused with the name of the nearest', () => {
+  it('are refused if they are unknown, and the error names the nearest known setting', () => {
     expect(() => readSettings({ timelimit: 5 }, 'a file')).toThrow('(the nearest known one is "timeLimit")');
   });
 });

@@ -126,7 +126,10 @@ describe('bad arguments', () => {
     [['run', '--consistency', 'linearizable'], /--consistency: requires --workload set/],
     [['run', '--ssh-user', 'admin'], /--ssh-user: requires --ssh/],
     [['run', '--shrink-runs', '5'], /--shrink-runs: requires --shrink/],
-    [['run', '--plan', 'plan.json', '--seed', '1'], /--seed: cannot be combined with --plan, since the plan determines it/],
+    [
+      ['run', '--plan', 'plan.json', '--seed', '1'],
+      /--seed: cannot be combined with --plan, since the plan determines it/,
+    ],
     [['run', '/nowhere/test.mjs'], /cannot read the test \/nowhere\/test\.mjs/],
     [['run', '--seed', '1.5'], /--seed: expected a whole number/],
     [['run', '--name', '../escape'], /--name: expected letters, digits/],
@@ -163,7 +166,7 @@ describe('bad arguments', () => {
     expect(out).toBe('');
   });
 
-  it('tells all mistakes at once', async () => {
+  it('are all reported at once', async () => {
     const { code, err } = await cli('run', '--nodes', '99', '--rate', 'fast');
     expect(code).toBe(254);
     expect(err).toContain('--nodes');
@@ -180,7 +183,9 @@ describe('bad arguments', () => {
     const { code, err } = await cli('run', wrong);
     expect(code).toBe(254);
     expect(err).toContain(`${wrong}: nodes: expected a whole number from 1 to 9`);
-    expect(err).toContain('unknown setting "speed" (the nearest known one is "seed"); known are name, env');
+    expect(err).toContain(
+      'unknown setting "speed" (the nearest known one is "seed"); the known settings are name, env',
+    );
   });
 });
 
@@ -218,7 +223,7 @@ describe('check', () => {
     expect((await cli('check', path, '--model', 'queue', '--initial', '0')).code).toBe(254);
   });
 
-  it('calls a bad one invalid, with exit code 1, and names the operations', async () => {
+  it('calls a bad history invalid, with exit code 1, and names the operations', async () => {
     const path = await file(
       'bad.jsonl',
       write(0, 'invoke', 1),

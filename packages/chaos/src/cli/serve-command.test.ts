@@ -95,7 +95,7 @@ describe('the store server', () => {
     expect(body).not.toContain('secret');
   });
 
-  it('answers neither other methods nor other names', async () => {
+  it('refuses other HTTP methods and other host names', async () => {
     expect((await send('/', { method: 'POST' })).status).toBe(405);
     expect((await send('/', { host: 'evil.example' })).status).toBe(403);
     expect((await send('/nothing')).status).toBe(404);

@@ -80,7 +80,10 @@ describe('run --env sim: bad arguments', () => {
     [['--plan', '/nowhere.json'], /--plan: cannot read \/nowhere\.json/],
     [['--plan', 'x.json', '--seeds', '1..2'], /expected one of --plan and --seeds, found both/],
     [['--seed', '1', '--seeds', '1..2'], /expected one of --seeds and --seed, found both/],
-    [['--plan', 'x.json', '--nodes', '3'], /--nodes: cannot be combined with --plan, since the plan determines it/],
+    [
+      ['--plan', 'x.json', '--nodes', '3'],
+      /--nodes: cannot be combined with --plan, since the plan determines it/,
+    ],
     [['--seeds', '1..2', '--trace', '-'], /--trace: expected a single seed, or a plan/],
     [['--seeds', '1', '--trace', '/nowhere/trace'], /--trace: cannot write \/nowhere\/trace/],
     [['experiment.json'], /takes no experiment file/],
@@ -93,7 +96,7 @@ describe('run --env sim: bad arguments', () => {
     expect(out).not.toMatch(/VALID/);
   });
 
-  it('refuses what belongs to simulations elsewhere', async () => {
+  it('refuses the flags of simulations in other environments', async () => {
     expect(await cli('run', '--seeds', '1')).toMatchObject({
       code: 254,
       err: 'error: --seeds requires --env sim',
@@ -115,7 +118,7 @@ describe('run --env sim: bad arguments', () => {
     expect(err).toMatch(message);
   });
 
-  it('tells all mistakes at once', async () => {
+  it('reports all mistakes at once', async () => {
     const { err } = await cli('run', '--env', 'sim', '--seeds', 'x', '--nodes', '99', '--rate', '1');
     expect(err).toMatch(/--seeds[\s\S]*--nodes[\s\S]*--rate/);
   });

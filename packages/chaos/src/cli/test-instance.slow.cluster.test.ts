@@ -79,7 +79,7 @@ const FIXED_PORT = `const mock = net.createServer().listen(isFirstLoad ? 0 : Num
 mock.on('listening', () => fs.writeFileSync('port', String(mock.address().port)));`;
 
 describe.concurrent('the loads of a test file', () => {
-  it('are one for a single run, which has the seed, the input and the debugger of the command', async (context) => {
+  it('happen only once for a single run, and that load has the seed, the input and the debugger of the command', async (context) => {
     const top = `note(fs.readFileSync(0, 'utf8')); note((await import('node:inspector')).url()?.slice(0, 2));`;
     const command = await start(context, '', top, ['--inspect=127.0.0.1:0']);
     command.process.child.stdin?.end('input');
@@ -101,7 +101,7 @@ describe.concurrent('the loads of a test file', () => {
     expect(calls).toBe('load load verdict verdict exit exit load verdict exit');
   });
 
-  it('take turns if they cannot be side by side', async (context) => {
+  it('take turns if they cannot exist in parallel', async (context) => {
     const { code, output, calls } = await run(context, '--test-count 2 --jobs 2', FIXED_PORT);
     expect(code, output).toBe(0);
     expect(output).toMatch(/fewer runs are performed in parallel.*EADDRINUSE/);

@@ -27,7 +27,7 @@ describe('durations', () => {
   });
 
   it.each(['', 'soon', '-5', '5 parsecs', 'P1Y', '1e9', 'PT'])(
-    'refuses %j and says what it wants',
+    'refuses %j and says what it expects',
     (text) => {
       expect(() => parseDuration(text)).toThrow(/expected a duration such as 60, 60s, 2m or PT1M30S/);
     },
@@ -57,7 +57,7 @@ describe('instants', () => {
     expect(formatInstant(instant, 'Europe/Berlin')).toMatch(/1 March 2026.*12:30:00/);
   });
 
-  it('can be taken now', () => {
+  it('can be created for the current time', () => {
     expect(Math.abs(anchorNow().epochMilliseconds - Date.now())).toBeLessThan(1000);
   });
 });

@@ -19,13 +19,13 @@ const withoutTime = (kinds: readonly string[], options: TimetableOptions): Retur
   );
 
 describe('a plan', () => {
-  it('is the same for the same seed, and another for another', () => {
+  it('is the same for the same seed, and different for a different seed', () => {
     const plan = (seed: number): PlannedFault[] => planFaults({ seed, nodes: NODES, durationMs: 60_000 });
     expect(plan(7)).toEqual(plan(7));
     expect(plan(7)).not.toEqual(plan(8));
   });
 
-  it('holds, in a minute or more, everything a default run must', () => {
+  it('contains every fault that a default run needs if it lasts a minute or more', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 60_000, max: 75_000 }), (seed, durationMs) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs });

@@ -18,7 +18,7 @@ function failure(text: string): HistoryFormatError {
 }
 
 describe('parseHistory', () => {
-  it('reads events, empty lines and a byte order mark aside', () => {
+  it('reads events, and ignores empty lines and a byte order mark', () => {
     expect(parseHistory(`\uFEFF${lines(invoke, '', ok, '')}`)).toHaveLength(2);
   });
 
@@ -123,7 +123,7 @@ describe('parseHistory', () => {
     expect(error.message).toContain(`found ${found}`);
   });
 
-  it('tells of a file that cannot be read', async () => {
+  it('reports a file that cannot be read', async () => {
     await expect(readHistoryFile('/nowhere/history.jsonl')).rejects.toMatchObject({
       code: 'unreadable_file',
       message: expect.stringContaining('/nowhere/history.jsonl') as string,

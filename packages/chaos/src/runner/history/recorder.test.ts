@@ -47,7 +47,7 @@ describe('Recorder', () => {
     expect(recorder.events.map(({ time }) => time)).toEqual([50, 50]);
   });
 
-  it('refuses a second open operation of one process, and a completion of none', () => {
+  it('refuses a second open operation of one process, and a completion without an invocation', () => {
     const { recorder } = inMemory();
     recorder.invoke(0, { f: 'get', key: 'a', value: null });
     recorder.invoke(1, { f: 'get', key: 'a', value: null });
@@ -58,7 +58,7 @@ describe('Recorder', () => {
     expect(() => recorder.complete(0, { type: 'ok' })).toThrow(/process 0 completed an operation/);
   });
 
-  it('leaves nothing open when told to abandon', () => {
+  it('completes all open operations when abandonOpen is called', () => {
     const { recorder } = inMemory();
     recorder.invoke(0, { f: 'put', key: 'a', value: 'x' });
     recorder.invoke(1, { f: 'put', key: 'b', value: 'y' });
@@ -82,7 +82,7 @@ describe('Recorder', () => {
     expect(seen).toEqual([0]);
   });
 
-  it('brings thousands of events to the file, which reads back as what was recorded', async () => {
+  it('writes thousands of events to the file, which reads back as what was recorded', async () => {
     const path = join(folder, 'history.jsonl');
     const recorder = new Recorder(fileSink(path));
     for (let i = 0; i < 5000; i++) {
@@ -97,7 +97,7 @@ describe('Recorder', () => {
     expect(await readHistoryFile(path)).toEqual(recorder.events);
   });
 
-  it('tells at the end when the file could not be written', async () => {
+  it('rejects in end() if the file could not be written', async () => {
     const recorder = new Recorder(fileSink(join(folder, 'missing', 'history.jsonl')));
     recorder.invoke(0, { f: 'get', key: 'a', value: null });
     await expect(recorder.end()).rejects.toThrow(/ENOENT/);

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { assertInline, contentSecurityPolicy, escapeHtml, escapeJson } from './html.ts';
 
 describe('escapeJson', () => {
-  it('leaves nothing that HTML or JavaScript could take for its own, and still means the same', () => {
+  it('escapes all characters that HTML or JavaScript would interpret, and keeps the value', () => {
     const hostile = fc.array(
       fc.constantFrom('<', '>', '&', '</script', '<!--', ']]>', '\u2028', '\u2029', '"', '\\', 'a'),
     );

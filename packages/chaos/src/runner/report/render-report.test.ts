@@ -65,7 +65,7 @@ describe('reportData', () => {
     expect(value.description).toMatch(/^last look/);
   });
 
-  it('lasts until the last thing that was seen', () => {
+  it('has a duration that ends at the last observation', () => {
     const last = Math.max(...input.history.map(({ time }) => time));
     expect(reportData(input).duration).toBeGreaterThanOrEqual(last);
     expect(reportData({ ...input, history: [] }).operations.count).toBe(0);

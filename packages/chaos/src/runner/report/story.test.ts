@@ -227,7 +227,9 @@ it('tells the last read that has a lost element and the first that lacks it', ()
 it('says that no fault was in force at the write, unless one was being injected', () => {
   const remark = (window: FaultWindow) =>
     tell('set', LOST, { operations: [ADD, FINAL_READ], windows: [window] })?.remark;
-  expect(remark(fault('later', 15, 20))).toMatch(/^No fault was active during the write.*came between.*shrink/);
+  expect(remark(fault('later', 15, 20))).toMatch(
+    /^No fault was active during the write.*came between.*shrink/,
+  );
   expect(remark(fault('earlier', 1, 2))).toMatch(/had ended before/);
   expect(remark(fault('slow', 15, 20, { measured: { injectMs: 4500 } }))).toBeUndefined();
 });

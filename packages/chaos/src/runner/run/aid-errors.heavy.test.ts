@@ -111,7 +111,7 @@ it.each<[string, Flaw]>([
     'fails late with EXDEV',
     ({ store }, { f }) => (store.count >= 250 && f === 'add' ? CROSS_DEVICE : undefined),
   ],
-])('goes without the disk for a system that %s only with it', async (_, flaw) => {
+])('repeats the run without the disk for a system that %s only with that disk', async (_, flaw) => {
   const { results, servers } = await run((server, ...rest) =>
     server.has('disk') ? flaw(server, ...rest) : undefined,
   );
@@ -126,7 +126,7 @@ it.each<[string, Flaw]>([
     'loses writes, and later fails with EXDEV',
     (_, { f, value }) => (f === 'add' ? (Number(value) < 50 ? LOST : CROSS_DEVICE) : undefined),
   ],
-])('keeps the verdict on a system that %s with the disk, and calls no aid its cause', async (_, flaw) => {
+])('keeps the verdict on a system that %s with the disk, and does not blame an aid', async (_, flaw) => {
   const { experiment, results, servers } = await run((server, ...rest) =>
     server.has('disk') ? flaw(server, ...rest) : undefined,
   );
@@ -144,7 +144,7 @@ it.each<[string, Flaw]>([
   const { experiment, results, servers } = await run(flaw);
   expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
   expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toMatch(
-    /seaworthy-chaos run a.mjs --nemesis single\n +that leaves power losses .* untested/,
+    /seaworthy-chaos run a.mjs --nemesis single\n +such a run leaves power losses .* untested/,
   );
 });
 
@@ -177,7 +177,7 @@ it('says once under `Untested` what to install for the clock faults', async () =
   expect(untested.split(reason)).toHaveLength(2);
 });
 
-it('says what it went without, and keeps the first run but no start that failed', async () => {
+it('names the aid that it left out, and keeps the folder of the first run but not that of a failed start', async () => {
   const { experiment, results, folder } = await run((server) => (server.has('clock') ? REFUSED : undefined));
   expect(summarize(experiment, results, '')).toMatch(
     /VALID.*\nAssumed: +The system does not work with the runner's clock.*clock faults are untested.*first run.*\n.*except: \['clock'\]/,
@@ -187,12 +187,12 @@ it('says what it went without, and keeps the first run but no start that failed'
   expect(await realpath(join(parent, 'latest'))).toBe(await realpath(folder.path));
 });
 
-it('goes without both aids if each breaks the system', async () => {
+it('leaves out both aids if each breaks the system', async () => {
   const { results, servers } = await run(({ aids }) => (aids.length > 0 ? REFUSED : undefined));
   expect([results.verdict, servers.at(-1)?.aids]).toEqual(['valid', []]);
 });
 
-it('goes without an aid that prevents the start, and reports a start that fails anyway', async () => {
+it('leaves out an aid that prevents the start, and reports a start that fails anyway', async () => {
   const failsIf = (fails: (server: Server) => boolean) => (server: Server) => {
     if (fails(server)) server.start = () => Promise.reject(new ChaosError('environment_failed', 'no start'));
   };
@@ -213,7 +213,7 @@ it('keeps a bug that needs a jump of the clock', async () => {
   expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
 });
 
-it('finds that bug also in a system that does not work with the disk', async () => {
+it('finds a bug that needs a clock jump even in a system that does not work with the disk', async () => {
   const { results, servers } = await run((server, ...rest) =>
     server.has('disk') ? REFUSED : losesInAJump(server, ...rest),
   );
@@ -230,7 +230,7 @@ it('keeps a wrong answer, although an aid stops the system too', async () => {
   expect(results.verdict).toBe('invalid');
 });
 
-it('leaves the aids of named faults alone', async () => {
+it('keeps an aid if the test names a fault that needs it', async () => {
   const named = { nemesis: nemesis({ faults: ['clock-jump'] }) };
   const { results, servers } = await run((server) => (server.has('clock') ? REFUSED : undefined), named);
   expect([results.verdict === 'valid', servers.length]).toEqual([false, 1]);
@@ -239,22 +239,25 @@ it('leaves the aids of named faults alone', async () => {
 it.each([
   [true, 'unknown', 'reused_test'],
   [false, 'valid', undefined],
-])('repeats a test in its one instance (keeps state: %s), which is %s', async (keeps, verdict, code) => {
-  const acknowledged: Json[] = [];
-  const workload: Workload = {
-    name: 'tags',
-    generator: ({ unique }) => ({ f: 'add', value: unique() }),
-    final: { f: 'read' },
-    checker: (all) =>
-      (all.findLast(({ final }) => final)?.result as Json[]).length < acknowledged.length
-        ? ['some were lost.']
-        : [],
-  };
-  const flaw: Flaw = (server, { f, value = null }) => {
-    if (f !== 'add') return undefined;
-    if (server.has('disk') && server.store.count >= 20) return CROSS_DEVICE;
-    return void (keeps && acknowledged.push(value));
-  };
-  const { results } = await run(flaw, { workload });
-  expect([results.verdict, results.causes?.[0]?.code]).toEqual([verdict, code]);
-});
+])(
+  'a test that is repeated without being loaded again (keeps state: %s) is %s',
+  async (keeps, verdict, code) => {
+    const acknowledged: Json[] = [];
+    const workload: Workload = {
+      name: 'tags',
+      generator: ({ unique }) => ({ f: 'add', value: unique() }),
+      final: { f: 'read' },
+      checker: (all) =>
+        (all.findLast(({ final }) => final)?.result as Json[]).length < acknowledged.length
+          ? ['some were lost.']
+          : [],
+    };
+    const flaw: Flaw = (server, { f, value = null }) => {
+      if (f !== 'add') return undefined;
+      if (server.has('disk') && server.store.count >= 20) return CROSS_DEVICE;
+      return void (keeps && acknowledged.push(value));
+    };
+    const { results } = await run(flaw, { workload });
+    expect([results.verdict, results.causes?.[0]?.code]).toEqual([verdict, code]);
+  },
+);

@@ -53,11 +53,11 @@ it.each<[string, Story]>([
     'a handled error before another exception',
     { crashes: [`${THROWN}\n${UNCAUGHT.replace(THROWN, 'Error: bad index\n    at b (/app/a.js:2:1)')}`] },
   ],
-])('does not take %s for the cause of a crash', (_, story) => {
+])('does not treat %s as the cause of a crash', (_, story) => {
   expect(blamesDisk(story)).toBe(false);
 });
 
-it('does not take the line after the trace of a Java thread for its error', () => {
+it('does not mistake the line after the stack trace of a Java thread for its error', () => {
   const earlier = `Exception in thread "a" java.lang.NullPointerException\n\tat A.run(A.java:1)\n${FULL}`;
   expect(blamesDisk({ earlier, crashes: [] })).toBe(false);
   expect(blamesDisk({ earlier: earlier.replace(FULL, `Caused by: ${FULL}`), crashes: [] })).toBe(true);
@@ -87,6 +87,6 @@ it.each<[string, Story]>([
   ['a fatal error before a shutdown', { crashes: [`10:00:07 PANIC: ${FULL}\n10:00:07 LOG: shut down`] }],
   ['an error before a shutdown', { crashes: [`ERROR ${FULL}\nshutting down`], fault: 'kill' }],
   ['an error that was tried again', { crashes: [Array(20).fill(`ERROR ${FULL}`).join('\n')] }],
-])('takes %s for the cause of a crash', (_, story) => {
+])('treats %s as the cause of a crash', (_, story) => {
   expect(blamesDisk(story)).toBe(true);
 });

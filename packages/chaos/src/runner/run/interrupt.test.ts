@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { listenForInterrupts } from './interrupt.ts';
 
-it('takes the signals of the terminal and of npm for one, and exits at a later one', () => {
+it('the signals from the terminal and from npm count as one interrupt, and a later signal exits the process', () => {
   vi.useFakeTimers();
   const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
   const interrupt = listenForInterrupts(() => undefined);

@@ -81,7 +81,7 @@ const noAnswers: Checker = {
   },
 };
 
-describe('a run of an own workload', () => {
+describe('a run of a custom workload', () => {
   it('stops at the first violation, reports on every checker, and is checked again', async () => {
     const workload: Workload = {
       name: 'ask',

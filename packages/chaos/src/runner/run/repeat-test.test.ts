@@ -41,13 +41,13 @@ describe('repeatTest', () => {
     [['valid', 'valid', 'valid'], 'valid', [7, 8, 9]],
     [['valid', 'unknown', 'valid'], 'unknown', [7, 8, 9]],
     [['unknown', 'invalid', 'valid'], 'invalid', [7, 8]],
-  ] as const)('takes %j for %s', async (verdicts, verdict, seeds) => {
+  ] as const)('combines the verdicts %j into %s', async (verdicts, verdict, seeds) => {
     const outcome = await repeatTest({ count: 3, seed: 7 }, (seed, n) => finished(seed, verdicts[n - 1]));
     expect(outcome.verdict).toBe(verdict);
     expect(outcome.runs.map(({ experiment }) => experiment.seed)).toEqual(seeds);
   });
 
-  it('runs as many seeds side by side as it has jobs, and begins none after an invalid one', async () => {
+  it('runs as many seeds in parallel as it has jobs, and begins none after an invalid one', async () => {
     const running = new Map<number, (run: Promise<FinishedRun>) => void>();
     const outcome = repeatTest(
       { count: 9, jobs: 2, seed: 1 },
@@ -71,7 +71,7 @@ describe('repeatTest', () => {
     expect(await readFile(files.junit, 'utf8')).toContain('<error message="only 1 of 3 runs have finished">');
   });
 
-  it('writes failures and inconclusive runs, with their text as text', async () => {
+  it('writes failures and inconclusive runs, and escapes their text', async () => {
     await repeatTest({ count: 2, seed: 1, ...files }, (seed) =>
       finished(seed, seed === 1 ? 'unknown' : 'invalid'),
     );

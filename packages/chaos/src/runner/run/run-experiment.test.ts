@@ -70,7 +70,7 @@ describe('runExperiment', () => {
       { workload: 'kvs' },
       /workload: expected one of kv, register, txn, watch, lease, lock, set, .*, or a workload, found kvs/,
     ],
-    [{ nodes: ['n1', 'n1'] }, /nodes: expected ids, each once/],
+    [{ nodes: ['n1', 'n1'] }, /nodes: expected one or more distinct ids/],
     [{ concurrency: 0 }, /concurrency: expected a number above 0, found 0/],
   ])('refuses what it cannot carry out before anything starts: %o', async (wrong, message) => {
     const asked = runExperiment(experiment(wrong as Partial<Experiment>), { store });
@@ -81,7 +81,7 @@ describe('runExperiment', () => {
     expect(cluster.calls).toEqual([]);
   });
 
-  it('goes on when a client never answers', async () => {
+  it('continues when a client never answers', async () => {
     const makeClient = (): FakeClient =>
       Object.assign(new FakeClient(cluster), { invoke: () => new Promise<never>(() => undefined) });
     const { results } = await runExperiment(experiment({ makeClient, operationTimeoutMs: 30 }), { store });
@@ -148,7 +148,7 @@ describe('runExperiment', () => {
     expect(timeless(again.results)).toEqual(timeless(results));
   });
 
-  it('finds a client that reads what is no longer there', async () => {
+  it('finds a read that returns a value which is no longer there', async () => {
     const makeClient = () => new FakeClient(cluster, true);
     const { results } = await runExperiment(experiment({ makeClient }), { store });
     expect(results.verdict).toBe('invalid');
@@ -177,7 +177,7 @@ describe('runExperiment', () => {
     ]);
   });
 
-  it('winds up when interrupted, and says that it was', async () => {
+  it('shuts down when interrupted, and reports the interruption', async () => {
     const interrupt = new AbortController();
     const slow = {
       names: ['kill-leader'],
@@ -237,14 +237,14 @@ describe('runExperiment', () => {
     expect(await readdir(join(store, 'fake'))).toEqual([]);
   });
 
-  it('says so when runs cannot be kept where they should be', async () => {
+  it('reports an error if it cannot write to the store', async () => {
     await writeFile(join(store, 'file'), '');
     await expect(runExperiment(experiment(), { store: join(store, 'file') })).rejects.toMatchObject({
       code: 'bad_arguments',
     });
   });
 
-  it('proves nothing when the nemesis fails', async () => {
+  it('is inconclusive when the nemesis fails', async () => {
     const nemesis = { names: ['kill'], run: () => Promise.reject(new Error('no such signal')) };
     const { results } = await runExperiment(
       experiment({ nemesis, timeLimitSeconds: 0.2, minOperations: 1 }),
@@ -256,7 +256,7 @@ describe('runExperiment', () => {
 });
 
 describe('analyzeRun', () => {
-  it('tells of a folder that is none, and of files that are not what they must be', async () => {
+  it('refuses a folder that is not a run, and files with an invalid format', async () => {
     await expect(analyzeRun(new RunFolder(join(store, 'nowhere')))).rejects.toMatchObject({
       code: 'bad_run_folder',
     });

@@ -38,7 +38,7 @@ describe('a test', () => {
     expect(toExperiment(definition, 7)).toMatchObject({ concurrency });
   });
 
-  it('is no longer for leaving out some of the default faults', () => {
+  it('does not take longer if it leaves out some of the default faults', () => {
     const { definition } = defineTest(TEST).with({ nodes: 1, nemesis: nemesis({ except: ['clock'] }) });
     expect(toExperiment(definition, 7)).toMatchObject({ timeLimitSeconds: 40 });
   });

@@ -108,7 +108,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     ['txn-rw-register', 'local', { isolation: 'read-committed' }, 'durability,convergence'],
     ['txn-rw-register', 'zero', {}, 'integrity'],
   ] as const)(
-    'is told the waiver if only the runner minds that %s has the bug "%s"',
+    'is told which rule to waive if %s has the bug "%s", which only the runner rejects',
     async (name, bug, more, rules) => {
       const { results } = await run(name, bug, more);
       expect(results.verdict).toBe('invalid');
@@ -127,7 +127,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     expect((await run('lin-kv', 'refuses', { waive: ['integrity'] })).results.reasons).toEqual([]);
   });
 
-  it('is told the waiver for a malformed reply that Maelstrom lets pass', async () => {
+  it('is told which rule to waive for a malformed reply that Maelstrom lets pass', async () => {
     const { results } = await run('unique-ids', 'null-id', { nodes: 1 });
     expect(results.remarks?.[0]).toMatch(/stricter than Maelstrom.* add --waive protocol\.$/);
   });

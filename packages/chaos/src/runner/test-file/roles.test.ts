@@ -29,7 +29,10 @@ describe('roles', () => {
 
   it.each([
     [{ clientRoles: ['ap'] }, 'clientRoles: unknown role "ap"; the roles are db, app'],
-    [{ clientRoles: undefined }, 'clientRoles: expected the roles that clients connect to, chosen from db, app'],
+    [
+      { clientRoles: undefined },
+      'clientRoles: expected the roles that clients connect to, chosen from db, app',
+    ],
     [{ faultRoles: ['dbs'] }, 'faultRoles: unknown role "dbs"'],
     [{ faultRoles: [] }, 'expected the names of roles'],
     [{ nemesis: ['pause:cache'] }, 'nemesis: unknown role "cache"'],

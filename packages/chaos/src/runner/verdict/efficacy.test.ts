@@ -30,7 +30,7 @@ describe('the efficacy of faults', () => {
     expect(unknownReasons({ kind: 'slow-leader' })).toEqual([]);
   });
 
-  it('does not take kill-all for a kill', () => {
+  it('does not count kill-all as the requested fault kill', () => {
     expect(unknownReasons({ kind: 'kill-all' }, { kind: 'kill', status: 'skipped' })).toEqual([
       'the requested fault kill never took effect: skipped',
     ]);

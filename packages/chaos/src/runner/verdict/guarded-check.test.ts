@@ -36,7 +36,7 @@ describe('GuardedCheck', () => {
   });
 
   it.each([{ observe: loop }, { finish: loop }, { finish: () => new Promise(() => undefined) }])(
-    'ends a checker that hangs: %#',
+    'times out a checker that hangs: %#',
     async (mistake) => {
       await expect(use(mistake, 30)).rejects.toMatchObject({
         code: 'bad_test',

@@ -20,7 +20,7 @@ it('names the fault that was being injected when a node crashed, and none that c
   expect(describeLocation(locateMoment(4.2e9, [kill]))).toBe('');
 });
 
-it('blames a lost write on no fault that had ended before it began', () => {
+it('a lost write is not blamed on a fault that had ended before the write began', () => {
   const { view, at } = recordedView({ reads: ['read'] });
   const inject = (id: string, second: number): void => {
     at(second).startFault(faultOf({ id }));
@@ -48,7 +48,7 @@ it.each([
   [0, 1],
   [3, 0],
 ])(
-  'suggests to waive durability only for a write that began before all nodes were back: at %i s',
+  'waiving durability is suggested only if the lost write began before all nodes were back (write at %i s)',
   (second, remarks) => {
     const { view, at } = recordedView();
     const killAll = faultOf({

@@ -42,13 +42,16 @@ it.each<[Step[], string[]]>([
   [['stops', 'degrades-links', 'degrades-links'], []],
   [['stops', 'lost write', 'degrades-links', 'lost write'], []],
   [['lost write', 'stops', 'lost write', 'degrades-links', 'lost write'], []],
-])('after %j, calls only the data under %j violated', (steps, violated) => {
+])('after the steps %j, the classes of faults that are blamed for the loss are %j', (steps, violated) => {
   expect(play(steps).violated).toEqual(violated);
 });
 
-it.each<[Step[]]>([[['lost write']], [[]]])('names the harshest faults first, after %j', (first) => {
-  const faults: Step[] = ['degrades-links', 'pauses', 'stops', 'shuts-down', 'degrades-links'];
-  expect(play([...first, ...faults]).sentence).toMatch(
-    /after: stops at [^;]*; pauses at [^;]*; 3 more faults/,
-  );
-});
+it.each<[Step[]]>([[['lost write']], [[]]])(
+  'a violation names the harshest faults first if the run begins with %j',
+  (first) => {
+    const faults: Step[] = ['degrades-links', 'pauses', 'stops', 'shuts-down', 'degrades-links'];
+    expect(play([...first, ...faults]).sentence).toMatch(
+      /after: stops at [^;]*; pauses at [^;]*; 3 more faults/,
+    );
+  },
+);

@@ -121,7 +121,7 @@ it.each([
   expect(judge(steps)).toEqual({ verdict, isRemarked });
 });
 
-it('does not take a refused write for a taken one, nor refusals alone for an outage', () => {
+it('a refused write does not end an outage, and refusals without failures are not an outage', () => {
   const steps = [[12, { stopped: ['n3'] }]] as const;
   expect(judge(steps, { outcomes: [REFUSED, FAILED] }).verdict).toBe('invalid');
   expect(
@@ -129,7 +129,7 @@ it('does not take a refused write for a taken one, nor refusals alone for an out
   ).toBe('valid');
 });
 
-it('believes a fault that stops its node by its own means, and does not blame one whose effect it cannot tell', () => {
+it('a fault that declares that it stops its node counts as a node failure, but a fault that also moves clocks does not', () => {
   expect(judge([[12, {}]], { fault: faultOf({ nodes: ['n3'], effects: ['stops'] }) }).verdict).toBe(
     'invalid',
   );

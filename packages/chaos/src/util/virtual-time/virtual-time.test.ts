@@ -17,7 +17,7 @@ describe('virtual time', () => {
     expect([performance.now(), process.hrtime.bigint()]).toEqual([3_600_000, 3_600_000_000_000n]);
   });
 
-  it('stands still during a file call, and while a file stream is flushed', async () => {
+  it('does not advance during a file call, and while a file stream is flushed', async () => {
     const timer = delay(5);
     await stat(tmpdir());
     await finished(createWriteStream(devNull).end('a line'));

@@ -35,7 +35,10 @@ it.each<[Record<string, number>, Partial<SystemUnderTest>, string[] | undefined]
 
 it.each<[Link[], string]>([
   [[], 'queue needs worker (inferred from traffic); mailer needs no other service'],
-  [[{ from: 'worker1', to: 'queue1' }], 'worker needs queue (inferred from traffic); mailer needs no other service'],
+  [
+    [{ from: 'worker1', to: 'queue1' }],
+    'worker needs queue (inferred from traffic); mailer needs no other service',
+  ],
 ])('with the open connections %j, %s', async (callers, description) => {
   const environment = environmentOf({ queue: 1, worker: 1, mailer: 1 }, NO_LEADER);
   environment.sends = ({ from, to }) => ![from, to].includes('mailer1');

@@ -35,7 +35,9 @@ it('takes a pause of any node for that of a leader that is not known', () => {
 });
 
 it('takes the leader of the time of the fault', () => {
-  expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe('the run did not test a kill on all nodes at once, n2 or a majority');
+  expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe(
+    'the run did not test a kill on all nodes at once, n2 or a majority',
+  );
 });
 
 it('counts what the steps of a sequence did to a node', () => {

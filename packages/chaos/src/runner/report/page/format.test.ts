@@ -32,7 +32,7 @@ describe('format', () => {
     ]);
   });
 
-  it('gives moments as fine as the step asks', () => {
+  it('formats a moment with the precision that the step needs', () => {
     expect([format.moment(30e9, 10e9), format.moment(30.25e9, 5e7), format.moment(1, 1)]).toEqual([
       '30 s',
       '30.25 s',
@@ -40,16 +40,16 @@ describe('format', () => {
     ]);
   });
 
-  it('signs offsets', () => {
+  it('gives offsets a sign', () => {
     expect([5003, -0.4, 0].map(format.offset)).toEqual(['+5.00 s', '−0.40 ms', '0 ms']);
   });
 
-  it('spells out what cannot be seen or would turn the reading direction', () => {
+  it('escapes characters that are invisible or would change the text direction', () => {
     expect(format.value('a\u202eb\u0000')).toBe('"a\\u202eb\\u0000"');
     expect(format.value('x'.repeat(500))).toHaveLength(96);
   });
 
-  it('tells text from numbers, and nothing from text', () => {
+  it('distinguishes text from numbers, and shows null as nothing', () => {
     expect([7, '7', null, [null, 'a']].map((given) => format.value(given as Operation['value']))).toEqual([
       '7',
       '"7"',
@@ -59,7 +59,7 @@ describe('format', () => {
     expect(format.argument({ f: 'cas', value: [null, 'a'] } as unknown as Operation)).toBe('nothing → "a"');
   });
 
-  it('says an operation in a few signs', () => {
+  it('summarizes an operation compactly', () => {
     const { summary } = format;
     expect(summary(operation({ f: 'get', result: 5 }))).toBe('get k1 → 5');
     expect(summary(operation({ f: 'get', outcome: 'info' }))).toBe('get k1 → ?');

@@ -12,7 +12,7 @@ it('finds a key that is a number only where the log calls it a key', () => {
   expect(linesWithKey('2', [...named, "'value': 2", 'key 21, term 2'])).toEqual(named);
 });
 
-it('finds any other key, and a number that the log never calls a key, wherever it stands', () => {
+it('finds any other key, and a number that the log never calls a key, wherever it appears', () => {
   expect(linesWithKey('k2', ['key=k2', 'put k2'])).toEqual(['key=k2', 'put k2']);
   expect(linesWithKey('2', ['put 2', 'put 3'])).toEqual(['put 2']);
 });

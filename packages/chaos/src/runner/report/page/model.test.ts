@@ -75,7 +75,7 @@ describe('lanes', () => {
 });
 
 describe('filter', () => {
-  it('admits what fits all of its parts', () => {
+  it('admits the operations that match all its criteria', () => {
     const filter = { ...everything, key: 'k3', functions: new Set(['get']), outcomes: new Set(['ok']) };
     const { mask, matches } = select(model, filter);
     const admitted = Array.from({ length: model.count }, (_, i) => i).filter((i) => mask[i] === 1);
@@ -87,7 +87,7 @@ describe('filter', () => {
     expect(select(model, everything).all).toBe(true);
   });
 
-  it('finds whole numbers, and text in part', () => {
+  it('matches numbers as a whole, and text as a substring', () => {
     const put = Array.from({ length: model.count }, (_, i) => operationAt(model, i)).find(
       ({ f, value }) => f === 'put' && Number(value) > 100,
     )!;

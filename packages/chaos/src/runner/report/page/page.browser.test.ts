@@ -108,7 +108,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('zooms and pans with wheel, drag and keys, and goes home', async () => {
+    it('zooms and pans with wheel, drag and keys, and returns to the whole run', async () => {
       await page.emulateMedia({ reducedMotion: 'reduce' });
       await open(synthesize({ seconds: 75, operations: 2000, processes: 5 }));
       const picture = page.locator('.timeline-picture');
@@ -139,7 +139,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('tells about operations under the pointer and the keyboard', async () => {
+    it('describes the operation that is selected by the pointer or the keyboard', async () => {
       await page.emulateMedia({ reducedMotion: 'reduce' });
       await open(synthesize({ seconds: 75, operations: 2000, processes: 5 }));
       await page.locator('.timeline-picture').focus();
@@ -200,7 +200,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('takes hostile values for text', async () => {
+    it('shows hostile values as plain text', async () => {
       await open(hostileRun());
       expect(await page.evaluate(() => window.pwned)).toBeUndefined();
       expect(await page.locator('img, iframe, object, embed, base').count()).toBe(0);
@@ -231,7 +231,9 @@ describe.skipIf(!found)(
       ]);
       await open({ ...input, logFiles: [{ node: 'n1', file }] });
       expect(await page.locator('section').first().getAttribute('id')).toBe('story');
-      expect(await page.locator('#story li').last().textContent()).toMatch(/get .*The violation becomes visible here/);
+      expect(await page.locator('#story li').last().textContent()).toMatch(
+        /get .*The violation becomes visible here/,
+      );
       const lines = page.locator('.log-line .text');
       expect(await lines.allTextContents()).toEqual([near]);
       expect(await page.locator('img').count()).toBe(0);

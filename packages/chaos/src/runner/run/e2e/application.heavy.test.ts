@@ -203,7 +203,7 @@ it.each([
   [false, ['rolling-restart'], ['sequence-restarts', 'kill-majority']],
   [true, ['rolling-restart', 'sequence-restarts', 'kill-majority'], []],
 ])(
-  'if replicas talk to each other is %s, their plan has %j and not %j',
+  'the plan for replicas (talking to each other: %s) has %j and not %j',
   async (hasPeerTraffic, has, lacks) => {
     const shop = new Shop({});
     const nodes = ['api1', 'api2', 'api3'];
@@ -300,7 +300,7 @@ describe('the default run of an application', () => {
     expect(results.reasons[0]).toContain('liveness: worker did not resume after queue was restarted');
   });
 
-  it('finds that worker within a time limit too, and again in the stored run', async () => {
+  it('finds a stuck worker within a time limit too, and again in the stored run', async () => {
     const { results, folder } = await runShop({ stuck: ['worker', 'after an outage'] }, { timeLimit: 60 });
     expect(results.reasons[0]).toContain('worker did not resume after queue was restarted');
     expect((await analyzeRun(folder, { workload: declared })).results.reasons).toEqual(results.reasons);
@@ -313,7 +313,7 @@ describe('the default run of an application', () => {
     ]);
   });
 
-  it('restarts no worker that holds a job, although it does the new ones', async () => {
+  it('does not restart a worker that still holds an old job, even if it completes new jobs', async () => {
     const { results } = await runShop({ retryMs: 'held' });
     expect(results.verdict).toBe('invalid');
     expect(results.reasons.at(-1)).toMatch(/^the faults ended early, because accepted work was not done/);
@@ -431,7 +431,7 @@ describe('an application without `done`', () => {
   });
 });
 
-describe('a system that is no application, and declares `done`', () => {
+describe('a system that is not an application, and declares `done`', () => {
   const runAsCluster = (flaws: Flaws, fields: Partial<TestDefinition> = {}) => {
     const shop = new Shop(flaws);
     shop.nodes = shop.nodes.map(({ id }) => addressOf(id));

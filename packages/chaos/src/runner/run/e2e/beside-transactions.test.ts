@@ -65,7 +65,7 @@ function verdictsOf({ checks = [] }: Results): string[] {
 }
 
 describe('list-append beside kv', () => {
-  it('is checked by itself, and stays out of history.jsonl', async () => {
+  it('is checked separately, and stays out of history.jsonl', async () => {
     const { results, folder } = await run(true);
     expect(verdictsOf(results)).toEqual(['valid', 'valid']);
     expect((await readHistoryFile(folder.file('history'))).filter(({ f }) => f === 'txn')).toEqual([]);
@@ -93,7 +93,7 @@ describe('list-append beside kv', () => {
     expect(await check.finish()).toMatchObject(reports);
   });
 
-  it('is refused with a client that lacks transact, and beside itself', async () => {
+  it('is refused with a client that lacks transact, and if the main workload is list-append too', async () => {
     const makeClient = (): TestClient => new FakeClient(undefined as never);
     await expect(run(true, { makeClient })).rejects.toThrow('needs a client with the method transact');
     await expect(run(true, { workload: 'list-append' })).rejects.toThrow('list-append beside kv or register');

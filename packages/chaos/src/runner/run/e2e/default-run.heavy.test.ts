@@ -19,7 +19,7 @@ import { run, type Cluster, type Traits } from '../testing/scripted-cluster.test
 
 useVirtualTime();
 
-it('does not take a stop during the wait for a write for a system that needs an operator', async () => {
+it('does not conclude that a system needs an operator if the run is stopped while it waits for a write', async () => {
   const { results } = await run(
     { refuses: ({ outages }) => outages > 0, stopAtFirstViolation: true },
     {
@@ -74,7 +74,7 @@ it('holds a fault for its whole length on a machine that injects it slowly', asy
   expect(((window?.to ?? 0) - (window?.from ?? 0)) / 1e6).toBeGreaterThan(11_990);
 });
 
-it('says through which node and after which fault an answer came that cannot be recorded', async () => {
+it('names the node and the latest fault if a client returns an answer that cannot be recorded', async () => {
   const store = new MemoryStore('register');
   let isGarbled = false;
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (isGarbled = true));
@@ -137,7 +137,7 @@ it('lists a leader that is elected again once', async () => {
   );
 });
 
-it('speaks of no majority on one node, and counts the operations that a pause held up', async () => {
+it('does not mention a majority if there is only one node, and counts the operations that a pause held up', async () => {
   let cluster: Cluster;
   const setUp = (made: Cluster): void => {
     cluster = made;
@@ -196,7 +196,7 @@ it('holds the clients while the second of three leaders is being cut off, and on
   expect(arrived.slice(0, 5).map((count) => count > 0)).toEqual([true, false, true, true, false]);
 });
 
-it('replaces no leader that is stuck, since that would hide it', async () => {
+it('does not replace a leader that is stuck, since that would hide the bug', async () => {
   const leaders: (string | undefined)[] = [];
   let isRepaired = false;
   const refuses = ({ leader, links }: Cluster): boolean => {
@@ -304,7 +304,7 @@ it('finds the leader of a system whose status takes a second', async () => {
   expect(results.reasons).toEqual([]);
 });
 
-it('finds a store that forgets, and suggests the waiver that spares it', async () => {
+it('finds a store that loses its data in a restart, and suggests waiving durability', async () => {
   const forgets: Traits = { setUp: (cluster) => (cluster.onOutage = () => cluster.store.forget()) };
   const { results } = await run(forgets);
   expect(results.verdict).toBe('invalid');
@@ -325,7 +325,9 @@ it('judges a system that waits for an operator by the milder faults, unless the 
   expect((await run(waits, { strict: true })).results.verdict).toBe('unknown');
   const pastOvertime = { isOpenEnded: false, startTimeoutMs: 300_000 };
   expect((await run(waits, pastOvertime)).results.reasons).toEqual([]);
-  expect(results.exposure?.notExercised).toContain('the run did not test a kill on all nodes at once or a majority');
+  expect(results.exposure?.notExercised).toContain(
+    'the run did not test a kill on all nodes at once or a majority',
+  );
   expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
 });
 
@@ -395,7 +397,7 @@ it('remarks on an outage while one node is down, which is invalid if the test to
   expect((await run({}, { ...kills, tolerates: 1 })).results.reasons).toEqual([]);
 });
 
-it('goes on until enough operations have succeeded, unless it has a time limit', async () => {
+it('continues until enough operations have succeeded, unless it has a time limit', async () => {
   const slow = { nemesis: nemesis({ faults: ['pause'] }), minOperations: 800 };
   expect((await run({}, slow)).results.reasons).toEqual([]);
   expect((await run({}, { ...slow, isOpenEnded: false })).results.causes).toMatchObject([
@@ -403,7 +405,7 @@ it('goes on until enough operations have succeeded, unless it has a time limit',
   ]);
 });
 
-it('makes up for its outages even if it has a time limit', async () => {
+it('runs longer to make up for the outages that it caused, even if it has a time limit', async () => {
   expect((await run({}, { isOpenEnded: false, minOperations: 500 })).results.reasons).toEqual([]);
 });
 
@@ -420,16 +422,19 @@ it('leaves out the partitions of nodes that never talk to each other, unless one
   ).toBe('unknown');
 });
 
-it.each(['crash', 'partition-leader'])('takes a fault named %s for what it does', async (name) => {
-  const own = defineFault({
-    name,
-    start: ({ node }, { environment }) => environment.kill(node),
-    evidence: () => 'it was down',
-    stop: ({ node }, { environment }) => environment.restart(node),
-  });
-  const { results } = await run({}, { nemesis: nemesis({ faults: [own] }) });
-  expect(results).toMatchObject({ reasons: [], survival: [{ name: 'kills' }] });
-});
+it.each(['crash', 'partition-leader'])(
+  'classifies a fault named %s by its effects, and not by its name',
+  async (name) => {
+    const own = defineFault({
+      name,
+      start: ({ node }, { environment }) => environment.kill(node),
+      evidence: () => 'it was down',
+      stop: ({ node }, { environment }) => environment.restart(node),
+    });
+    const { results } = await run({}, { nemesis: nemesis({ faults: [own] }) });
+    expect(results).toMatchObject({ reasons: [], survival: [{ name: 'kills' }] });
+  },
+);
 
 it('tests a store without compare-and-set', async () => {
   const { results } = await run(
@@ -508,7 +513,9 @@ it('ends within seconds of a violation if it is asked to', async () => {
   const { experiment, results } = await run({ setUp, stopAtFirstViolation: true });
   expect(results.verdict).toBe('invalid');
   expect(performance.now() - lostAt).toBeLessThan(10_000);
-  expect(summarize(experiment, results, '')).toContain('the checks cover only what was read before the run stopped');
+  expect(summarize(experiment, results, '')).toContain(
+    'the checks cover only what was read before the run stopped',
+  );
 });
 
 it('finds lost writes although no read succeeds until the busy keys are overwritten', async () => {

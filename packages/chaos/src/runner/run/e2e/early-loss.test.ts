@@ -91,19 +91,19 @@ it.each(['log', 'list-append'] as const)(
   },
 );
 
-it('names the fault that has lost a write in a run that goes on', async () => {
+it('names the fault that has lost a write in a run that continues', async () => {
   const { results } = await runKills(losingOne('set'), {}, false);
   expect(results.faults.windows.length).toBeGreaterThan(6);
   expect(results.faultsBeforeViolation).toEqual([results.faults.windows[2]?.id]);
 });
 
-it('goes on with the faults once a missing write has turned up', async () => {
+it('resumes the faults once a missing write has appeared', async () => {
   const { results } = await runKills(losingOne('set', 17_000), {});
   expect(results.reasons).toEqual([]);
   expect(results.faults.windows.length).toBeGreaterThan(6);
 });
 
-it('repeats a run with all its faults if a write turns up after the faults have ended', async () => {
+it('repeats a run with all its faults if a missing write appears after the faults have ended', async () => {
   let system = losingOne('set', 28_000);
   let kills = 0;
   const setUp = (cluster: Cluster): void => {
@@ -120,7 +120,7 @@ it('repeats a run with all its faults if a write turns up after the faults have 
   expect(results.assumptions).toMatchObject([{ code: 'late_work' }]);
 });
 
-it('goes on with the faults if one of the replicas behind a balancer has the write', async () => {
+it('continues the faults if one of the replicas behind a balancer has the write', async () => {
   const [whole, lacking] = [new MemoryStore('set'), losingOne('set', 28_000)];
   let reads = 0;
   const answer = (operation: Operation): Outcome => {
@@ -133,7 +133,7 @@ it('goes on with the faults if one of the replicas behind a balancer has the wri
   expect(results.reasons).toEqual([]);
 });
 
-it('passes replicas that lag behind a balancer, and holds few faults for them', async () => {
+it('passes replicas that lag behind a balancer, and delays only a few faults for them', async () => {
   const [primary, replica] = [new MemoryStore('set'), new MemoryStore('set')];
   let reads = 0;
   const answer = (operation: Operation): Outcome => {

@@ -116,7 +116,7 @@ it('reports the violation of a checker that fails after it has proved one', asyn
 });
 
 describe('a failed run has no verdict', () => {
-  it('by a checker that lacks its final reads', async () => {
+  it('if only a checker objects that lacks its final reads', async () => {
     const checker = checkerThat({
       finish: () => ({ verdict: 'invalid', violations: [{ sentence: 'lost' }] }),
     });
@@ -131,7 +131,7 @@ describe('a failed run has no verdict', () => {
     await expect(runInMemory(test)).rejects.toThrow(/oops/);
   });
 
-  it('by a checker that may miss jobs which were still under way', async () => {
+  it('if only a checker objects that may miss jobs which were still under way', async () => {
     const test = tickets(false, (isLate) => ({
       workload: {
         name: 'mails',
@@ -142,7 +142,7 @@ describe('a failed run has no verdict', () => {
     await expect(runInMemory(test)).rejects.toThrow(/oops/);
   });
 
-  it('by a checker that objects to a system which still settles', async () => {
+  it('if a checker objects while the system is still settling', async () => {
     let reads = 0;
     const isLost = (all: readonly CompletedOperation[]): string[] =>
       all.findLast(({ final }) => final)?.result === 'settled' ? [] : ['lost.'];
@@ -190,7 +190,7 @@ it('lets a violation stand if the repetition of its run fails', async () => {
   expect(existsSync(folder.file('report'))).toBe(true);
 });
 
-it('calls a series invalid although a run beside the invalid one fails', async () => {
+it('calls a series invalid even if a run in parallel with the invalid one fails', async () => {
   const { verdict } = await repeatTest({ seed: 1, count: 2, jobs: 2 }, async (seed) =>
     seed === 1 ? await runInMemory(tickets(true, () => ({}))) : oops(),
   );

@@ -74,8 +74,8 @@ function collectWarnings(): () => unknown[] {
 
 const nemesisOf = (act: Nemesis['run']): Nemesis => ({ names: [], run: act });
 
-describe('a run is inconclusive if', () => {
-  it('a requested fault did not fit into the time', async () => {
+describe('a run is inconclusive', () => {
+  it('if a requested fault did not fit into the time', async () => {
     collectWarnings();
     const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100, kinds: ['kill'] }));
     expect(await unknownReasonsOf(run({ nemesis }))).toContain(
@@ -83,28 +83,28 @@ describe('a run is inconclusive if', () => {
     );
   });
 
-  it('a fault is planned for after the time limit', async () => {
+  it('if a fault is planned for after the time limit', async () => {
     const plan = planFaults({ seed: 1, nodes: ['n1'], durationMs: 8000, kinds: ['kill'] });
     expect(await unknownReasonsOf(run({ nemesis: plannedNemesis(plan) }))).toContain(
       'the requested fault kill never took effect: it was planned for after the time limit',
     );
   });
 
-  it('a follower never came up', async () => {
+  it('if a follower never came up', async () => {
     const reasons = await unknownReasonsOf(
       run({ startTimeoutMs: 500 }, (cluster) => void cluster.kill('n3')),
     );
     expect(reasons).toContain('n3 never came up: it does not answer status (down)');
   });
 
-  it('a follower did not come back', async () => {
+  it('if a follower did not come back', async () => {
     const nemesis = nemesisOf(({ environment }) => environment.kill('n2'));
     expect(await unknownReasonsOf(run({ nemesis, startTimeoutMs: 500 }))).toContain(
       'n2 is down after all faults were repaired: it does not answer status (down)',
     );
   });
 
-  it('a nemesis ignores its signal, which then cannot start a node any more', async () => {
+  it('if a nemesis ignores its signal, and that nemesis can then no longer start a node', async () => {
     let kept: Environment | undefined;
     const nemesis = nemesisOf(({ environment }) => ((kept = environment), never()));
     expect((await unknownReasonsOf(run({ nemesis, ...SHORT }))).join()).toMatch(
@@ -113,7 +113,7 @@ describe('a run is inconclusive if', () => {
     await expect(kept?.restart('n1')).rejects.toThrow('environment.restart(): the run has ended');
   });
 
-  it('a call of the environment never returns, even if the nemesis goes on', async () => {
+  it('if a call of the environment never returns, even if the nemesis continues', async () => {
     const nemesis = {
       ...nemesisOf(({ environment }) => environment.cut([]).catch(() => undefined)),
       overtimeMs: 60_000,
@@ -122,12 +122,12 @@ describe('a run is inconclusive if', () => {
     expect(reasons.join()).toMatch(/environment\.cut\(\) did not return within/);
   });
 
-  it('no kind of fault was named and none fits', async () => {
+  it('if no kind of fault was named and none fits', async () => {
     const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100 }));
     expect((await unknownReasonsOf(run({ nemesis }))).join()).toContain('no fault fits the time limit');
   });
 
-  it("a client's teardown fails", async () => {
+  it("if a client's teardown fails", async () => {
     let cluster: FakeCluster;
     const makeClient = (): FakeClient =>
       Object.assign(new FakeClient(cluster), { teardown: () => Promise.reject(new Error('no table')) });
@@ -135,7 +135,7 @@ describe('a run is inconclusive if', () => {
     expect(reasons).toContain("the client's teardown() failed: no table");
   });
 
-  it('finalCheck never returns, or throws at once', async () => {
+  it('if finalCheck never returns, or throws at once', async () => {
     expect((await unknownReasonsOf(run({ finalCheck: never, ...SHORT }))).join()).toMatch(
       /finalCheck\(\) did not return/,
     );
@@ -155,8 +155,8 @@ it('the former names of fields still have their effect', async () => {
   expect(reasons.join()).toContain('n3 never came up');
 });
 
-describe('a run fails with a typed error if', () => {
-  it('a read returns an object, and leaves nothing to judge later', async () => {
+describe('a run fails with a typed error', () => {
+  it('if a read returns an object, and the run cannot be analyzed later', async () => {
     const invoke = (): Promise<unknown> => Promise.resolve({ type: 'ok', value: { rows: [] } });
     let cluster: FakeCluster;
     let directory = '';
@@ -179,34 +179,37 @@ describe('a run fails with a typed error if', () => {
     ['nemesis', { nemesis: { names: 'kill', run: never } }, {}],
     ['store', {}, { store: undefined }],
     ['command', {}, { command: 'node test.mjs' }],
-  ])('the option %s is wrong', async (name, more: object, options: object) => {
+  ])('if the option %s is wrong', async (name, more: object, options: object) => {
     await expect(run(more, undefined, options)).rejects.toMatchObject({
       code: 'bad_arguments',
       message: expect.stringContaining(`${name}: expected`) as string,
     });
   });
 
-  it('makeEnvironment never returns', async () => {
+  it('if makeEnvironment never returns', async () => {
     await expect(run({ makeEnvironment: never, callTimeoutMs: 5 })).rejects.toMatchObject({
       code: 'no_answer',
       message: expect.stringMatching(/^makeEnvironment\(\) did not return/) as string,
     });
   });
 
-  it.each(['start', 'stop'] as const)('%s of the environment never returns', async (method) => {
+  it.each(['start', 'stop'] as const)('if %s of the environment never returns', async (method) => {
     await expect(run(SHORT, (cluster) => (cluster[method] = never))).rejects.toMatchObject({
       code: 'no_answer',
       message: expect.stringContaining(`environment.${method}() did not return`) as string,
     });
   });
 
-  it.each([undefined, 'leader', { role: 'leader', term: 'first' }])('status returns %o', async (nonsense) => {
-    const status = (): Promise<unknown> => Promise.resolve(nonsense);
-    await expect(run({}, ({ system }) => Object.assign(system, { status }))).rejects.toMatchObject({
-      code: 'bad_arguments',
-      message: expect.stringMatching(/^a mistake in the test: system\.status\(\) returned /) as string,
-    });
-  });
+  it.each([undefined, 'leader', { role: 'leader', term: 'first' }])(
+    'if status returns %o',
+    async (nonsense) => {
+      const status = (): Promise<unknown> => Promise.resolve(nonsense);
+      await expect(run({}, ({ system }) => Object.assign(system, { status }))).rejects.toMatchObject({
+        code: 'bad_arguments',
+        message: expect.stringMatching(/^a mistake in the test: system\.status\(\) returned /) as string,
+      });
+    },
+  );
 });
 
 describe('a run', () => {
@@ -262,7 +265,7 @@ describe('a run', () => {
     expect(wasAborted).toBe(false);
   });
 
-  it('of an older release, which did not store what was asked for, need not have had every planned kind', async () => {
+  it('need not have had every planned kind of fault if an older release stored it without the requested kinds', async () => {
     const fault = { id: 'f1', kind: 'kill', nodes: [], description: '', status: 'installed' } as const;
     const kill = nemesisOf(async ({ recorder }) => (recorder.startFault(fault), recorder.stopFault(fault)));
     const { folder, experiment, results } = await run({ nemesis: { ...kill, names: ['kill', 'pause'] } });
@@ -288,7 +291,7 @@ describe('a run', () => {
     ]);
   });
 
-  it('shows the command that it was given, also after analyze, and none of its own making', async () => {
+  it('shows the command that it was given, also after analyze, and invents none otherwise', async () => {
     const plain = await run({});
     expect(await readFile(plain.folder.file('report'), 'utf8')).toContain('"command":null');
     const { folder } = await run({}, undefined, { command: ({ name }) => `node test.mjs ${name}` });

@@ -86,7 +86,7 @@ describe('the live run, analyze, checkRun and check', () => {
     it.each([
       ['valid', false],
       ['invalid', true],
-    ])('agree that a store is %s if forgetting all in a fault is %s', async (verdict, forgets) => {
+    ])('agree that a store is %s (loses all data in a fault: %s)', async (verdict, forgets) => {
       const outcome = await run(workload, forgets);
       const live = { verdict, reasons: outcome.results.reasons };
       expect(outcome.results).toMatchObject(live);
@@ -123,7 +123,7 @@ describe('analyze', () => {
     expect((await analyzeRun(folder, { workload: fromZero })).results.verdict).toBe('invalid');
   });
 
-  it('refuses such a run also if an older release recorded its checker as built in', async () => {
+  it('refuses a run with its own checker even if an older release recorded that checker as built in', async () => {
     const outcome = await run(fromZero, false);
     const { isOwnWorkload: _, ...record } = outcome.experiment;
     await outcome.folder.writeJson('experiment', { ...record, workloadOptions: {} });
@@ -158,7 +158,7 @@ it('analyze does not check logs that the run did not check', async () => {
 it.each([
   [true, 'unknown'],
   [false, 'valid'],
-])('with old data on the nodes, a store that forgets (%s) is %s', async (forgets, verdict) => {
+])('if the nodes started with old data, a store (loses data: %s) is %s', async (forgets, verdict) => {
   const [store, cluster] = [new MemoryStore('set'), await FakeCluster.create()];
   onTestFinished(() => cluster.remove());
   const outcome = await runInMemory({

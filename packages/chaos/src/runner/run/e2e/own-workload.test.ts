@@ -61,7 +61,7 @@ it('a run that is interrupted between its final operations is not judged by them
   expect(results.verdict).toBe('unknown');
 });
 
-it('a run tells of a skipped fault at once, and of no recovery that it did not wait for', async () => {
+it('a run announces a skipped fault at once, and does not report a recovery that it did not wait for', async () => {
   const interrupt = new AbortController();
   const nemesis: Experiment['nemesis'] = {
     names: [],

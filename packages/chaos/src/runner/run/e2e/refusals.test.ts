@@ -32,18 +32,18 @@ it.each<[string, (count: number) => Json, Partial<Workload>, string[]]>([
 });
 
 it.each<[string, string, Fails, Partial<Workload>]>([
-  ['alone', 'valid', () => false, {}],
+  ['and nothing else', 'valid', () => false, {}],
   ['that the workload declares', 'unknown', () => false, declared],
   ['beside followers that take no writes', 'valid', (_, node) => node !== 'n1', {}],
   ['beside failures that need no fault', 'unknown', (count) => count % 10 === 0, {}],
   ['beside failures since the fault', 'invalid', (count, _, hadFault) => hadFault && count % 4 === 0, {}],
   [
-    'that are declared, beside such failures',
+    'that are declared, beside failures since the fault',
     'invalid',
     (count, _, hadFault) => hadFault && count % 4 === 0,
     declared,
   ],
-])('refusals %s are %s', async (_, verdict, fails, fields) => {
+])('a run that ends with refusals %s is %s', async (_, verdict, fails, fields) => {
   let [count, hadFault] = [0, false];
   const answer = (node: string): Outcome =>
     fails(++count, node, hadFault) ? { type: 'fail' } : { type: 'ok', value: count < 20 };

@@ -65,19 +65,22 @@ describe('the rule convergence', () => {
     [[], 'invalid', 'liveness: n3, which served reads before the faults, served no read'],
     [['liveness'], 'unknown', 'n3 served reads before'],
     [['convergence'], 'valid', ''],
-  ] as const)('a node that serves reads no more, with %j waived, is %s', async (waive, verdict, reason) => {
-    let isBroken = false;
-    const client = setWith('n3', (value) => (isBroken ? READ_ONLY : { type: 'ok', value }));
-    const { results } = await runInMemory({
-      workload: set(),
-      client,
-      waive,
-      startTimeoutMs: 2000,
-      nemesis: faultAfter(400, () => (isBroken = true)),
-    });
-    expect(results.verdict).toBe(verdict);
-    expect(results.reasons.join()).toContain(reason);
-  });
+  ] as const)(
+    'judges a node that no longer serves reads, with %j waived, as %s',
+    async (waive, verdict, reason) => {
+      let isBroken = false;
+      const client = setWith('n3', (value) => (isBroken ? READ_ONLY : { type: 'ok', value }));
+      const { results } = await runInMemory({
+        workload: set(),
+        client,
+        waive,
+        startTimeoutMs: 2000,
+        nemesis: faultAfter(400, () => (isBroken = true)),
+      });
+      expect(results.verdict).toBe(verdict);
+      expect(results.reasons.join()).toContain(reason);
+    },
+  );
 
   const own = (checker: Workload['checker']): Workload => ({
     name: 'own',
@@ -312,7 +315,7 @@ describe('the rule exposure', () => {
     });
   });
 
-  it('names the nodes that no fault hit and that no client got through to', async () => {
+  it('lists the nodes that had no fault, and the nodes that no client could reach', async () => {
     const store = new MemoryStore('set');
     const client = clientOf((node, operation) => (node === 'n3' ? READ_ONLY : store.apply(operation)));
     const { experiment, results } = await runInMemory({ workload: set(), client });

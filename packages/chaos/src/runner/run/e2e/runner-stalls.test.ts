@@ -23,7 +23,7 @@ function prepareStall(): { stall: () => void; block: (ms: number) => void; runni
 it.each([
   ['a failover of 3 s', 3000, 'valid'],
   ['an outage that goes on after the stall', Infinity, 'invalid'],
-])('judges %s by the time in which the runner was at work', async (_, outageMs, verdict) => {
+])('judges %s without the time in which the runner was stalled', async (_, outageMs, verdict) => {
   const { stall, runningMs } = prepareStall();
   let since = 0;
   const refuses = ({ down }: Cluster): boolean => {

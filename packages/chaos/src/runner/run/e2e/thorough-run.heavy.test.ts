@@ -79,7 +79,7 @@ it('makes all repetitions of a stored plan on a slow machine', async () => {
   expect(restarts).toBe(3 * 6 * 2);
 });
 
-it('holds a fault on a minority until the system serves again', async () => {
+it('keeps a fault on a minority of nodes active until the system serves again', async () => {
   let [since, hasRecovered] = [0, false];
   const refuses = ({ down }: Cluster): boolean => {
     if (down.size === 0) since = performance.now();

@@ -53,14 +53,14 @@ describe('what a client returns', () => {
     );
   });
 
-  it.each([1, 'OK', { rowCount: 1 }])('is not taken for a refused cas: %o', (value) => {
+  it.each([1, 'OK', { rowCount: 1 }])('is not mistaken for a refused cas: %o', (value) => {
     expect(() => validator().validate(CAS, { type: 'ok', value })).toThrow(
       mistake(/cas r \[1,2\]: expected true or/),
     );
   });
 
   it.each([undefined, null, 3, {}, { type: 'success' }, { type: 'ok', revision: 'x' }])(
-    'must be a completion, unlike %o',
+    'is refused if it is not a completion: %o',
     (returned) => {
       expect(() => validator().validate(WRITE, returned)).toThrow(mistake(/of write r 3: expected/));
     },

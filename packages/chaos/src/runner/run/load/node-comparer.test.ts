@@ -89,20 +89,23 @@ async function compareSpread(lacks: (read: number, elapsedMs: number) => boolean
   return { answers, seconds: (performance.now() - begin) / 1000 };
 }
 
-it.each([2, 20])('records a difference that returns in one of %i comparisons', async (period) => {
-  expect((await compareSpread((read) => read % period === 0)).answers.at(-1)).toBe('last wrong');
-});
+it.each([2, 20])(
+  'records a difference between nodes that recurs in only one of %i comparisons',
+  async (period) => {
+    expect((await compareSpread((read) => read % period === 0)).answers.at(-1)).toBe('last wrong');
+  },
+);
 
-it('records no difference of nodes that agree from just before the deadline on', async () => {
+it('records no difference if the nodes begin to agree just before the deadline', async () => {
   const { answers } = await compareSpread((read, ms) => read % 2 === 0 && ms < 1990);
   expect(answers).not.toContain('last wrong');
   expect(answers.slice(-50)).not.toContain('early wrong');
 });
 
-it('compares once if the nodes agree at once', async () => {
+it('compares only once if the nodes agree immediately', async () => {
   expect((await compareSpread(() => false)).answers).toEqual(['early right']);
 });
 
-it('confirms more briefly once many differences have passed for good', async () => {
+it('demands fewer confirming reads once many differences have proved temporary', async () => {
   expect((await compareSpread((read) => read === 0, 150)).seconds).toBeLessThan(90);
 });

@@ -108,7 +108,7 @@ it.each([2, 4, 5])(
   },
 );
 
-it('does not accept them either if they are not known to be reads', async () => {
+it('does not accept final operations that sometimes lack a write, even if they are not declared as reads', async () => {
   let reads = 0;
   const { results } = await runShop(() => 0, 'audit', undefined, {}, { isStale: () => ++reads % 3 > 0 });
   expect(results.reasons).toEqual(['orders: 7 is not charged.']);
@@ -158,7 +158,7 @@ it.each(['read', 'audit', 'drain'])('calls a checker once if a further %s shows 
   expect(checker).toHaveBeenCalledOnce();
 });
 
-it('is inconclusive if the reads change and the checker does not repeat its answer', async () => {
+it('is inconclusive if the reads change and the checker gives different answers for one history', async () => {
   const answers = [['1 was charged twice.'], ['2 is not charged.']];
   const { results, history } = await runShop(() => 5000, 'read', [() => answers.shift() ?? []]);
   expect([results.verdict, results.reasons]).toEqual([
@@ -169,7 +169,7 @@ it('is inconclusive if the reads change and the checker does not repeat its answ
   expect(finals.map(({ value }) => value)).toEqual([[]]);
 });
 
-it('keeps a lasting violation of one checker although another does not repeat its answer', async () => {
+it('keeps a lasting violation of one checker although another gives different answers for one history', async () => {
   let calls = 0;
   const erratic = (): string[] => (calls++ === 0 ? [] : ['this was seen before.']);
   const late: Delay = (order) => (order === 7 ? Infinity : 5000);

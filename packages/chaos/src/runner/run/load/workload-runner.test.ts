@@ -77,8 +77,8 @@ describe('the connections of a client', () => {
   });
 });
 
-describe('an own workload', () => {
-  it('has any function and any JSON, which the reader takes', async () => {
+describe('a custom workload', () => {
+  it('may use any function and any JSON value, and its history can be read again', async () => {
     const generator = [
       { f: 'txn', value: [['r', 1, null]] },
       { f: 'lock', key: 'l' },

@@ -83,7 +83,7 @@ describe('ClusterMonitor', () => {
     expect(stale()).toMatchObject([{ node: 'n1', term: 1, at: writtenAt }]);
   });
 
-  it('takes the later of two claimants without terms for the leader', async () => {
+  it('treats the later of two claimants as the leader in a system without terms', async () => {
     const leaders = ['n1'];
     const { watcher } = setUp(async (node) => ({
       node,
@@ -120,7 +120,7 @@ describe('ClusterMonitor', () => {
     await watcher.stop();
   });
 
-  it('sees a node that comes later, and forgets one that left', async () => {
+  it('polls a node that joins later, and stops polling a node that has left', async () => {
     const { watcher, nodes } = setUp((node) =>
       Promise.resolve({ node, role: node === 'n1' ? 'follower' : 'leader', term: Number(node.slice(1)) }),
     );
@@ -133,7 +133,7 @@ describe('ClusterMonitor', () => {
     await watcher.stop();
   });
 
-  it('does not wait for a node that says nothing', async () => {
+  it('does not wait for a node that never answers', async () => {
     const { watcher } = setUp((node, signal) =>
       node === 'n1'
         ? new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('late'))))

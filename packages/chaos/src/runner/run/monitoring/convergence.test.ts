@@ -51,8 +51,8 @@ async function setUp() {
   return { environment, members, states, running, looks: () => looks };
 }
 
-describe('the end of a run', () => {
-  it('is that all nodes are members that hold the same', async () => {
+describe('awaitConvergence', () => {
+  it('reports nothing missing if all nodes are members and have the same state', async () => {
     const { environment } = await setUp();
     const ending = await awaitConvergence(environment, never);
     expect(ending?.missing).toEqual([]);
@@ -60,7 +60,7 @@ describe('the end of a run', () => {
     expect(ending?.states[0]).toEqual({ node: 'n1', member: 'n1', applied: 7, hash: 'h' });
   });
 
-  it('is waited for', async () => {
+  it('waits until a lagging node has caught up and a removed node has exited', async () => {
     const { environment, states, running, looks } = await setUp();
     running.add('n4');
     states.set('n3', { member: 'n3', applied: 5, hash: 'g' });
@@ -93,7 +93,7 @@ describe('the end of a run', () => {
     ]);
   });
 
-  it('is not checked if the system does not report its members', async () => {
+  it('checks nothing if the system does not report its members', async () => {
     const { environment } = await setUp();
     const { members: _members, ...system } = environment.system;
     expect(await awaitConvergence({ ...environment, system }, never)).toBeUndefined();

@@ -53,7 +53,7 @@ describe('an exit that the environment reports', () => {
     ]);
   });
 
-  it('is recorded ten times for each node and phase', () => {
+  it('is recorded at most ten times for each node and phase', () => {
     const { exits, said, recorder } = setUp();
     for (let count = 0; count < 50; count++) exits('n1');
     expect(said()).toHaveLength(10);
@@ -63,7 +63,7 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1')).toBe(true);
   });
 
-  it('is no crash on the node with a full disk, until the fault has ended', async () => {
+  it('is not a crash if the node has a full disk, until that fault has ended', async () => {
     const { exits, environment, recorder } = setUp();
     await environment.disks?.fill('n1');
     recorder.startFault(FAULT);
@@ -74,7 +74,7 @@ describe('an exit that the environment reports', () => {
     expect([exits('n1', { agoMs: 15_000 }), exits('n1')]).toEqual([false, true]);
   });
 
-  it('is no crash on a node with damaged data, until the damage is undone', async () => {
+  it('is not a crash if the node has damaged data, until the damage is undone', async () => {
     const { exits, environment } = setUp();
     const damaged = await environment.disks?.damage('n1', 'log', {} as never);
     expect(exits('n1')).toBe(false);
@@ -82,7 +82,7 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1')).toBe(true);
   });
 
-  it('is no crash of a removed member, until a new node has its name', async () => {
+  it('is not a crash if the node was removed from the cluster, until a new node takes its name', async () => {
     const { exits, environment } = setUp();
     const { members } = environment.system;
     await members?.list([], SIGNAL);
@@ -96,7 +96,7 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1')).toBe(true);
   });
 
-  it("is no crash if a program of a test's own fault has killed the node", async () => {
+  it("is not a crash if a program of a test's own fault has killed the node", async () => {
     const { exits, environment } = setUp();
     await environment.actions?.('n1').run(['kill', '1']);
     expect(exits('n1', { signal: 'SIGKILL' }, 0n)).toBe(false);
@@ -104,7 +104,7 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1', { signal: 'SIGKILL' })).toBe(true);
   });
 
-  it('is no crash for as long as that fault lasts, since the node may drain', async () => {
+  it('is not a crash while a fault that ran a program on the node lasts, since the node may drain', async () => {
     const { exits, environment, recorder } = setUp();
     const fault = { id: 'f1', kind: 'deploy', nodes: ['n1'], description: '', status: 'installed' } as const;
     await environment.actions?.('n1').run(['kill', '1']);
@@ -114,13 +114,13 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1', { exitCode: 0 })).toBe(true);
   });
 
-  it('is shown, but no crash, if the service is no node', () => {
+  it('is recorded, but not as a crash, if the service is not a node', () => {
     const { exits, recorder } = setUp();
     expect(exits('worker', { isOfOtherService: true })).toBe(false);
     expect(recorder.events.at(-1)?.value).toMatchObject({ kind: 'exit', node: 'worker' });
   });
 
-  it('is no crash during the final stop', async () => {
+  it('is not a crash during the final stop', async () => {
     const { environment, crashes } = setUp();
     await environment.stop();
     expect(crashes).toEqual([]);
@@ -159,7 +159,7 @@ describe('an environment that only has `fate`', () => {
     expect(said()).toEqual(['n1 exited with code 1', 'n1 exited with code 2']);
   });
 
-  it('has a crash with code 0 only if no daemon answers', async () => {
+  it('counts an exit with code 0 as a crash only if no daemon answers', async () => {
     const { environment, codes, said, own } = await setUp();
     codes.set('n1', 0).set('n2', 0);
     own.down.add('n2');

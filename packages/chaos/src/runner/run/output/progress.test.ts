@@ -33,7 +33,7 @@ describe('Progress', () => {
     expect(written).toEqual(['Crash: n1 exited, 7.0 s into the run.\n  | panic: no log\n']);
   });
 
-  it('tells time, operations, rate, leader and faults', () => {
+  it('shows time, operations, rate, leader and faults', () => {
     const { progress, recorder, advance } = setUp();
     expect(progress.line()).toContain('set-up');
     progress.phase('main');
@@ -59,7 +59,7 @@ describe('Progress', () => {
     expect(progress.line()).toContain('| 0/s | leader n2, term 3 | no fault');
   });
 
-  it('expects from the first fault on that a start of all nodes takes as long as the set-up', () => {
+  it('estimates the time left by assuming that a restart of all nodes takes as long as the set-up', () => {
     const { progress, recorder, advance } = setUp();
     progress.lacksGaps = true;
     progress.plan = ['latency', ...Array<string>(20).fill('kill-all')].map((kind, at) => ({
@@ -110,7 +110,7 @@ describe('Progress', () => {
     expect(progress.line()).toMatch(/^convergence \|/);
   });
 
-  it('draws one line again on a terminal, cut to its width, and keeps what was said', async () => {
+  it('redraws one status line on a terminal, truncated to its width, and keeps the lines that were printed', async () => {
     const { progress, written } = setUp(true);
     progress.start();
     await untilInVirtualTime('a progress line', () => written.length > 0);

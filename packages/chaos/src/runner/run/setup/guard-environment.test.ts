@@ -29,7 +29,7 @@ describe('a guarded environment', () => {
     );
   });
 
-  it('takes a status that hangs at one node for the silence of that node', async () => {
+  it('treats a status call that hangs for one node as a node that does not answer', async () => {
     const status = (url: string): Promise<object> =>
       url === 'paused' ? never() : Promise.resolve({ role: 'leader', term: '3' });
     const { environment, guard } = guarded({ system: { status } });
@@ -46,7 +46,7 @@ describe('a guarded environment', () => {
     await expect(guarded(Object.freeze({ kill })).environment.kill()).rejects.toThrow('at once');
   });
 
-  it('keeps the further methods of an own environment as they are', () => {
+  it('leaves the additional methods of a custom environment unchanged', () => {
     class Own {
       readonly #zone = 'a';
       zone(): string {

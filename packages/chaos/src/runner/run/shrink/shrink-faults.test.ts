@@ -136,12 +136,12 @@ describe('shrinking a failed run', () => {
     expect(again.plans.filter(({ faults }) => faults.length === 0)).toHaveLength(4);
   });
 
-  it('does not take another kind of violation for the one of the run', async () => {
+  it('does not mistake another kind of violation for the original one', async () => {
     const again = system((plan) => needing('f9')(plan) || 'crashes');
     expect(kindsOfIds((await shrinkFaults(await storedRun(), again)).plan)).toEqual(['f9']);
   });
 
-  it('does not take a crash with another error for the one of the run', async () => {
+  it('does not mistake a crash with a different error for the original crash', async () => {
     const crash = (error: string, line: number) => ({
       ...invalid('crashes'),
       crashes: [{ isAtStart: false, log: [`Error: ${error}`, `    at apply (/app/node.js:${line}:9)`] }],
@@ -201,7 +201,7 @@ describe('shrinking a failed run', () => {
     expect(new Set(again.plans.flatMap(kindsOfIds))).toEqual(new Set(['f1', 'f2']));
   });
 
-  it('takes any violation from a function that returns only the verdict', async () => {
+  it('accepts any violation from a function that returns only the verdict', async () => {
     const again: RunAgain = async (plan) => ({
       folder: new RunFolder('again'),
       results: { verdict: needing('f9')(plan) ? 'invalid' : 'valid' },

@@ -31,7 +31,7 @@ function remarksOn(text: string, outcome: Parameters<typeof remarkOnExceptions>[
 it.each([
   [PYTHON, `File "/src/p.py", line 4, in get | KeyError: 'n1'`],
   [JAVA, 'Exception in thread "apply" java.lang.IllegalStateException: gap | at J.apply(J.java:5)'],
-])('quotes the exception of a thread whose process went on (%#)', (text, quote) => {
+])('quotes the exception of a thread whose process kept running (%#)', (text, quote) => {
   const remarks = [`n1 logged an exception without exiting (as did n2): ${quote}`];
   expect(remarksOn(text, STOPPED)).toEqual(remarks);
   expect(remarksOn(text, { operations: { ok: 0 } })).toEqual(remarks);

@@ -18,14 +18,14 @@ afterEach(async () => {
 });
 
 describe('defaultStore', () => {
-  it('is in the root of the workspace, from wherever in it', async () => {
+  it('is in the root of the workspace, from any folder within the workspace', async () => {
     await mkdir(join(root, 'packages', 'deep'), { recursive: true });
     await writeFile(join(root, 'nx.json'), '{}');
     expect(defaultStore(join(root, 'packages', 'deep'))).toBe(join(root, 'store'));
     expect(defaultStore(root)).toBe(join(root, 'store'));
   });
 
-  it('is in the folder itself where there is no workspace', () => {
+  it('is in the given folder if there is no workspace', () => {
     expect(defaultStore(join(root, 'plain'))).toBe(join(root, 'plain', 'store'));
   });
 });
@@ -34,7 +34,7 @@ describe('RunFolder', () => {
   const first = parseInstant('2026-03-01T11:30:00Z');
   const second = parseInstant('2026-03-01T11:31:00Z');
 
-  it('names a store that exists but takes no further run', async () => {
+  it('names the store in its error if the store exists but no run can be created in it', async () => {
     // Permissions do not stop root; the limit of 4096 bytes on a path does.
     const store = root.padEnd(4085, `/${'x'.repeat(99)}`);
     await expect(RunFolder.create(store, 'a', first)).rejects.toMatchObject({ code: 'bad_arguments' });
@@ -50,7 +50,7 @@ describe('RunFolder', () => {
     expect(new Set(runs.map(({ path }) => path)).size).toBe(2);
   });
 
-  it('moves latest along by absolute links on Windows, as junctions need', async () => {
+  it('updates the link latest with an absolute target on Windows, as junctions require', async () => {
     const { platform } = process;
     onTestFinished(() => void Object.defineProperty(process, 'platform', { value: platform }));
     Object.defineProperty(process, 'platform', { value: 'win32' });
@@ -59,7 +59,7 @@ describe('RunFolder', () => {
     expect(await listRuns(root)).toHaveLength(2);
   });
 
-  it('warns and goes on where latest cannot be made', async () => {
+  it('warns and continues if the link latest cannot be created', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warn.mockRestore());
     await mkdir(join(root, 'latest'));
@@ -67,13 +67,13 @@ describe('RunFolder', () => {
     expect(warn).toHaveBeenCalledWith(expect.stringContaining('cannot point at this run'));
   });
 
-  it.skipIf(process.platform === 'win32')('moves latest along', async () => {
+  it.skipIf(process.platform === 'win32')('points the link latest at the newest run', async () => {
     for (const instant of [first, second]) await (await RunFolder.create(root, 'a', instant)).becomeLatest();
     expect(await readlink(join(root, 'a', 'latest'))).toBe('20260301T113100.000Z');
     expect(await readlink(join(root, 'latest'))).toBe(join('a', '20260301T113100.000Z'));
   });
 
-  it('lists runs newest first, and nothing that is none', async () => {
+  it('lists runs newest first, and omits entries that are not runs', async () => {
     await (await RunFolder.create(root, 'a', first)).becomeLatest();
     await (await RunFolder.create(root, 'b', second)).becomeLatest();
     await mkdir(join(root, 'b', 'notes'));

@@ -16,7 +16,7 @@ function invalid(name: string, more: Partial<CheckerViolation> = {}): CheckRepor
   return { name, verdict: 'invalid', violations: [{ sentence: '', ...more }] };
 }
 
-it('advises a waiver only if it would change the verdict, and names it in any case', () => {
+it('the remark on a stricter rule always names the waiver, but advises it only if it would change the verdict', () => {
   expect(remarksOn(invalid('protocol'))).toMatch(/stricter than Maelstrom.* add --waive protocol\.$/);
   expect(remarksOn(invalid('rw-register'), invalid('convergence'))).toBe(
     'The rule convergence is stricter than Maelstrom. With --waive convergence, the other reasons would remain.',
@@ -25,17 +25,22 @@ it('advises a waiver only if it would change the verdict, and names it in any ca
 });
 
 it('says which anomalies Maelstrom may miss', () => {
-  expect(remarksOn(invalid('rw-register', { type: 'G0' }))).toMatch(/^Maelstrom may miss .* cannot be waived\.$/);
+  expect(remarksOn(invalid('rw-register', { type: 'G0' }))).toMatch(
+    /^Maelstrom may miss .* cannot be waived\.$/,
+  );
   expect(remarksOn(invalid('rw-register', { type: 'G1a' }))).toBe('');
 });
 
 it.each([
   [50, /^The run reached only 5 of the requested 100 operations per second \(50 in 10/],
   [600, /^$/],
-])('compares %i operations in 10 s with a rate of 100', (count, remark) => {
-  const { view, at } = recordedView({});
-  view.invocations = count;
-  at(10).note({ kind: 'phase', phase: 'quiet', description: 'quiet: ' });
-  at(90).note({ kind: 'phase', phase: 'end', description: 'end: ', end: { ratePerSecond: 100 } as RunEnd });
-  expect(remarkOnRate(view).join()).toMatch(remark);
-});
+])(
+  'a run that began %i operations in 10 s gets a remark only if that is far below its rate of 100',
+  (count, remark) => {
+    const { view, at } = recordedView({});
+    view.invocations = count;
+    at(10).note({ kind: 'phase', phase: 'quiet', description: 'quiet: ' });
+    at(90).note({ kind: 'phase', phase: 'end', description: 'end: ', end: { ratePerSecond: 100 } as RunEnd });
+    expect(remarkOnRate(view).join()).toMatch(remark);
+  },
+);
