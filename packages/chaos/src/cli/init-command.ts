@@ -12,7 +12,8 @@ const FILES = ['test.mjs', 'store.mjs'];
 export async function initCommand(folder: string, print: (text: string) => void): Promise<void> {
   const [test = '', store = ''] = FILES.map((name) => join(folder, name));
   const taken = [test, store].find((path) => existsSync(path));
-  if (taken !== undefined) throw new ChaosError('bad_arguments', `${taken} already exists; choose another folder`);
+  if (taken !== undefined)
+    throw new ChaosError('bad_arguments', `${taken} already exists; choose another folder`);
   try {
     await mkdir(folder, { recursive: true });
     for (const name of FILES)

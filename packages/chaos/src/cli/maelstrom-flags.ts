@@ -60,7 +60,10 @@ export function addMaelstromTest(program: Command): Command {
       `isolation levels of transactions (default: ${DEFAULTS.consistencyModels})`,
     )
     .option('--key-count <number>', 'number of keys in use at a time')
-    .option('--max-txn-length <number>', `maximum number of steps in a transaction (default: ${DEFAULTS.maxTxnLength})`)
+    .option(
+      '--max-txn-length <number>',
+      `maximum number of steps in a transaction (default: ${DEFAULTS.maxTxnLength})`,
+    )
     .option(
       '--max-writes-per-key <number>',
       `maximum number of writes to one key, for transactions and kafka (default: ${DEFAULTS.maxWritesPerKey})`,

@@ -207,7 +207,10 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .argument('<run>', 'directory of the run')
     .option('--test <file>', 'test file of the run, if it has a workload of its own')
     .option('--variant <name>', 'with --test: a test that the file exports by name')
-    .option('--isolation <level>', 'judge transactions by this isolation level instead of the one that the run used')
+    .option(
+      '--isolation <level>',
+      'judge transactions by this isolation level instead of the one that the run used',
+    )
     .action(async (path: string, flags: { test?: string; variant?: string; isolation?: string }) => {
       const { analyzeRun } = await import('../seaworthy/system/analyze-run.ts');
       const { summarize } = await import('../runner/run/output/summary.ts');

@@ -67,7 +67,10 @@ export function addRun(program: Command): Command {
       `operations per second, in total (default: ${DEFAULTS.rate}; for Seaworthy: ${DEFAULTS.seaworthy.rate})`,
     )
     .option('--keys <number>', 'number of keys in use at a time')
-    .option('--min-operations <number>', 'number of operations that must succeed; with fewer, the verdict is unknown')
+    .option(
+      '--min-operations <number>',
+      'number of operations that must succeed; with fewer, the verdict is unknown',
+    )
 
     .optionsGroup('Faults:')
     .option(
@@ -128,7 +131,10 @@ export function addSeriesFlags(command: Command): Command {
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
     .option('--strict', 'make a run unknown if the runner had to assume what the test does not declare')
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
-    .option('--shrink', 'after an invalid run, search for a short plan that reproduces it, as the command shrink does')
+    .option(
+      '--shrink',
+      'after an invalid run, search for a short plan that reproduces it, as the command shrink does',
+    )
     .option(
       '--shrink-runs <number>',
       `maximum number of runs for shrinking (default: ${DEFAULTS.shrinkRuns}; in sim: ${DEFAULTS.sim.shrinkRuns})`,

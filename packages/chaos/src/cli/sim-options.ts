@@ -75,7 +75,9 @@ export function readSimSettings(flags: Readonly<Record<string, unknown>>): SimSe
   if (given.length > 1) throw refusal([`expected one of ${given.map(flagOf).join(' and ')}, found both`]);
   const drawn = ['nodes', 'duration'].filter((name) => flags[name] !== undefined);
   if (rest.plan !== undefined && drawn.length > 0)
-    throw refusal([`${drawn.map(flagOf).join(', ')}: cannot be combined with --plan, since the plan determines it`]);
+    throw refusal([
+      `${drawn.map(flagOf).join(', ')}: cannot be combined with --plan, since the plan determines it`,
+    ]);
   if (rest.plan !== undefined && rest.steer !== undefined)
     throw refusal(['--steer: expected seeds to choose from, found --plan']);
   return { ...(rest as Partial<SimSettings>), seeds, json };

@@ -16,7 +16,9 @@ export function upgradeExperiment<Experiment extends RenamedFields>(experiment: 
   if (experiment.besides === undefined && experiment.leaderTimeoutMs === undefined) return experiment;
   const { startTimeoutMs, leaderTimeoutMs = startTimeoutMs } = experiment;
   if (startTimeoutMs !== undefined && leaderTimeoutMs !== startTimeoutMs)
-    warn('the experiment has both startTimeoutMs and its former name leaderTimeoutMs; leaderTimeoutMs is used');
+    warn(
+      'the experiment has both startTimeoutMs and its former name leaderTimeoutMs; leaderTimeoutMs is used',
+    );
   const extraWorkloads = extraWorkloadsOf(experiment);
   return { ...experiment, ...definedOf({ extraWorkloads, startTimeoutMs: leaderTimeoutMs }) };
 }

@@ -79,7 +79,9 @@ export async function runAndRepeat(
         const standing = await follow(again, next);
         const failure = failureOf(standing);
         if (failure === undefined || !isInvalid(last)) return standing;
-        output?.write(`The repeated run did not finish, so the violation of the earlier run stands: ${failure}\n`);
+        output?.write(
+          `The repeated run did not finish, so the violation of the earlier run stands: ${failure}\n`,
+        );
         await last.outcome?.folder.becomeLatest();
         break;
       }

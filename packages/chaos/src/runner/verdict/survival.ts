@@ -117,5 +117,7 @@ export function remarkOnShutdowns({ faults }: RunView): string[] {
   );
   return nodes.size === 0
     ? []
-    : [`${[...nodes].join(', ')} did not exit within the grace period of a graceful stop, and had to be killed.`];
+    : [
+        `${[...nodes].join(', ')} did not exit within the grace period of a graceful stop, and had to be killed.`,
+      ];
 }

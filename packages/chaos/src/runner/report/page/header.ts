@@ -164,7 +164,9 @@ function facts(model: Model): HTMLElement {
   const { experiment, results, story } = model.data;
   const { firstViolationSeconds: first, memory } = results;
   const shows =
-    story === undefined ? '' : `; the violation under "What happened" became visible at ${format.moment(story.to)}`;
+    story === undefined
+      ? ''
+      : `; the violation under "What happened" became visible at ${format.moment(story.to)}`;
   const stopped = experiment.stoppedAtSeconds === undefined ? '' : '; the run was stopped';
   const pairs: readonly (readonly [name: string, text: string, wide?: boolean])[] = [
     ['System', experiment.system],

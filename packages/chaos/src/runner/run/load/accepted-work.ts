@@ -199,7 +199,8 @@ export class AcceptedWork implements WorkWaits {
 
 function describe(sight: Sight, newJobs: number, patienceMs: number): string {
   const waited = formatDuration(patienceMs);
-  if ('error' in sight) return `the read that shows which jobs are done kept failing for ${waited}, most recently with "${sight.error}"`;
+  if ('error' in sight)
+    return `the read that shows which jobs are done kept failing for ${waited}, most recently with "${sight.error}"`;
   const { example } = sight.all;
   const what = newJobs === 0 ? 'accepted work was' : `${newJobs} jobs that were accepted afterwards were`;
   return `${what} not done in ${waited}${example === undefined ? '' : ` (${example})`}`;

@@ -85,7 +85,8 @@ function followWork(parts: WatchParts): AcceptedWork {
   const { waived = [], recoveryMs = 0 } = check.view.run ?? {};
   // A run with a time limit has no time for the backlog, and lost work is never done.
   const awaitsBacklog = parts.policy.extendsTime && !waived.includes('durability');
-  const remedy = "If the jobs only take longer, raise the workload's `convergenceMs`. Otherwise correct `done`.";
+  const remedy =
+    "If the jobs only take longer, raise the workload's `convergenceMs`. Otherwise correct `done`.";
   return new AcceptedWork({
     backlogMs: awaitsBacklog ? BACKLOG_FACTOR * recoveryMs : undefined,
     probe: probeOf(workload),

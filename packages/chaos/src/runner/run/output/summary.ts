@@ -201,7 +201,9 @@ function firstViolation(
   const stopped = stoppedAtSeconds === undefined ? '' : `; the run was stopped ${when(stoppedAtSeconds)}`;
   return labelled('Violation', [
     `the first one concerns an event ${formatDuration(firstViolationSeconds * 1000)} into the run${stopped}`,
-    ...(stopped === '' ? [] : ['the checks cover only what was read before the run stopped, so there may be more violations']),
+    ...(stopped === ''
+      ? []
+      : ['the checks cover only what was read before the run stopped, so there may be more violations']),
   ]);
 }
 
@@ -332,7 +334,5 @@ function recoveries(results: Results): string[] {
     (typeof all)[number],
     (typeof all)[number],
   ];
-  return [
-    `Recovery:   median ${timeOf(median)}; slowest ${describe(slowest)}${meaning}`,
-  ];
+  return [`Recovery:   median ${timeOf(median)}; slowest ${describe(slowest)}${meaning}`];
 }

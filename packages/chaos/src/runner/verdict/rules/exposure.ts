@@ -73,7 +73,9 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     view.application?.services.flatMap(({ nodes, hasClients }) => (hasClients ? nodes : [])) ?? run.nodes;
   if (isOwn && !view.hasFinal) exposure.notExercised.push('final reads');
   else if (isOwn && asked.length === 0 && servers.length > 1 && !run.waived.includes('convergence'))
-    exposure.notExercised.push("convergence, because the workload's `reads` lists none of its final operations");
+    exposure.notExercised.push(
+      "convergence, because the workload's `reads` lists none of its final operations",
+    );
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
   return exposure;
@@ -90,7 +92,9 @@ function describeMissedFaults({ faults: { all, installed } }: RunView): string[]
   const unfelt = all.filter(({ kind, status }) => status === 'indeterminate' && !felt.has(kind));
   return [
     ...(skipped.size === 0 ? [] : [`skipped ${plural(skipped.size, 'fault')}: ${list(skipped.values())}`]),
-    ...(unfelt.length === 0 ? [] : [`faults without a visible effect: ${list(unfelt.map(({ kind }) => kind))}`]),
+    ...(unfelt.length === 0
+      ? []
+      : [`faults without a visible effect: ${list(unfelt.map(({ kind }) => kind))}`]),
   ];
 }
 

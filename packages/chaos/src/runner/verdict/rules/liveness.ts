@@ -104,7 +104,11 @@ export function unlessGuessed(view: RunView, result: CheckerResult | undefined):
     service.endedAt.refused > faults.healedAt;
   const [first] = result?.violations ?? [];
   return isGuess && first
-    ? { verdict: 'unknown', violations: [], reason: `if the runner has guessed correctly which answers are refusals, ${first.sentence}` }
+    ? {
+        verdict: 'unknown',
+        violations: [],
+        reason: `if the runner has guessed correctly which answers are refusals, ${first.sentence}`,
+      }
     : result;
 }
 
@@ -117,7 +121,9 @@ export function assumptionOfRefusals(view: RunView): Assumption[] {
     return [];
   const { f, value } = answer;
   const how =
-    typeof value === 'object' && value !== null ? ", after converting that result to a plain value in the workload's `results`" : '';
+    typeof value === 'object' && value !== null
+      ? ", after converting that result to a plain value in the workload's `results`"
+      : '';
   return [
     {
       code: 'undeclared_refusals',

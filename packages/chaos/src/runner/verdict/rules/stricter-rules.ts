@@ -16,7 +16,9 @@ export function remarkOnStricterRules(view: RunView, reports: readonly CheckRepo
   if (tool === undefined) return [];
   const worst = reports.some(({ verdict }) => verdict === 'invalid') ? 'invalid' : 'unknown';
   if (worst === 'unknown' && view.end?.troubleCodes?.includes('flooded') === true)
-    return [`${tool} has no limit on messages. The runner's limits protect its memory, and cannot be waived.`];
+    return [
+      `${tool} has no limit on messages. The runner's limits protect its memory, and cannot be waived.`,
+    ];
   const failed = reports.filter(({ verdict }) => verdict === worst);
   const stricter = failed.filter(({ name }) => rules.some((rule) => rule === name));
   const others = failed.filter((report) => !stricter.includes(report));
