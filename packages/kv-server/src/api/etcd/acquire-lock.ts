@@ -100,8 +100,9 @@ async function enqueue(
 }
 
 /**
- * The key ahead of a waiter, and the revision at which it was read; null if the waiter is first. This is a function of
- * its own so that the waiter does not keep these requests and answers, which are views of shared buffers.
+ * Returns the key ahead of a waiter and the revision at which it was read, or null if the waiter is first. This is
+ * a separate function so that the waiting `acquireLock` does not keep these requests and answers alive. They are
+ * views of shared buffers.
  */
 async function predecessorOf(
   store: EtcdStore,
@@ -121,7 +122,8 @@ async function predecessorOf(
   });
   const ahead = await range(store, older, call);
   const before = ahead.kvs?.at(0)?.key;
-  // Check that the own key still exists: if its lease has ended, the next waiter also finds no predecessor.
+  // Check that the waiter's own key still exists. If its lease has ended, the next waiter also finds no
+  // predecessor, and both would hold the lock.
   const own = await range(store, rangeRequest.complete({ key, keys_only: true }), call);
   if (Number(own.kvs?.at(0)?.create_revision) !== revision)
     throw new GrpcError('unknown', 'mutex: session is expired');
@@ -155,9 +157,10 @@ function whenDeleted(
       end,
       fail: end,
     },
-    // The interceptors see the reads around this wait. If they could refuse it, the waiter would read without a pause.
+    // The interceptors see the reads before and after this watch, but not the watch itself. If they could refuse
+    // the watch, the waiter would read in a busy loop.
     { ...call, isIntercepted: true },
-    // A client that waits for a lock does so through an outage, for as long as its lease lasts.
+    // Retry without limit: a client keeps waiting for a lock through an outage, for as long as its lease lasts.
     Infinity,
   );
   onEnd(end);

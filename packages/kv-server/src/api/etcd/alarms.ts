@@ -9,8 +9,9 @@ import { ALARM_ACTIONS, ALARM_KINDS, type alarmRequest } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 
 /**
- * The alarms that this member reports: those that were activated, and two about itself that end with their cause. It
- * reports CORRUPT if the majority has other data. That refuses no write, as the majority is sound.
+ * The alarms that this member reports. Besides the alarms that an operator activated, it reports NOSPACE while the
+ * store is full, and CORRUPT while its data differs from the majority's. These two end when their cause does. The
+ * automatic CORRUPT alarm refuses no write, because the majority's data is sound.
  */
 export class EtcdAlarms {
   readonly #store: EtcdStore;
@@ -41,7 +42,8 @@ export class EtcdAlarms {
     const kind = ALARM_KINDS[request.alarm];
     if (action === undefined || kind === undefined)
       throw new GrpcError('invalidArgument', 'the alarm or the action is unknown');
-    // A change through another member must be seen here. Without a leader, what this member knows still helps.
+    // Catch up, so that an alarm that was changed through another member shows here. Without a leader, answer from
+    // this member's own state, which is still useful.
     if (service.leader !== null) await probeRead(service, false);
     if (action === 'GET') return this.all.filter((alarm) => kind === 'NONE' || alarm.kind === kind);
     await asEtcd(store, call, () => service.privileges.requireRoot(call.caller, 'alarm'));
@@ -51,7 +53,7 @@ export class EtcdAlarms {
     await asEtcd(store, call, () => service.privileges.catchUp());
     if (!isActive && !machine.alarms.all.some((each) => each.kind === kind && each.member === alarm.member))
       return [];
-    // An older member would stop at the entry.
+    // A member of an older release could not read the log entry, and would stop.
     if (machine.level < ALARM_LEVEL) throw etcdError('failedPrecondition', 'not capable');
     const change = { do: 'set-alarm', alarm, isActive } as const;
     await asEtcd(store, call, () => service.privileges.request(call.caller, change));

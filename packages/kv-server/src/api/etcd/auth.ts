@@ -125,8 +125,8 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
 }
 
 /**
- * Users and roles with etcd's semantics. The role root always exists here; etcd's clients see it once it was
- * added or a user has it.
+ * Users and roles with etcd's semantics. The role root always exists in this store, but etcd's clients see it only
+ * once they have added it or a user has it.
  */
 class EtcdAuth {
   readonly #store: EtcdStore;
@@ -151,7 +151,7 @@ class EtcdAuth {
   async login(name: string, password: string, { caller }: CallContext): Promise<string> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
-    // A client that hears "not enabled" goes on without a token, and would be refused a moment later.
+    // A client that is told "not enabled" continues without a token, and would be refused a moment later.
     // oxlint-disable-next-line typescript/only-throw-error -- `asEtcd` retries this refusal
     if (privileges.guard.awaitsUsers) throw AWAITS_ROOT;
     if (!this.#store.machine.access.isOn)

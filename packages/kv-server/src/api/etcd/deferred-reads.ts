@@ -9,8 +9,9 @@ import { RangePlan } from './range.ts';
 import { rangeOf, type EtcdStore } from './store.ts';
 
 /*
- * The store limits the answer to a transaction, since every replica builds it and sessions keep it. A transaction with a larger one
- * runs without its reads, which then follow page by page from the pinned history. It stays atomic, as they name its revision.
+ * The store limits the size of a transaction's answer, because every replica builds the answer and sessions keep
+ * it. A transaction with a larger answer therefore runs without its reads. The reads follow page by page from the
+ * pinned history. They name the transaction's revision, so the transaction is still atomic.
  */
 
 /** Whether the store refused a transaction for the size of its answer. */
@@ -18,7 +19,10 @@ export function isAnswerTooLarge(error: unknown): boolean {
   return error instanceof GrpcError && error.limit === 'answer';
 }
 
-/** A transaction that returns no keys. Its ranges stay, so that their permissions and revisions are checked. */
+/**
+ * A copy of the transaction that returns no keys. The ranges stay in it, so that their permissions and revisions
+ * are checked.
+ */
 export function withoutReads<Part extends Transaction>(part: Part): Part {
   const quiet = (action: Action): Action => {
     if (action.do === 'choose') return withoutReads(action);
@@ -28,7 +32,7 @@ export function withoutReads<Part extends Transaction>(part: Part): Part {
   return { ...part, then: part.then.map(quiet), else: part.else.map(quiet) };
 }
 
-/** The outcomes of {@link withoutReads}, where each range says that all of it is yet to be read. */
+/** The outcomes of {@link withoutReads}, with each range marked as not yet read. */
 export function withUnreadRanges(
   part: Transaction,
   succeeded: boolean,
@@ -47,10 +51,13 @@ export class PreviousKeys {
   readonly #store: EtcdStore;
   readonly #call: CallContext;
   readonly #revision: number;
-  /** The deletions so far: a key that two of them cover was deleted by the first. */
+  /** The ranges of the earlier deletions. A key that two deletions cover was deleted by the first. */
   readonly #deletions: KeyRange[] = [];
 
-  /** `revision` is that of the transaction, in the store's numbering. In etcd's, that is the one before it. */
+  /**
+   * `revision` is the transaction's revision in the store's numbering. In etcd's numbering, the same number names
+   * the state just before the transaction.
+   */
   constructor(store: EtcdStore, call: CallContext, revision: number) {
     this.#store = store;
     this.#call = call;

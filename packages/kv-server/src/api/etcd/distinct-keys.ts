@@ -13,9 +13,9 @@ interface Touched {
 type Ranks = ReadonlyMap<Uint8Array, number>;
 
 /**
- * Throws if a transaction may put a key twice, or put one that it deletes. The caller has limited the number
- * of operations. Keys are sorted once, so that their length does not multiply the comparisons of puts with
- * deletions.
+ * Throws if a transaction may put a key twice, or put a key that it also deletes. The caller has limited the number
+ * of operations. The keys are sorted once and then compared by rank, so that long keys do not make every comparison
+ * of a put with a deletion slow.
  */
 export function checkKeysDiffer({ success, failure }: TxnRequest): void {
   const ranks = ranksOf(keysIn([...success, ...failure], []));

@@ -39,25 +39,31 @@ export function keyTooLong(bytes: number, most: number): string {
   return `etcdserver: request is too large${detailOf('key_too_long', `the key has ${bytes} bytes; the maximum is ${most} (--max-key-bytes)`)}`;
 }
 
-/** Explains the limits that etcd does not have. No client of etcd can rely on the text there. */
+/**
+ * Adds an explanation to the errors for limits that etcd does not have. etcd never sends these errors, so no client
+ * relies on their text.
+ */
 function detailOf(code: ErrorCode, message: string, limit?: Limit): string {
   const isOurs = code === 'key_too_long' || code === 'transaction_too_large' || limit === 'leases';
   return isOurs ? `: ${message}` : '';
 }
 
 /**
- * The code by which etcd's API treats a refusal. A server that is starting says `busy`, which etcd's clients would
- * take for overload and not retry.
+ * The error code under which etcd's API handles a refusal. A starting server refuses with `busy`, which etcd's
+ * clients would mistake for overload and would not retry.
  */
 export function codeOf(refusal: ErrorReply): ErrorCode {
   if (refusal === RECOVERING) return 'not_leader';
   return refusal === AWAITS_ROOT ? 'upgrade_incomplete' : refusal.code;
 }
 
-/** Rethrows the error of a call that has changed the store, without inviting the client to repeat that call. */
+/**
+ * Rethrows the error of a call that has already changed the store. An error that would make the client repeat the
+ * call is replaced by an unknown outcome.
+ */
 export function failAfterChange(error: unknown): never {
   const isRetryable = error instanceof GrpcError && (error.code === 'unavailable' || error.reason === 'busy');
-  // A refusal would say that nothing was done.
+  // An interceptor's refusal would tell the client that nothing was changed.
   const isRefused = error instanceof GrpcError && error.reason === 'refused';
   throw isRetryable || isRefused ? etcdError('unavailable', 'request timed out', 'outcome_unknown') : error;
 }

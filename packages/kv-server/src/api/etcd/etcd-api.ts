@@ -1,3 +1,35 @@
+// This folder lets programs written for etcd use the store unchanged. It translates each call of etcd's v3 API into
+// the store's own commands, and translates the answer back. `../grpc` carries the calls.
+//
+// The two APIs differ in three ways. etcd's first revision is 1 and the store's is 0. etcd's clients have no sessions,
+// which make a retried write take effect once, so the server must retry for them. And etcd answers a range in one
+// message, whereas the store returns a page, a bounded part of the range, at a time.
+//
+// These invariants follow. Every revision is one higher outside than inside. A write that the server retries takes
+// effect at most once. All pages of a range come from one revision, which is pinned (kept in memory despite compaction)
+// while the server reads them. Errors have etcd's exact text, because clients compare it.
+//
+// Read the files in this order:
+//
+// 1. This file lists the services, and `messages.ts` defines their messages. `gateway.ts` serves the same methods as
+//    JSON under `/v3/`.
+// 2. `store.ts` converts revisions and keys. `execution.ts` retries a command during a leader change or overload, and
+//    decides when to give up. `write-deduplicator.ts` gives writes a session, so that a retry is not applied twice.
+//    `errors.ts` maps the store's refusals to etcd's status codes and texts.
+// 3. `kv.ts` has Range, Put, DeleteRange, Txn and Compact, and splits a deletion that is too large into batches.
+//    `txn.ts` checks a transaction's limits and translates it, and `distinct-keys.ts` refuses one that changes a key
+//    twice. `deferred-reads.ts` handles a transaction whose answer is too large for the store, by reading afterwards.
+// 4. `range.ts` sorts, filters and limits a range, and refuses it if memory is short. `range-scan.ts` reads the later
+//    pages, and `history-pins.ts` protects their revision from compaction. `range-stream.ts` sends a message per page.
+// 5. `watch.ts` creates, reopens and cancels watches, and reports their progress. `watch-responses.ts` encodes events
+//    and splits them into fragments. `ordered-answers.ts` keeps a stream's answers in the order of its requests.
+// 6. `lease.ts` grants leases and keeps renewing them through an election. `lease-ids.ts` maps etcd's 64-bit lease ids
+//    to the store's numbers. `lock.ts` has the Lock and Election services, and `acquire-lock.ts` queues their waiters
+//    and removes a waiter whose client has gone.
+// 7. The rest is administration: `auth.ts` and `permissions.ts` for logins, users and roles, `cluster.ts` and `ids.ts`
+//    for members, `maintenance.ts` for status, hashes and defragmentation, `snapshot.ts` for backups, `alarms.ts` for
+//    NOSPACE and CORRUPT, and `health.ts` for etcd's health paths.
+
 import type { Clock } from '@seaworthy/core';
 
 import type { Check, NodeLocation, ServerStatus } from '../../health/status.ts';
@@ -44,7 +76,7 @@ export interface EtcdApi {
   /** All methods of etcd's v3 API, by the paths that gRPC gives them. */
   readonly methods: ReadonlyMap<string, Method>;
   readonly health: EtcdHealth;
-  /** Whether work goes on that outlasts its call. */
+  /** Whether a deletion in batches is still running. Such a deletion continues after its call has ended. */
   readonly hasUnfinishedWork: () => boolean;
 }
 

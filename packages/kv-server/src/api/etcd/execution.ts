@@ -29,8 +29,8 @@ import type { IdempotentWrite, WriteDeduplicator } from './write-deduplicator.ts
 export const TIMEOUT_MS = 7_000;
 export const RETRY_MS = 25;
 /**
- * Attempts after a brief `busy`, such as when a server that has just started learns that writes need
- * authentication.
+ * The number of attempts for a call that gets a short-lived `busy`. That happens, for example, when a server that
+ * has just started learns that writes need authentication.
  */
 const ATTEMPTS = 3;
 /** Errors of a retried write that do not reveal whether the first attempt took effect. */
@@ -39,7 +39,7 @@ const INCONCLUSIVE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   ...(['session_expired', 'permission_denied', 'unauthenticated'] as const),
 ]);
 
-/** Two slabs, because a write that stays in the log keeps its whole slab alive. */
+/** Reads and writes use separate slabs, because a write that stays in the log keeps its whole slab alive. */
 const SLABS = { reads: new Slab(), writes: new Slab() };
 
 /** What all executions of one server share. */
@@ -54,9 +54,9 @@ export interface ExecutionHost {
 }
 
 /**
- * One operation of an etcd call, retried across leader changes and overload. The first attempt creates no
- * promise: with a thousand calls in flight, the collector would spend more time on copying their suspended
- * functions than the server on the calls.
+ * One operation of an etcd call, retried across leader changes and overload. The first attempt creates no promise.
+ * With a thousand calls in flight, copying their suspended functions would cost the garbage collector more time
+ * than the server spends on the calls.
  */
 export class Execution implements RetriedRequest {
   report: RetriedRequest['report'];
@@ -203,7 +203,7 @@ export class Execution implements RetriedRequest {
     }
     if (hasSession && (code === 'session_expired' || (code === 'busy' && !isFull))) {
       if (code === 'session_expired' && this.#write !== null) this.#host.deduplicator.lose(this.#write);
-      // The session has expired or holds too many results: retry without it.
+      // The session has expired or holds too many results, so retry without a session.
       this.#idempotencyKey = NO_SESSION;
       return 'now';
     }

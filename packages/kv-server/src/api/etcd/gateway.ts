@@ -102,7 +102,7 @@ const STATUS: Readonly<Record<GrpcCode, number>> = {
 /** The most messages in the body of a stream. They are all handled in one tick. */
 const MAX_STREAM_MESSAGES = 1_000;
 
-/** About the longest piece of a long answer. */
+/** The approximate maximum size of each piece in which a long answer is sent. */
 const JSON_PIECE_BYTES = 1_048_576;
 
 export interface GatewayOptions {
@@ -137,7 +137,7 @@ async function answer(
   streams: Semaphore,
 ): Promise<Response> {
   const { memory, memoryGuard } = options.service;
-  // Base64 takes a third more.
+  // Base64 makes the bytes a third longer.
   const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, memory);
   body.free();
   const heldBytes = body.bytes.length > UNCOUNTED_BYTES ? body.bytes.length : 0;
@@ -202,7 +202,8 @@ function answerInSteps(
       const end = (): void => {
         release();
         output?.reportDrop('the connection was closed: its list kept old values in memory');
-        // Hono's server would print the error of a stream between the lines of the log.
+        // Destroy the response directly. If the stream failed, Hono's server would print the error between the JSON
+        // lines of the log.
         const { outgoing } = (context.env ?? {}) as Partial<HttpBindings>;
         if (outgoing !== undefined) outgoing.destroy();
         else controller.error(new GrpcError('resourceExhausted', 'the answer was not read in time'));
@@ -245,7 +246,7 @@ function etcdCallerIn(context: Context): Caller {
   return authorization === undefined ? caller : { ...caller, authorization: withScheme(authorization) };
 }
 
-/** The messages in a body. That of a stream may have several, one after another. */
+/** Parses the messages in a request body. The body of a stream may have several, one after another. */
 async function jsonIn({ bytes }: Body, { kind }: Method, service: KvService): Promise<readonly unknown[]> {
   try {
     return bytes.length === 0

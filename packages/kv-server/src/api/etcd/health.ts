@@ -9,7 +9,7 @@ import type { EtcdStore } from './store.ts';
 
 /** A read that takes longer fails its check. */
 const READ_TIMEOUT_MS = 5_000;
-/** The checks of `/readyz` whose failure a read does not reveal. */
+/** The checks of `/readyz` that can fail while reads still succeed. */
 const BEYOND_READS: ReadonlySet<string> = new Set(['disk', 'feature-level', 'root-user', 'not-stopping']);
 
 export interface EtcdHealthOptions {
@@ -28,7 +28,7 @@ export class EtcdHealth {
     this.#options = options;
   }
 
-  /** What `/readyz` checks besides its own: an activated CORRUPT alarm makes every member unready. */
+  /** The extra check that etcd's API adds to `/readyz`: an activated CORRUPT alarm makes every member unready. */
   get readiness(): readonly Check[] {
     const isActive = this.#options.store.machine.alarms.has('CORRUPT');
     return isActive ? [{ name: 'data_corruption', ok: false, detail: CORRUPT }] : [];

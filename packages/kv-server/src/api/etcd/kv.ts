@@ -62,7 +62,7 @@ function forward<Response>(promise: Promise<Response>, responder: Responder<Resp
   );
 }
 
-/** Passes on what `convert` makes of the store's answer. */
+/** Converts the store's answer, and passes the result or the conversion's error to another responder. */
 class Converter<Response> implements Responder<Answer> {
   readonly #responder: Responder<Response>;
   readonly #convert: (answer: Answer) => Response;
@@ -93,7 +93,8 @@ function startRange(
   responder: Responder<messages.RangeResponse>,
 ): void {
   checkRange(request);
-  // A server at level 1 may be empty and waiting to be added. It would answer a `get`, while a query waits.
+  // A server at feature level 1 may be empty and waiting to be added. It would answer a `get` from its empty store,
+  // whereas a query waits.
   if (!isPlainGet(request) || store.machine.level < 2) return forward(range(store, request, call), responder);
   const { key, serializable } = request;
   store.start(
@@ -128,8 +129,9 @@ export async function range(
 }
 
 /**
- * A query with a long first page, or one too large for a page, is a list. If it must wait for the connection's other lists,
- * it keeps nothing in memory meanwhile: the result is null then, and the caller reads again.
+ * Makes a list wait for its turn among the lists of its connection. A list is a query whose first page is long, or
+ * whose answer is too large for one page. A waiting list must keep nothing in memory, so the result is then null,
+ * and the caller reads again.
  */
 function nullIfQueued(done: Done | null, { gate }: CallContext): Done | null | Promise<null> {
   if (gate === undefined || (done !== null && !isLong(done.outcomes))) return done;
@@ -137,8 +139,9 @@ function nullIfQueued(done: Done | null, { gate }: CallContext): Done | null | P
 }
 
 /**
- * Repeats a query without its reads, from this node's own state. The first attempt has confirmed that state, and a node never
- * goes back, so the answer stays linearizable. Asking the leader again would make the lists of a queue wait for it one by one.
+ * Repeats a query without its reads, on this node's own state. The answer is still linearizable, because the first
+ * attempt confirmed that the state was current and a node's state never goes back. If queued lists asked the leader
+ * again, each would wait for a round trip in turn.
  */
 function readAgain(store: EtcdStore, query: Transaction, call: CallContext): Promise<Done> {
   return store.query(withoutReads(query), true, { ...call, needsLeader: false });
@@ -216,9 +219,9 @@ async function deleteInPieces(
     throw error;
   };
   for (let { key } = all; ;) {
-    // A page of keys also ends by its bytes, so long keys make smaller batches.
+    // A page is also limited in bytes, so long keys make smaller batches.
     const page = { do: 'get', limit: PIECE_KEYS, revision: 0, reverse: false, want: 'keys' } as const;
-    // The page only finds the end of the batch, so the leader confirms just the first one.
+    // The page only serves to find the end of the batch, so only the first page needs a linearizable read.
     const found = await store
       .query(only({ ...page, range: { key, end: all.end } }), key !== all.key, attemptCall)
       .catch(fail);
@@ -236,7 +239,7 @@ async function deleteInPieces(
   }
 }
 
-/** `isAnswerLarge`: the store has refused these operations for the size of their answer already. */
+/** Set `isAnswerLarge` if the store has already refused these operations because their answer is too large. */
 export async function txn(
   store: EtcdStore,
   request: messages.TxnRequest,

@@ -14,7 +14,10 @@ export function isLeaseId(id: Int): boolean {
   return (id >= LEAST_ALIAS && id < END_OF_ALIASES) || (id < 0 && id >= -END_OF_ALIASES);
 }
 
-/** Whether a lease number may be the hash of a long id. */
+/**
+ * Whether a lease number may be the hash of a long id, which is an etcd id that is too large for a lease number, or
+ * negative.
+ */
 export function mayBeLong(lease: number): boolean {
   return lease >= FIRST_LONG_LEASE;
 }
@@ -27,8 +30,8 @@ export function encodeLeaseId(id: Int): Uint8Array {
 }
 
 /**
- * The id that etcd's clients know a lease by. Native clients can give a lease any alias, so the alias counts
- * only if it is a long id that leads back to this lease.
+ * The id by which etcd's clients know a lease. Native clients can give a lease any alias, so the alias is used only
+ * if it is a long id that hashes to this lease's number.
  */
 export function decodeLeaseId(lease: number, alias: Uint8Array | null): Int {
   if (alias?.length !== ALIAS_BYTES) return lease;

@@ -21,9 +21,12 @@ import { leaseOf, pastLogin, type EtcdStore } from './store.ts';
 /** Minimum TTL: a shorter lease could expire during a leader election. */
 const MIN_SECONDS = 2;
 const MAX_SECONDS = 9_000_000_000;
-/** Renewals in one transaction. Load shedding counts it as one write, so it must stay cheap. */
+/**
+ * Maximum number of renewals in one transaction. Load shedding counts the transaction as one write, so it must stay
+ * cheap.
+ */
 const MAX_RENEWALS = 64;
-/** As in etcd, a client that asks for a leader waits only this long for one, and then tries another member. */
+/** As in etcd, a client that requires a leader waits only this long for a leader, and then tries another member. */
 const REQUIRED_LEADER_MS = 3_000;
 /** A stream fails when more of its transactions than this wait for a leader. */
 const MAX_WAITING = 4_096;
@@ -132,7 +135,7 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
     this.#store = store;
     this.#outgoing = outgoing;
     this.#patienceMs = call.needsLeader ? REQUIRED_LEADER_MS : TIMEOUT_MS;
-    // The stream retries by itself, also where the outcome is unknown: a renewal may run twice.
+    // The stream does its own retries, even after an unknown outcome, because renewing a lease twice is harmless.
     this.#call = { ...pastLogin(call), needsLeader: true };
     store.checkLeader(call);
   }
@@ -168,7 +171,10 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
     );
   }
 
-  /** Outlasts an election. Only the first renewal of the stream polls for a leader; the others wait for those `before`. */
+  /**
+   * Renews the leases, and retries for long enough to outlast an election. Only the stream's oldest renewal polls
+   * for a leader. The others wait for `before`, which resolves when the earlier renewals are answered.
+   */
   async #renew(ids: readonly Int[], before: Promise<void>): Promise<readonly Lease[]> {
     const { clock, service } = this.#store;
     const endsAt = clock.monotonicNow() + this.#patienceMs;

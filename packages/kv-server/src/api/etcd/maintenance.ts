@@ -141,9 +141,9 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
   };
 }
 
-/** A checksum of all keys at a revision, which all members that have it agree on. */
+/** A checksum of all keys at a revision. It is the same on all members that have that revision. */
 async function hashAt(store: EtcdStore, revision: number, call: CallContext): Promise<number> {
-  // The store is empty then, and a read at 0 would be one at the newest revision.
+  // The store is empty at revision 0, and a query for revision 0 would read the newest revision instead.
   if (revision === 0) return 0;
   const all = { do: 'get', limit: 0, revision, reverse: false, want: 'values' } as const;
   const end = new Uint8Array(0);

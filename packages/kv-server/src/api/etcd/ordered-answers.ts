@@ -12,7 +12,7 @@ export class OrderedAnswers {
     return this.#waiting;
   }
 
-  /** A promise of an answer must not reject. */
+  /** If `answer` is a promise, it must not reject. */
   add(answer: (() => void) | Promise<() => void>): void {
     if (this.#waiting === 0 && typeof answer === 'function') return answer();
     this.#waiting++;

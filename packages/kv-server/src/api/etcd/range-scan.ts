@@ -11,12 +11,15 @@ import type { EtcdStore } from './store.ts';
 
 type Get = Extract<Action, { do: 'get' }>;
 
-/** A millisecond or two of work. */
+/** The budget of one step, which takes a millisecond or two. */
 const STEP: Budget = { keys: 4_000, bytes: Infinity, versions: 100_000 };
 
 const clients = new WeakMap<object, WhenWritable>();
 
-/** The scheduler takes turns by this function, so the scans of a connection share one. They never wait for the link. */
+/**
+ * The scheduler identifies a client by this function, so all scans of a connection share one function. It runs the
+ * scan at once, because scans never wait for the connection to be writable.
+ */
 function clientOf(connection: object): WhenWritable {
   const client = clients.get(connection) ?? ((run) => run(true));
   clients.set(connection, client);
@@ -24,12 +27,12 @@ function clientOf(connection: object): WhenWritable {
 }
 
 /**
- * Goes through the rest of a range in steps, straight on the store. The query for the first page has checked the permission
- * for the whole range, and the caller pins the history.
+ * Reads the rest of a range in steps, directly from the store. The query for the first page has checked the
+ * permission for the whole range, and the caller pins the history.
  */
 export class RangeScan {
   readonly #store: EtcdStore;
-  /** The scan keeps to this state, even if a snapshot replaces it. */
+  /** The scan continues on this state even if a snapshot replaces the machine's state. */
   readonly #state: KeyValueStore;
   readonly #call: CallContext;
   readonly #action: Get;
@@ -50,7 +53,7 @@ export class RangeScan {
     return this.#range === null;
   }
 
-  /** One step, which adds at most `limit` keys to `list`. */
+  /** Runs one step, which adds at most `limit` keys to `list`. */
   async select(list: RecordList, limit: number): Promise<void> {
     const state = this.#state;
     await this.#step({ limit }, (action) =>
@@ -93,7 +96,7 @@ export class RangeScan {
   }
 }
 
-/** The outcome that says that all of a range is yet to be read. */
+/** An outcome that marks the whole range as not yet read. */
 export function unread({ range: { key, end }, reverse }: Get): Extract<Outcome, { did: 'get' }> {
   return { did: 'get', items: [], count: 0, next: reverse ? (end ?? key) : key };
 }

@@ -15,8 +15,9 @@ import { checkRange, isFiltered, RangePlan } from './range.ts';
 import { pastLogin, type EtcdStore } from './store.ts';
 
 /**
- * `KV.RangeStream`: a range at one revision, a page in each message. A page is read only when the client has taken the
- * earlier ones. The history is not pinned for a client that may be slow, so a compaction can end the stream, as in etcd.
+ * `KV.RangeStream` sends a range at one revision, with one page in each message. A page is read only when the
+ * client has taken the earlier pages. The client may be slow, so the history is not pinned. A compaction can
+ * therefore end the stream, as in etcd.
  */
 export function rangeStream(store: EtcdStore): StreamMethod {
   return stream(rangeRequest, rangeStreamResponse, (outgoing, call) => {
@@ -34,7 +35,8 @@ export function rangeStream(store: EtcdStore): StreamMethod {
         if (hasBegun) return;
         hasBegun = true;
         checkStreamable(request);
-        // The request is a view of a message that may have megabytes, and the client decides how long it is kept.
+        // Copy the keys. They are views of a message that may have megabytes, which a slow client would keep in
+        // memory.
         const kept = { ...request, key: Buffer.from(request.key), range_end: Buffer.from(request.range_end) };
         send(kept).catch((error: unknown) => outgoing.fail(error));
       },

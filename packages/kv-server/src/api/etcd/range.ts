@@ -18,7 +18,10 @@ type Got = Extract<Outcome, { did: 'get' }>;
 
 /** The longest message that etcd sends and gRPC's clients read. */
 export const MAX_ANSWER_BYTES: number = 2 ** 31;
-/** The memory of a key that is sorted or filtered. Its bytes stay in the store. */
+/**
+ * The memory that each key takes while a range is sorted or filtered. The bytes of the key and value stay in the
+ * store.
+ */
 const ITEM_BYTES = 400;
 /** A range of up to this many keys is not refused, so that a node short of memory still serves reads. */
 const ASSURED_KEYS = 40_000;
@@ -109,7 +112,10 @@ export class RangePlan {
     return new GrpcError('resourceExhausted', `${done}${why}; set a limit`);
   }
 
-  /** Filters and sorts. That takes an object for each key, so long ranges wait until there is memory for all of them. */
+  /**
+   * Filters and sorts the keys. That takes an object for each key, so a long range waits until there is memory for
+   * all its keys.
+   */
   async #arrange(store: EtcdStore, call: CallContext, found: List<KeyItem>): Promise<readonly KeyItem[]> {
     const arrange = async (): Promise<readonly KeyItem[] | null> => {
       if (found.length > ASSURED_KEYS && store.service.memoryGuard.isExhausted) return null;
@@ -141,7 +147,8 @@ export class RangePlan {
   ): Promise<{ items: List<KeyItem>; count: number }> {
     const { revision: requested, want, limit, reverse } = this.action;
     const hasAllItems = want === 'count' || (limit > 0 && page.items.length >= limit);
-    // The first page is a copy, which a slow reader would keep in memory. References replace it.
+    // The first page is a copy, which a slow reader would keep in memory. So its keys are read again as references
+    // to the store's records.
     const first = hasAllItems ? page : unread(this.action);
     const segments = segmentsOf(
       restOf(this.action, first.next) as KeyRange,
@@ -181,7 +188,7 @@ function keyValuesOf(
   length: number,
   isKeysOnly: boolean,
 ): List<KeyValue> {
-  // A lazy list is read twice, and the store may forget the id of a lease in between.
+  // A lazy list is read twice, and a lease may end in between. Remember its id, so that both readings agree.
   const leaseIds = new Map<number, Int>();
   const kvs = new LazyList(length, (at): KeyValue => {
     const item = items.at(at) as KeyItem;
@@ -207,7 +214,7 @@ export function isFiltered(request: RangeRequest): boolean {
   );
 }
 
-/** Whether a request asks for the current value of one key. An order makes no difference then. */
+/** Whether a request asks for the current value of one key. The sort order is irrelevant for such a request. */
 export function isPlainGet(request: RangeRequest): boolean {
   const { range_end, revision, limit, keys_only, count_only } = request;
   const isCurrentKey = range_end.length === 0 && revision === 0;
@@ -226,7 +233,7 @@ function filtered(items: readonly KeyItem[], request: RangeRequest): readonly Ke
   );
 }
 
-/** Below 0 if `a` comes first. */
+/** Returns a negative number if `a` comes first. */
 type Compare = (a: KeyItem, b: KeyItem) => number;
 
 const ORDERS: Readonly<Record<(typeof TARGETS)[number], Compare>> = {

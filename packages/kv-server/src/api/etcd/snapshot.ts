@@ -70,7 +70,7 @@ export async function* snapshotOf(
       if (state === null) break;
       states.update(state);
       yield* cut(backupFrame(state));
-      // A fast reader causes no backpressure, which would let other requests in.
+      // Yield to other requests. A fast reader causes no backpressure, so this loop would otherwise never yield.
       await new Promise<void>((resolve) => clock.defer(resolve));
     }
     yield* cut(backupEnd(states.digest()));

@@ -27,7 +27,7 @@ import { decodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.
 import type { Header, KeyValue } from './messages.ts';
 import { WriteDeduplicator } from './write-deduplicator.ts';
 
-/** A few milliseconds of work. After a failover, clients ask for thousands at once. */
+/** Resuming this many watches takes a few milliseconds. After a failover, clients resume thousands at once. */
 const RESUMED_WATCHES_PER_TICK = 64;
 
 export interface EtcdStoreOptions {
@@ -47,7 +47,10 @@ export class EtcdStore {
   readonly clock: Clock;
   readonly history: HistoryPins;
   readonly resumedWatches: TickBudget;
-  /** The deletions that are running in batches. They go on without their clients, and a stopping server waits for them. */
+  /**
+   * The number of deletions that are running in batches. They continue without their clients, and a stopping server
+   * waits for them.
+   */
   splitDeletions = 0;
   readonly #location: () => NodeLocation;
   readonly #host: ExecutionHost;
@@ -124,12 +127,18 @@ export class EtcdStore {
     );
   }
 
-  /** At a start and during a handover, the lack of a leader does not mean that this server is cut off. */
+  /**
+   * Whether a leader is expected soon. Just after the start and during a handover, having no leader does not mean
+   * that this server is cut off.
+   */
   get #expectsLeader(): boolean {
     return this.service.handoverGate.isClosed || (!this.service.startup.hasHadLeader && this.#isYoung);
   }
 
-  /** Counted from the recovery, which may take long, and before which gRPC clients cannot connect. */
+  /**
+   * Whether the server started recently. The time counts from the end of recovery, because recovery may take long
+   * and gRPC clients cannot connect during it.
+   */
   get #isYoung(): boolean {
     return this.clock.monotonicNow() < (this.service.startup.recoveredAt ?? this.#startedAt) + TIMEOUT_MS;
   }
@@ -189,7 +198,10 @@ export class EtcdStore {
     return await transact((operation) => this.execute(operation, call), transaction);
   }
 
-  /** Backpressure: resolves when the connection has room for the stored values that a write returns. Null if it has now. */
+  /**
+   * Backpressure: resolves when the connection has room for the stored values that a write returns. Returns null if
+   * there is room already.
+   */
   expectAnswer(transaction: Transaction, call: CallContext): Promise<void> | null {
     return call.gate?.expect(copyCostOf(transaction, this.machine.store)) ?? null;
   }
@@ -209,8 +221,8 @@ export function isTransient(code: ErrorCode, { needsLeader }: CallContext): bool
 }
 
 /**
- * The context for work that began with a valid login, or that etcd allows without one: permissions are still
- * checked, token expiry is not.
+ * The context for work that began with a valid login, or that etcd allows without a login. Permissions are still
+ * checked, but the expiry of the token is not.
  */
 export function pastLogin(call: CallContext): CallContext {
   return { ...call, caller: { ...call.caller, outlivesLogin: true } };

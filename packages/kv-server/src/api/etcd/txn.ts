@@ -33,7 +33,10 @@ import { leaseOf, rangeOf, type EtcdStore } from './store.ts';
 
 /** Maximum number of entries in each list of a transaction. */
 export const MAX_OPERATIONS = 128;
-/** Conditions and operations of a transaction with its nested ones. Grows with `--max-transaction-keys`. */
+/**
+ * Maximum number of conditions and operations in a transaction, including nested transactions. Grows with
+ * `--max-transaction-keys`.
+ */
 export const MAX_NESTED_OPERATIONS = 8_192;
 /**
  * Bytes that the ranges of a transaction may return beyond twice the size of the store. Only ranges that
@@ -75,7 +78,7 @@ export function deleteResponse(store: EtcdStore, outcome: Outcome | undefined): 
   return { deleted: outcome.deleted, prev_kvs: outcome.previous.map(store.keyValue) };
 }
 
-/** Throws a `GrpcError` if etcd would refuse a transaction whatever the store holds. */
+/** Throws a `GrpcError` if etcd would refuse the transaction regardless of the store's contents. */
 export function checkTxn(request: TxnRequest, scale = 1): void {
   checkParts(request, 1, { count: 0, most: MAX_NESTED_OPERATIONS * scale });
   checkKeysDiffer(request);
@@ -217,7 +220,7 @@ function stepOf(store: EtcdStore, request: RequestOp): Step {
   return { action: { do: 'choose', first: true, ...plan.transaction }, plan };
 }
 
-/** The response to a put or a deletion, which is noted in `at`. */
+/** Builds the response to a put or a deletion, and records the written range in `at`. */
 function writeResponse(action: Action, outcome: Outcome, at: Finishing): ResponseOp {
   at.isChanged ||= isChange(outcome);
   const header = headerAt(at);
@@ -237,7 +240,10 @@ function rangeResponse({ kvs, more, count }: RangeResponse, at: Finishing, bytes
   return { response_range: { header: headerAt(at), kvs, more, count } };
 }
 
-/** Without this limit, a request of 10 KB could have the node hold a thousand copies of the store. */
+/**
+ * Limits the bytes that the ranges return. Otherwise a request of 10 KB could make the node hold a thousand copies
+ * of the store.
+ */
 function checkAnswered({ answeredBytes, store }: Finishing): void {
   if (answeredBytes <= MAX_REPEATED_BYTES) return;
   const most = MAX_REPEATED_BYTES + 2 * store.machine.heldBytes;
@@ -283,7 +289,10 @@ function comparisonOf(compare: Compare): Comparison {
   }
 }
 
-/** A negative id stays below the others, except where it is to be matched. */
+/**
+ * Converts a lease id for a comparison. For "less" and "greater", a negative id stays negative, so that it sorts
+ * below all leases. For equality, it is hashed to its lease number.
+ */
 function leaseNumber(id: Int, relation: Relation): number {
   const isOrdered = relation === 'less' || relation === 'greater';
   return isLeaseId(id) && !(isOrdered && id < 0) ? numberOfLease(id) : Number(id);

@@ -8,12 +8,13 @@ import type { EtcdStore } from './store.ts';
 
 /** For a watch with `fragment`, larger responses are split. */
 const FRAGMENT_BYTES = 1_048_576;
-/** The objects of a response, without its encoding. */
+/** The memory of a response's objects, not counting its encoded bytes. */
 const RESPONSE_BYTES = 768;
 
 /**
- * Changes encoded once as watch responses, whole or in fragments, for all watchers that receive them. Only
- * `watch_id` is left to add. They live as long as the cached page of the changes, and count as part of it.
+ * Encodes changes once as watch responses, whole or in fragments, for all watchers that receive them. Each watcher
+ * adds only its `watch_id`. The responses live as long as the cached page of changes, so their memory is charged to
+ * that page.
  */
 export class WatchResponses {
   readonly #store: EtcdStore;
@@ -58,7 +59,7 @@ export class WatchResponses {
   }
 }
 
-/** Cuts encoded changes into those of each fragment. */
+/** Splits encoded changes into one part for each fragment. */
 function partsOf(result: Uint8Array): readonly Uint8Array[] {
   const parts: Uint8Array[] = [];
   let [start, end, bytes] = [0, 0, 0];

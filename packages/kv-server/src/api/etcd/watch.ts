@@ -72,7 +72,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   readonly #admitted: CallContext;
   readonly #watchers = new Map<Int, Watcher>();
   readonly #maxRetries: number;
-  /** A `created` answer names no key, so clients pair it with its request by their order. */
+  /** A `created` answer names no key, so clients match answers to requests by their order. */
   readonly #answers = new OrderedAnswers((error) => this.#outgoing.fail(error));
   #nextId = 0;
   #progressWanted = false;
@@ -93,7 +93,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   onMessage({ create_request, cancel_request, progress_request }: WatchRequest): void {
-    // Refusals that wait for their turn take memory too.
+    // Refusals that are queued behind other answers take memory too.
     if (!this.#store.service.memoryGuard.admitsAnother('watch', this.#answers.waiting - this.#watchers.size))
       this.#outgoing.fail(etcdError('resourceExhausted', `too many requests: ${NO_MEMORY}`));
     else if (create_request !== undefined) this.#create(create_request);
@@ -114,7 +114,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   onGone(): void {
     this.#isOver = true;
     const all = [...this.#watchers.values()];
-    // Clear first: a watcher that is still registered is reopened when its watch ends.
+    // Clear the map first, because a watcher that is still registered is reopened when its watch ends.
     this.#watchers.clear();
     for (const { open } of all) open?.end();
   }
@@ -146,7 +146,7 @@ export class WatchStream implements Incoming<WatchRequest> {
       retries: 0,
     };
     this.#watchers.set(id, watcher);
-    // A compaction may come while the watch waits for its turn to begin.
+    // Hold the history now, because a compaction may happen while the watch waits for its turn to begin.
     const cursor = new WatchCursor();
     const start = startOf(watcher.request);
     this.#store.service.watchService.watches.accept(cursor, start ?? this.#store.machine.revision + 1);
@@ -198,7 +198,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     const firstLeader = this.#firstLeader();
     if (firstLeader !== null) await firstLeader;
     const { resumedWatches } = this.#store;
-    // A watch from now on would miss the writes that overtake it.
+    // Only watches with a start revision are delayed. A watch without one would miss the writes that are applied
+    // during the delay.
     if (request.start_revision !== 0 && !resumedWatches.passes(1))
       await new Promise<void>((resolve) => resumedWatches.later(1, resolve));
     const probe = { do: 'get', range, limit: 1, revision: 0, reverse: false, want: 'keys' } as const;
@@ -224,7 +225,7 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   #begin(watcher: Watcher, cursor: WatchCursor, revision: number): void {
     const { request, id } = watcher;
-    // The watch takes over its hold within this call.
+    // The cursor's hold on the history can end here, because the watch takes its own hold before this call returns.
     cursor.close();
     if (this.#isOver) return;
     watcher.since = startOf(request) ?? revision + 1;
@@ -258,7 +259,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     const maxRevisionBytes = revisionLimitOf(this.#store);
     const context = { caller, whenWritable, cursor, maxRevisionBytes, isIntercepted: true };
     watcher.open = this.#store.service.openWatch(encoded, onChanges, context);
-    // The stream may have failed at the first answer, before there was a watch to end.
+    // The first answer can fail the stream before `watcher.open` is set. `onGone` has then missed this watch.
     if (this.#isOver) watcher.open?.end();
     if (watcher.retries === retries) watcher.retries = 0;
   }
@@ -291,7 +292,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     const error = errorOf(refusal, this.#call.caller.authorization !== undefined);
     if (refusal.code === 'compacted') return this.#cancelCompacted(watcher, refusal);
     if (isTransient(refusal.code, this.#call) || refusal.code === 'busy') {
-      // Not "no leader", on which the Go client cancels its watches.
+      // The error must not be "no leader", because the Go client would cancel its watches.
       if (++watcher.retries > this.#maxRetries)
         return this.#outgoing.fail(etcdError('unavailable', 'request timed out'));
       watcher.open = null;
@@ -310,8 +311,8 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   /**
-   * Cancels a watcher whose start revision is compacted, or too large. `since`: the oldest available revision, in this
-   * store's numbering.
+   * Cancels a watcher whose next revision is compacted, or has too many bytes to send. `since` is the oldest
+   * available revision, in this store's numbering.
    */
   #cancelCompacted(watcher: Watcher, { since = 0, message, limit }: LimitRefusal): void {
     this.#watchers.delete(watcher.id);
@@ -336,8 +337,9 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   /**
-   * Once all watchers have caught up, sends the revision up to which all of them have received every change. Clients
-   * resume every watch of the stream after that revision, so none may have received or asked for only later ones.
+   * Waits until all watchers have caught up, and then sends the revision up to which they have all received every
+   * change. Clients resume every watch of the stream after that revision. So no watcher may have received a later
+   * revision, or have asked to start at a later one.
    */
   #sendProgress(): void {
     if (this.#isOver) return;
@@ -378,7 +380,7 @@ function optionsOf({
   return { start_revision, progress_notify, prev_kv, fragment, skipsPuts, skipsDeletes };
 }
 
-/** etcd words a denial as the Go client prints a gRPC error. */
+/** The reason for cancelling a watch. For a denial, etcd uses the format in which the Go client prints a gRPC error. */
 function reasonOf({ code, message, reason }: GrpcError): string {
   if (!DENIALS.has(code) && reason !== 'unauthenticated') return message;
   return `rpc error: code = ${code.charAt(0).toUpperCase()}${code.slice(1)} desc = ${message}`;
