@@ -2,13 +2,17 @@ import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 
 /**
- * From this level on, the changes of the compacted revision are kept only if the keys and values that they replaced have at
- * most `MAX_KEPT_BYTES`. After the deletion of all keys, they would keep the whole former store in memory.
+ * From this feature level on, the changes of the compacted revision itself are kept only if the keys and values
+ * that they replaced have at most `MAX_KEPT_BYTES`. Otherwise, compacting at a deletion of all keys would keep the
+ * whole former store in memory.
  */
 const SMALL_REVISION_LEVEL = 6;
 const MAX_KEPT_BYTES = 16 * 1_048_576;
 
-/** Makes `revision` the oldest that can be read. Replicas below feature level 5 forget its own changes too, and all must do alike. */
+/**
+ * Makes `revision` the oldest that can be read. Below feature level 5, the changes of `revision` itself are dropped
+ * too, because older releases drop them and all replicas must agree.
+ */
 export function compactAt(level: number, store: KeyValueStore, revision: number): void {
   if (level >= SUCCESSION_LEVEL) store.compact(revision);
   if (

@@ -1,16 +1,17 @@
 import { INITIAL_HISTORY, type Settings } from '../entries/settings.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 
-/*
- * All replicas must compact alike, so these numbers never change within a feature level.
- */
+/* All replicas must compact at the same points, so these numbers never change within a feature level. */
 
 /** The history borrows only half of the free memory, as compacted records are freed only by later writes. */
 const BORROWED_SHARE = 0.5;
-/** Snapshots hold the history, so more of it would slow every restart. */
+/** Snapshots contain the history, so a longer history would slow every restart. */
 const MAX_BORROWED_BYTES = 512 * 1_048_576;
 
-/** Compacts the history to its own size plus what it may borrow now, which shrinks as the store fills. */
+/**
+ * Compacts the history to its configured size, plus the free memory that it may borrow. That borrowed share shrinks
+ * as the store fills.
+ */
 export function limitHistory(store: KeyValueStore, settings: Settings): void {
   const { historyBytes = INITIAL_HISTORY.historyBytes, historyPoolBytes = 0 } = settings;
   const free = Math.max(0, historyPoolBytes - store.bytesWithOverhead);

@@ -6,11 +6,11 @@ import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.
 
 /** The changes in a block. Sorting them takes a few milliseconds. */
 const BLOCK = 4_096;
-/** About the comparisons that sorting takes for each change, and a binary search in all. */
+/** Roughly the number of comparisons that sorting needs for each change, which is also what one binary search needs. */
 const DEPTH = Math.log2(BLOCK);
-/** Fewer changes are scanned. */
+/** Fewer changes than this are scanned without an index. */
 const MIN_INDEXED = 64;
-/** A scan stops after this many matches, since its page may be full. */
+/** A scan stops after this many matches, since the watch's page may be full by then. */
 const MAX_MATCHES = 64;
 
 interface Block {
@@ -25,7 +25,7 @@ interface Block {
 export interface FoundChanges {
   /** In ascending order. */
   readonly positions: readonly number[];
-  /** The position at which the search goes on. */
+  /** The position at which the next search continues. */
   readonly next: number;
   /** About how many keys were compared. */
   readonly work: number;
@@ -34,13 +34,14 @@ export interface FoundChanges {
 const UNSORTED = new Uint16Array(0);
 
 /**
- * Finds the changes of a range of keys in the journal. A block of changes is sorted by key once scans have wasted as
- * much on it as sorting takes. All later readers share that work, wherever they begin and however fast they read.
+ * Finds the changes of a range of keys in the journal. A block of changes is sorted by key once scans have wasted
+ * as many comparisons on it as sorting would take. All later readers use the sorted block, wherever they begin and
+ * however fast they read.
  */
 export class JournalIndex {
   readonly #journal: Journal;
   readonly #records: RecordPages;
-  /** By their numbers. */
+  /** Indexed by block number. */
   readonly #blocks = new Map<number, Block>();
   /** The number of a block that is worth sorting. */
   #due: number | null = null;
@@ -75,7 +76,10 @@ export class JournalIndex {
     this.#blocks.set(number, { start, byKey: this.#sort(start, end), misses: 0 });
   }
 
-  /** Drops the blocks that have lost changes since the journal began at `start`, as their keys cannot be read any more. */
+  /**
+   * Drops the blocks from which changes were freed, because the keys of those changes cannot be read any more.
+   * `start` is the journal's start before they were freed.
+   */
   trim(start: number): void {
     if (this.#blocks.size === 0) return;
     for (let number = Math.floor(start / BLOCK); number * BLOCK < this.#journal.start; number++)

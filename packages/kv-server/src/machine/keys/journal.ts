@@ -8,7 +8,7 @@ const LOCATION = 0;
 const PREVIOUS = 1;
 const BYTES = 2;
 /**
- * An entry's cost besides the bytes of the previous version. All releases must count alike, so this never
+ * An entry's cost besides the bytes of the previous version. All releases must compute the same cost, so this never
  * changes.
  */
 const ENTRY_COST = 24;
@@ -96,7 +96,7 @@ export class Journal {
     this.#base = this.#start = this.#horizon = ++this.#end;
   }
 
-  /** Takes the newest entry back. */
+  /** Removes the newest entry, for a rollback. */
   undo(): void {
     this.#end--;
     const cost = ENTRY_COST + this.bytesAt(this.#end);
@@ -140,7 +140,7 @@ export class Journal {
     }
   }
 
-  /** Forgets the oldest entry, which is behind the horizon. */
+  /** Removes the oldest entry, which must be before the horizon. */
   shift(): void {
     this.#passedCost -= ENTRY_COST + this.bytesAt(this.#start);
     this.#start++;
@@ -149,7 +149,10 @@ export class Journal {
     this.#base += PIECE;
   }
 
-  /** The locations from {@link horizon} on, as they are now. Nothing is copied: those of finished transactions never change. */
+  /**
+   * Captures the locations from {@link horizon} on. Nothing is copied, because the locations of finished
+   * transactions never change.
+   */
   capture(): CapturedChanges {
     const [pieces, from, to] = [[...this.#pieces], this.#horizon - this.#base, this.#end - this.#base];
     return {

@@ -20,7 +20,7 @@ export class KeyDirectory {
     this.#index = new KeyIndex(secret, (location, key, length) => records.isKeyAt(location, key, length));
   }
 
-  /** The number of keys, with the deleted ones that are still known. */
+  /** The number of keys, including deleted keys whose tombstones are still kept. */
   get size(): number {
     return this.#index.size;
   }
@@ -47,7 +47,7 @@ export class KeyDirectory {
     return this.#index.locationOf(number);
   }
 
-  /** `togglesExistence`: whether one of the two records says that the key was deleted. */
+  /** Points a key at another record. Set `togglesExistence` if the old or the new record is a tombstone. */
   move(number: KeyNumber, to: RecordLocation, togglesExistence = false): void {
     this.#index.move(number, to);
     if (togglesExistence) this.#order?.refresh(number);
@@ -75,13 +75,16 @@ export class KeyDirectory {
     return this.#order !== null;
   }
 
-  /** All keys in their order. Where that was not prepared, this takes time in proportion to their number. */
+  /**
+   * The sorted index. Unless {@link prepareOrder} has built it, this sorts all keys at once, which takes time in
+   * proportion to their number.
+   */
   get order(): KeyOrder {
     while (this.#order === null) this.prepareOrder();
     return this.#order;
   }
 
-  /** Does a piece of the work of putting all keys in order for the first time. Returns whether it is done. */
+  /** Does one step of building the sorted index. Returns whether the index is complete. */
   prepareOrder(): boolean {
     if (this.#order !== null) return true;
     this.#work ??= this.#ordering();

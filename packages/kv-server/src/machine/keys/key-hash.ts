@@ -1,7 +1,7 @@
 /** A 64-bit hash key that never leaves this process. */
 export type HashSecret = readonly [low: number, high: number];
 
-/** There is one round for each word, and these at the end. */
+/** The hash runs one round for each word, and then this many final rounds. */
 const FINAL_ROUNDS = 3;
 const BITS_PER_BYTE = 8;
 
@@ -45,7 +45,7 @@ function wordAt(bytes: Uint8Array, at: number): number {
   return low | ((bytes[at + 2] as number) << 16) | ((bytes[at + 3] as number) << 24);
 }
 
-/** The bytes that fill no word, and the length in the highest byte. */
+/** The final word: the bytes that are left over after the whole words, with the length in the highest byte. */
 function lastWord(bytes: Uint8Array, length: number): number {
   let word = length << 24;
   for (let at = length & ~3, shift = 0; at < length; at++, shift += BITS_PER_BYTE)

@@ -4,13 +4,13 @@ import { keyHash, type HashSecret } from './key-hash.ts';
 const TABLES = 256;
 const TABLE_SHIFT = 24;
 const MIN_SLOTS = 4;
-/** A table grows when more than this part of its slots is taken. */
+/** A table grows when more than this share of its slots is taken. */
 const MAX_LOAD = 2 / 3;
-/** It shrinks below this part. */
+/** A table shrinks when less than this share of its slots is taken. */
 const MIN_LOAD = 1 / 8;
-/** A slot is a hash, and the number of a key plus one; a slot is free where that is 0. */
+/** A slot has two words: the hash, and the key's number plus one. The second word is 0 in a free slot. */
 const SLOT_WORDS = 2;
-/** Locations are kept in pieces of `PIECE` each, so that none takes long to grow. */
+/** Locations are kept in arrays of `PIECE` elements each, so that growing never copies a long array. */
 const PIECE_SHIFT = 10;
 const PIECE = 2 ** PIECE_SHIFT;
 
@@ -37,7 +37,7 @@ export class KeyIndex {
     count: 0,
   }));
   readonly #locations: Float64Array[] = [];
-  /** Numbers of keys that are gone. */
+  /** The numbers of removed keys, for reuse. */
   readonly #unused: KeyNumber[] = [];
   #numbers = 0;
   #size = 0;
@@ -81,7 +81,7 @@ export class KeyIndex {
     }
   }
 
-  /** Where the key of this number is. */
+  /** The location of the key's newest record. */
   locationOf(number: KeyNumber): number {
     return (this.#locations[number >>> PIECE_SHIFT] as Float64Array)[number % PIECE] as number;
   }
@@ -101,12 +101,12 @@ export class KeyIndex {
     return number;
   }
 
-  /** The key of this number is at `to` from now on. */
+  /** Points a key at the record at `to`. */
   move(number: KeyNumber, to: number): void {
     (this.#locations[number >>> PIECE_SHIFT] as Float64Array)[number % PIECE] = to;
   }
 
-  /** Removes a key. Another one may have its number then. */
+  /** Removes a key. Its number may then be given to another key. */
   remove(hash: number, number: KeyNumber): void {
     const table = this.#tableOf(hash);
     closeGap(table.slots, slotOf(table.slots, hash, number + 1));
@@ -122,7 +122,10 @@ export class KeyIndex {
   }
 }
 
-/** The slot that `content` is in, a number plus one that must be there, or, with 0, the free slot for a key of that hash. */
+/**
+ * Finds the slot that holds `content`, which is the number, plus one, of a key in the table. With a `content` of 0,
+ * finds the free slot for a key with this hash.
+ */
 function slotOf(slots: Uint32Array, hash: number, content: number): number {
   let slot = firstSlot(slots, hash);
   while (slots[slot + 1] !== content) {

@@ -1,21 +1,24 @@
 import type { KeyNumber } from './key-index.ts';
 import { sortInPieces } from './sort-in-pieces.ts';
 
-/** A block is cut in two when it has more. */
+/** A block that would exceed this many keys is split in two. */
 const MAX_BLOCK = 512;
 /** The initial fill of a block, which leaves space for insertions. */
 const FIRST_BLOCK = 384;
-/** Late keys inserted between two yields. */
+/** The number of late keys, which were added during the sort, that are inserted between two yields. */
 const PIECE = 256;
-/** The past revisions for which a block remembers its count: one for each paged list under way. */
+/** The number of past revisions for which a block caches its count. Each paged list in progress uses one. */
 const MAX_PAST_COUNTS = 16;
 
 interface Block {
   readonly numbers: Uint32Array;
   length: number;
-  /** For each key, the revision that deleted it, or Infinity. Null where a key has changed since that was read. */
+  /**
+   * For each key, the revision that deleted it, or Infinity. Null if a key of the block has changed since this was
+   * computed.
+   */
   deletedAt: Float64Array | null;
-  /** The highest of them. */
+  /** The highest value in `deletedAt`. */
   lastDeletedAt: number;
   /** The number of keys that exist; null until it is first needed. */
   live: number | null;
@@ -65,12 +68,12 @@ function pastCountOf(block: Block, revision: number): number | undefined {
   return block.pastCount;
 }
 
-/** A key that exists was added, or keys were taken out. */
+/** Invalidates a block's cached deletions after a live key was added or keys were removed. */
 function rearranged(block: Block): void {
   if (block.deletedAt !== NONE_DELETED) block.deletedAt = null;
 }
 
-/** How keys are told apart; below 0, the first comes before the second. */
+/** Compares keys by their numbers. A negative result means that the first key comes before the second. */
 export interface KeyComparer {
   readonly compare: (a: KeyNumber, b: KeyNumber) => number;
   readonly compareTo: (number: KeyNumber, key: Uint8Array) => number;
@@ -145,21 +148,24 @@ export class KeyOrder {
     block.numbers.copyWithin(at.slot + 1, at.slot, block.length);
     block.numbers[at.slot] = number;
     block.length++;
-    // A key that came while the others were sorted may be deleted already.
+    // A key that was added during the sort may have been deleted since.
     const exists = this.#exists(number);
     if (exists) rearranged(block);
     else block.deletedAt = null;
     this.#tally(block, number, exists ? 1 : 0);
   }
 
-  /** A key that is there was deleted, or exists again. */
+  /** Call when a key in the index has been deleted or created again. */
   refresh(number: KeyNumber): void {
     const block = this.#blocks[this.#find(number).block] as Block;
     block.deletedAt = null;
     this.#tally(block, number, this.#exists(number) ? 1 : -1);
   }
 
-  /** Takes out a key that is there, and can still be compared with others. */
+  /**
+   * Removes a key from the index. Its record must still be readable, because finding the key compares it with
+   * others.
+   */
   remove(number: KeyNumber): void {
     const at = this.#find(number);
     const block = this.#blocks[at.block];
@@ -171,7 +177,10 @@ export class KeyOrder {
     if (block.length === 0) this.#blocks.splice(at.block, 1);
   }
 
-  /** The numbers of all keys from `from` on, and before `to`, if that is not null; without those deleted at or before `revision`. */
+  /**
+   * The numbers of the keys from `from` up to, but not including, `to`. A null `to` means no upper bound. Keys that
+   * were deleted at or before `revision` are skipped.
+   */
   *ascending(
     from: Uint8Array,
     to: Uint8Array | null,
@@ -191,7 +200,7 @@ export class KeyOrder {
     }
   }
 
-  /** The same, the last one first. */
+  /** Like {@link ascending}, in descending order. */
   *descending(
     from: Uint8Array,
     to: Uint8Array | null,
@@ -223,8 +232,9 @@ export class KeyOrder {
   }
 
   /**
-   * How many keys of a range existed at `revision`. It looks at single keys only at both ends of the range, and once in
-   * each block that has gained or lost a key since then. `next` is the key at which `reader` stopped it.
+   * Counts the keys of a range that existed at `revision`. Whole blocks use a cached count. Single keys are
+   * examined only at both ends of the range, and once in each block that has gained or lost a key since `revision`.
+   * `next` is the key at which `reader` stopped the count.
    */
   countAt(
     from: Uint8Array,
@@ -278,7 +288,10 @@ export class KeyOrder {
     block.toggledAt = Math.max(block.toggledAt, this.#comparer.toggledAt(number));
   }
 
-  /** When each key of a block was deleted; null if all were by `revision`. */
+  /**
+   * The revision at which each key of a block was deleted; null if all its keys were deleted at or before
+   * `revision`.
+   */
   #deletionsIn(at: number, revision: number): Float64Array | null {
     const block = this.#blocks[at] as Block;
     if (block.deletedAt === null) {
@@ -296,7 +309,10 @@ export class KeyOrder {
     return block.lastDeletedAt > revision ? block.deletedAt : null;
   }
 
-  /** The position of a key that is there. The keys of a range come one after another, so it looks beside the last one first. */
+  /**
+   * The position of a key in the index. The keys of a range are changed one after another, so the slots beside the
+   * last result are tried first.
+   */
   #find(number: KeyNumber): Position {
     const last = this.#found;
     const block = this.#blocks[last.block];

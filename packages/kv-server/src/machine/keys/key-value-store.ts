@@ -1,3 +1,34 @@
+// This folder holds the keys, their values and their recent history in memory. Millions of keys must not lengthen
+// garbage collection pauses, so they live in a few large buffers, and maintenance runs in small steps.
+//
+// A record is one version of a key, and a deletion leaves a record called a tombstone. Records are appended to pages,
+// and each links to the key's previous record. The journal lists the changes in order, for watches and snapshots.
+// Compacting the history makes old revisions unreadable. Reclaiming frees their memory later.
+//
+// Three invariants hold. The bytes of a record's key and value never change, so readers and snapshots need no copy. A
+// transaction changes each key at most once, at one revision, and is undone completely if it fails. Whatever decides a
+// command's result, such as the quota or the oldest readable revision, is the same on every replica, whereas the layout
+// of memory and the time of reclaiming may differ.
+//
+// Read the files in this order:
+//
+// 1. This file applies puts and deletions, rolls transactions back, and refuses writes beyond the quota. `overhead.ts`
+//    defines what a key or lease counts against the quota besides its own bytes.
+// 2. `record-page.ts` lays out a record. `record-pages.ts` finds a key's version at a past revision, moves live records
+//    out of sparse pages, and captures pages for a snapshot. `page-memory.ts` returns freed pages to the operating
+//    system. `record-list.ts` keeps records alive for a long answer.
+// 3. `key-directory.ts` combines two indexes. `key-index.ts` finds single keys by hash, and `key-hash.ts` keeps clients
+//    from choosing keys that collide. `key-order.ts` lists and counts ranges, and skips tombstones quickly. It is built
+//    when first needed, by `sort-in-pieces.ts`, without blocking the event loop.
+// 4. `journal.ts` stores the changes. `journal-index.ts` lets a watch that is catching up find the changes of its own
+//    range without scanning all others.
+// 5. `history-marks.ts` decides which revisions to compact by age, and `history-limit.ts` by size. `compaction.ts`
+//    decides whether the changes of the compacted revision itself can still be watched. `reclaim.ts` frees compacted
+//    records fast enough to keep up with writes. `watch-hold.ts` delays that, within a limit, for a slow watch.
+// 6. Two files keep a new cluster from reusing the old one's revisions. After `recover`, `renumber.ts` gives new
+//    revisions to the keys whose changes may not have been committed. After a restore from etcd, `revision-gap.ts`
+//    treats the revisions between etcd's snapshot and the new cluster as compacted.
+
 import type { Comparison, ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core';
 
@@ -29,19 +60,19 @@ export class KeyValueStore {
   #since: number;
   /** Reads before this revision are refused, though the changes of the revision itself are kept: see {@link compact}. */
   #compacted = 0;
-  /** The records that only older revisions need are given back up to this one, which may be under way. */
+  /** Records that only revisions before this one need have been freed, or are being freed. */
   #forgotten: number;
-  /** No watch may go on across this revision: see {@link skipTo}. */
+  /** No watch may continue across this revision: see {@link skipTo}. */
   #skippedTo = 0;
   #keepsHistory = false;
   #size = 0;
   #liveBytes = 0;
-  /** Bytes of the keys and values that the revision under way has written. */
+  /** Bytes of the keys and values that the revision in progress has written. */
   #writtenBytes = 0;
   /** The undo log of the open transaction; null outside one. */
   #undo: (() => void)[] | null = null;
   readonly #records: RecordPages;
-  /** The keys that exist, and those that were deleted as long as that is remembered. */
+  /** The keys that exist, and the deleted keys whose tombstones are still in the history. */
   readonly keys: KeyDirectory;
   readonly #journal = new Journal();
   /** @internal */
@@ -58,8 +89,8 @@ export class KeyValueStore {
   watchHold: WatchHold = NO_WATCH_HOLD;
   gap: RevisionGap | undefined;
   /**
-   * The bytes that the last growing change needed, if the quota refused it; else 0. For status only, not
-   * replicated state.
+   * The bytes that the last change that added data needed, if the quota refused that change, and otherwise 0. It
+   * serves only the status, and is not replicated state.
    */
   #lackingBytes = 0;
 
@@ -94,12 +125,15 @@ export class KeyValueStore {
     return this.#keepsHistory ? this.#since : this.#revision;
   }
 
-  /** Whether keys are still in memory as they were at a revision. Replicas differ in this. */
+  /** Whether the keys as they were at `revision` are still in memory. The result may differ between replicas. */
   holds(revision: number): boolean {
     return revision >= this.#forgotten;
   }
 
-  /** Whether all changes from a revision on are still in memory, even if they are compacted. Replicas differ in this. */
+  /**
+   * Whether all changes from `revision` on are still in memory, even if they are compacted. The result may differ
+   * between replicas.
+   */
   keepsChangesFrom(revision: number): boolean {
     return revision > (this.#keepsHistory ? Math.max(this.#forgotten, this.#skippedTo) : this.#revision);
   }
@@ -129,7 +163,7 @@ export class KeyValueStore {
     return this.#liveBytes + this.#size * KEY_OVERHEAD_BYTES + this.#leases.overheadBytes;
   }
 
-  /** Whether the quota refuses a change that adds `bytes` of keys and values and `overhead` besides. */
+  /** Whether the quota refuses a change that adds `bytes` of keys and values, plus `overhead`. */
   exceedsQuota(bytes: number, overhead: number): boolean {
     const more = this.quotaCountsOverhead ? bytes + overhead : bytes;
     if (more <= 0 || this.quotaBytes === 0) return false;
@@ -143,7 +177,7 @@ export class KeyValueStore {
     return this.quotaBytes > 0 && this.quotaUsedBytes + Math.max(1, this.#lackingBytes) > this.quotaBytes;
   }
 
-  /** The size of the history in bytes. All replicas count alike. */
+  /** The size of the history in bytes. It is the same on all replicas. */
   get historyBytes(): number {
     return this.#journal.cost;
   }
@@ -152,7 +186,7 @@ export class KeyValueStore {
     return this.#keepsHistory;
   }
 
-  /** Bytes of memory that all of it takes. */
+  /** Bytes of memory that the records, the indexes and the journal take. */
   get heldBytes(): number {
     return this.#records.heldBytes + this.keys.heldBytes + this.#journal.heldBytes;
   }
@@ -186,12 +220,12 @@ export class KeyValueStore {
     this.#forgotten = since;
   }
 
-  /** The records as they are now, and the changes from which history is made, whatever happens before they are read. */
+  /** Captures the records and the history for a snapshot. Later changes of the store do not affect the capture. */
   capture(): CapturedRecords {
     return this.#records.capture(this.changesAfter, this.#journal.capture());
   }
 
-  /** Adds a key as it was captured, and says whether it was not there yet. */
+  /** Adds a key from a snapshot. Returns false if the key is already there. */
   restore(record: KeyRecord): boolean {
     const { keyAndValue, keyLength } = record;
     const hash = this.keys.hashOf(keyAndValue, keyLength);
@@ -214,19 +248,22 @@ export class KeyValueStore {
     return true;
   }
 
-  /** Gives a key that exists other revisions; see `renumber`. */
+  /** Changes the revisions of an existing key; see `renumber`. */
   rewrite(item: KeyItem): void {
     const { key, value } = item;
     const hash = this.keys.hashOf(key);
     this.#replace(hash, this.keys.find(hash, key) as KeyNumber, key.length, [key, value], item);
   }
 
-  /** Puts a value, which stands right behind its key. */
+  /** Puts a value. `keyAndValue` holds the key, directly followed by the value. */
   put(keyAndValue: Uint8Array, keyLength: number): ChangeOutcome {
     return this.#set(keyAndValue, keyLength, [keyAndValue], 0);
   }
 
-  /** Adds `value` to the end of what is there; an absent key counts as empty. Refused beyond `maxBytes`. */
+  /**
+   * Appends to the key's value. A missing key counts as empty. The change is refused if the value would exceed
+   * `maxBytes`.
+   */
   append(key: Uint8Array, value: Uint8Array, maxBytes: number): ChangeOutcome {
     const before = this.get(key)?.value;
     if (before === undefined) return this.#set(key, key.length, [key, value], 0);
@@ -235,7 +272,7 @@ export class KeyValueStore {
     return this.#set(key, key.length, [key, before, value], null);
   }
 
-  /** Sets a key, and the lease that it ends with: 0 for none, null for the one that it has. */
+  /** Sets a key's value and lease. A `lease` of 0 means no lease, and null keeps the key's current lease. */
   write(key: Uint8Array, value: Uint8Array, lease: number | null): ChangeOutcome {
     return this.#set(key, key.length, [key, value], lease);
   }
@@ -260,7 +297,8 @@ export class KeyValueStore {
     const matches =
       current === null || expected === null ? current === expected : sameBytes(current.value, expected);
     if (matches) return this.#set(key, key.length, [key, value], 0);
-    // A session may remember the answer for long.
+    // Copy the value, because a session may keep the answer for a long time, and a view would keep a whole page
+    // alive.
     const kept = current === null ? null : { ...current, value: owned(current.value) };
     return { changed: false, reason: 'mismatch', current: kept };
   }
@@ -306,7 +344,7 @@ export class KeyValueStore {
     this.#compacted = Math.max(this.#compacted, revision);
   }
 
-  /** Goes on at a later revision, before which nothing is remembered. */
+  /** Jumps to a later revision, and compacts all history before it. */
   skipTo(revision: number): void {
     if (revision < this.#revision) throw new RangeError(`revision ${revision} is over`);
     this.#skippedTo = revision;
@@ -314,12 +352,15 @@ export class KeyValueStore {
     this.#revision = revision;
   }
 
-  /** Goes on to the next revision without changing a key. */
+  /** Raises the revision by one without changing a key. */
   passRevision(): void {
     this.#revision++;
   }
 
-  /** Forgets the oldest revisions until what is kept of the past has no more than `bytes`, or with its overhead `borrowed` more. */
+  /**
+   * Compacts the oldest revisions until the history fits. It fits if its size is at most `bytes`, or if its size
+   * with overhead is at most `bytes + borrowed`.
+   */
   limitHistory(bytes: number, borrowed = 0): void {
     const journal = this.#journal;
     while (
@@ -365,7 +406,7 @@ export class KeyValueStore {
     return this.#records.keyAt(location);
   }
 
-  /** Whether the key at `location` is one of a range. */
+  /** Whether the key at `location` is in the range. */
   isIn(location: RecordLocation, range: KeyRange): boolean {
     return this.#records.isIn(location, range);
   }
@@ -376,8 +417,8 @@ export class KeyValueStore {
   }
 
   /**
-   * The first `keyLength` bytes of `key` are the key; `pieces` are the key and the value, cut anywhere. `lease` null: the one that it
-   * has.
+   * The first `keyLength` bytes of `key` are the key. `pieces` concatenate to the key and the value. A `lease` of
+   * null keeps the key's current lease.
    */
   #set(
     key: Uint8Array,
@@ -495,7 +536,7 @@ export class KeyValueStore {
     }
   }
 
-  /** Removes a key of which no history is kept. */
+  /** Removes a key from a store without history. */
   #drop(hash: number, number: KeyNumber): void {
     const location = this.keys.locationOf(number);
     this.#count(location, -1);
@@ -533,7 +574,7 @@ export class KeyValueStore {
   #forgetSome(changes: number): void {
     const journal = this.#journal;
     const atMost = changesToForget(changes, Math.max(this.#writtenBytes, journal.bytesAt(journal.end - 1)));
-    // Keys keep their numbers as long as they are put in order.
+    // Stop while the sorted index is being built, because no key may be removed during that time.
     for (let left = atMost; left > 0 && journal.start < journal.horizon && !this.keys.isOrdering; left--) {
       if (journal.revisionAt(journal.start) > this.heldFrom || isHeld(journal, this.watchHold)) return;
       this.#forgotten = journal.revisionAt(journal.start);

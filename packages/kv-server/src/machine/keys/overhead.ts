@@ -6,7 +6,10 @@
 /** The header of a record, and the key's slots in the index and in the order. */
 export const KEY_OVERHEAD_BYTES = 92;
 
-/** What a change in the history takes besides its cost in the journal: a record's header, and a deleted key's slots. */
+/**
+ * The memory that a change in the history takes besides its cost in the journal: a record's header, and a deleted
+ * key's slots.
+ */
 export const CHANGE_OVERHEAD_BYTES = 96;
 
 /** A lease, its set of keys, its deadline, and the copy that a snapshot makes. */
@@ -17,14 +20,17 @@ export function leasedKeyOverhead(keyLength: number): number {
   return keyLength + 80;
 }
 
-/** A key counts against `maxTransactionKeys` once for each KiB that it begins, as deleting it takes time for each byte. */
+/**
+ * A key counts against `maxTransactionKeys` once per KiB, rounded up, because the time to delete it grows with its
+ * length.
+ */
 export function weightOf(key: Uint8Array): number {
   return Math.max(1, Math.ceil(key.length / 1_024));
 }
 
 /**
- * Whether `count` keys of this total {@link weightOf} are within `maxTransactionKeys`. A fifth of it fits at any length,
- * which by default are the 10,000 keys that release 0.1.0 accepts.
+ * Whether `count` keys with this total {@link weightOf} are within `maxTransactionKeys`. A fifth of the limit is
+ * allowed however long the keys are. By default that is 10,000 keys, which is what release 0.1.0 accepts.
  */
 export function fits(count: number, weight: number, maxKeys: number): boolean {
   return weight <= maxKeys || 5 * count <= maxKeys;

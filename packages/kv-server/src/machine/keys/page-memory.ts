@@ -25,7 +25,7 @@ export class PageMemory {
   readonly #idle: Resizable[] = [];
   #idleBytes = 0;
 
-  /** At least `bytes`, which may hold anything. `pages` is the number of pages that the store has. */
+  /** Returns at least `bytes` of uninitialized memory. `pages` is the number of pages that the store has. */
   allocate(bytes: number, pages: number): ArrayBuffer {
     if (bytes < MIN_MAPPED_BYTES || pages > MAX_MAPPED_PAGES) return Buffer.allocUnsafeSlow(bytes).buffer;
     const size = Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
@@ -35,7 +35,7 @@ export class PageMemory {
     return this.#idle.splice(at, 1)[0] as Resizable;
   }
 
-  /** Takes back memory of which no view is left. */
+  /** Frees memory. No view of it may remain. */
   free(memory: ArrayBuffer): void {
     if (!(memory as Resizable).resizable) return;
     this.#idle.push(memory as Resizable);
@@ -44,7 +44,8 @@ export class PageMemory {
       const oldest = this.#idle.shift() as Resizable;
       const { byteLength } = oldest;
       this.#idleBytes -= byteLength;
-      // The kernel gets the memory without a garbage collection. Node.js 20 miscounts a buffer that dies with another size.
+      // Shrinking the buffer returns its memory to the kernel without a garbage collection. The size is then
+      // restored, because Node.js 20 miscounts a buffer whose size at collection differs from its initial size.
       oldest.resize(0);
       oldest.resize(byteLength);
     }

@@ -4,21 +4,31 @@ import type { KeyNumber } from './key-index.ts';
 import { recordBytes } from './record-page.ts';
 import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.ts';
 
-/** Changes that are forgotten with each revision, so that a long history is never forgotten in one go. */
+/** The number of compacted changes that each revision frees, so that a long history is never freed all at once. */
 const FORGOTTEN_EACH = 64;
-/** One more old change is forgotten per this many bytes written: a large value may take the place of a long history of small ones. */
+/**
+ * One more compacted change is freed per this many bytes written, because one large value may push many small
+ * changes out of the history.
+ */
 const BYTES_FORGOTTEN_EACH = 256;
-/** One page is compacted per this many bytes written. A tenth of such a page is free at least, so compaction keeps up. */
+/**
+ * One page is compacted per this many bytes written. At least a tenth of such a page is garbage, so compaction
+ * keeps up with the writes.
+ */
 const BYTES_COMPACTED_EACH = 16_384;
 /**
- * The number of pages that may be searched in vain for each change. Garbage that shares a page with recent changes must stay as long as
- * those are in the history, and meanwhile every small write would otherwise search thousands of pages.
+ * For each change, the search for a page to compact may examine this many pages without success. Garbage that
+ * shares a page with recent changes must stay as long as those changes are in the history. Without this limit,
+ * every small write would search thousands of pages during that time.
  */
 const SEARCHED_EACH = 8;
 /** One more page may be searched per this many bytes written, so that the search keeps up with large values. */
 const BYTES_SEARCHED_EACH = 32;
 
-/** How many old changes to forget after a revision with the given `changes` and `bytes`: more than it added, so that no backlog grows. */
+/**
+ * How many compacted changes to free after a revision with the given `changes` and `bytes`. That is more than the
+ * revision added, so no backlog grows.
+ */
 export function changesToForget(changes: number, bytes: number): number {
   return FORGOTTEN_EACH + 2 * (changes - 1) + Math.ceil(bytes / BYTES_FORGOTTEN_EACH);
 }
@@ -48,7 +58,7 @@ export function releaseOldest(records: RecordPages, keys: KeyDirectory, journal:
   const location = journal.locationAt(at);
   const previous = journal.previousAt(at);
   const bytes = journal.bytesAt(at);
-  // A key that was deleted has no bytes, but a record.
+  // If the previous record is a tombstone, the journal counts 0 bytes for it, but the record still takes space.
   if (previous !== 0) records.release(previous - 1, bytes === 0 ? undefined : recordBytes(bytes, 0));
   if (journal.isDeletionAt(at)) {
     const key = records.pageAt(location).peekKey(offsetOf(location));

@@ -2,7 +2,10 @@ import type { KeyItem } from '@seaworthy/client/wire';
 
 import type { RecordPage } from './record-page.ts';
 
-/** References to records, of eight bytes each. They stay valid whatever the store does, and keep their pages in memory. */
+/**
+ * References to records, of eight bytes each. They keep their pages in memory, so they stay valid however the store
+ * changes.
+ */
 export class RecordList {
   readonly #withValues: boolean;
   readonly #pages: RecordPage[] = [];

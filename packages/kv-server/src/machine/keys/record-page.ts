@@ -6,9 +6,9 @@ import type { PageMemory } from './page-memory.ts';
 export interface KeyHistory {
   readonly createRevision: number;
   readonly modRevision: number;
-  /** 0 says that the key was deleted at {@link modRevision}. */
+  /** 0 marks a tombstone: the key was deleted at {@link modRevision}. */
   readonly version: number;
-  /** The lease that the key ends with; 0: none. */
+  /** The lease that the key is attached to; 0 for none. */
   readonly lease: number;
 }
 
@@ -26,7 +26,7 @@ export function deletedAt(revision: number): KeyHistory {
 /** A key, its value and its history at one revision. */
 export interface KeyRecord extends KeyHistory {
   readonly keyLength: number;
-  /** The key and right behind it the value; a view. */
+  /** A view of the key, directly followed by the value. */
   readonly keyAndValue: Uint8Array;
 }
 
@@ -39,9 +39,12 @@ export function keyOf({ keyLength, keyAndValue }: KeyRecord): Uint8Array {
 export const ALIGNMENT = 8;
 
 /*
- * A record in memory: the journal position of the change that ended it, plus one, or 0; createRevision; modRevision; lease;
- * version; the location of the record that it took the place of, plus one, or 0 (8 bytes each); the lengths of key and value
- * (4 each); key; value. Numbers are as the processor has them, for a page never leaves its process.
+ * A record in memory begins with six numbers of 8 bytes each: the journal position of the change that ended it
+ * (plus one, or 0 while the record is current), createRevision, modRevision, lease, version, and the location of
+ * the record that it replaced (plus one, or 0 for none). The lengths of the key and the value follow, with 4 bytes
+ * each, and then the key and the value.
+ *
+ * Numbers have the processor's byte order, because a page never leaves its process.
  */
 const HEADER_BYTES = 56;
 const ENDED = 0;
@@ -52,10 +55,10 @@ const VERSION = 4;
 const PREVIOUS = 5;
 const KEY_LENGTH = 12;
 const VALUE_LENGTH = 13;
-/** The end of a record that was rolled back. */
+/** The value of `ENDED` in a record that was rolled back. */
 const NEVER = -1;
 const NOTHING = new Uint8Array(0);
-/** Keys that are alike for longer are compared natively, which has a fixed cost but is far faster for each byte. */
+/** Keys with a longer common prefix are compared natively, which has a fixed cost but is far faster for each byte. */
 const SHORT_KEY_BYTES = 96;
 
 /** The bytes that a record takes. */
@@ -102,12 +105,12 @@ export class RecordPage {
     return this.#needed;
   }
 
-  /** The newest revision that a record of this page was made at, but for those that were copied here. */
+  /** The highest `modRevision` in this page, not counting records that were copied here. */
   get newest(): number {
     return this.#newest;
   }
 
-  /** The oldest revision that a record of this page was made at. */
+  /** The lowest `modRevision` in this page. */
   get oldest(): number {
     return this.#oldest;
   }
@@ -123,7 +126,10 @@ export class RecordPage {
     return this;
   }
 
-  /** Drops a reference. The last one frees the memory, unless a view may remain: the garbage collector frees it then. */
+  /**
+   * Drops a reference. Dropping the last reference frees the memory, unless a view may remain. In that case the
+   * garbage collector frees it.
+   */
   giveUp(memory: PageMemory): void {
     if (--this.#references === 0 && !this.#isLent) memory.free(this.#memory);
   }
@@ -167,17 +173,17 @@ export class RecordPage {
     return copied;
   }
 
-  /** Says that the change at `position` of the journal ended the record at `offset`. */
+  /** Marks the record at `offset` as ended by the change at `position` of the journal. */
   end(offset: number, position: number): void {
     this.#numbers[(offset >> 3) + ENDED] = position + 1;
   }
 
-  /** Says that the record at `offset` is current again. */
+  /** Marks the record at `offset` as current again. */
   undoEnd(offset: number): void {
     this.#numbers[(offset >> 3) + ENDED] = 0;
   }
 
-  /** Says that the record at `offset` was never current. */
+  /** Marks the record at `offset` as rolled back. */
   undo(offset: number): void {
     this.#numbers[(offset >> 3) + ENDED] = NEVER;
   }
@@ -237,13 +243,13 @@ export class RecordPage {
     return true;
   }
 
-  /** Which of two keys comes first, this page's at `offset` or another's; below 0: this one. */
+  /** Compares the key at `offset` with a key in another page. The result is negative if this page's key comes first. */
   compareKeys(offset: number, other: RecordPage, otherOffset: number): number {
     const start = otherOffset + HEADER_BYTES;
     return this.compareKey(offset, other.#bytes, start, start + other.keyLengthAt(otherOffset));
   }
 
-  /** The same with a key that stands from `start` to `end` of `bytes`. */
+  /** Like {@link compareKeys}, for the key between `start` and `end` of `bytes`. */
   compareKey(offset: number, bytes: Uint8Array, start = 0, end: number = bytes.length): number {
     const own = offset + HEADER_BYTES;
     const length = this.keyLengthAt(offset);
@@ -260,7 +266,7 @@ export class RecordPage {
     return Buffer.compare(this.peekKey(offset), bytes.subarray(start, end));
   }
 
-  /** The order of the value at `offset` and another one. */
+  /** Compares the value at `offset` with `value`. The result is negative if the stored value comes first. */
   compareValue(offset: number, value: Uint8Array): number {
     const start = offset + HEADER_BYTES + this.keyLengthAt(offset);
     return Buffer.compare(new Uint8Array(this.#memory, start, this.valueLengthAt(offset)), value);
@@ -277,7 +283,7 @@ export class RecordPage {
     return this.#view(offset + HEADER_BYTES, this.keyLengthAt(offset));
   }
 
-  /** Adds the key at `offset` to `items`, with its value or without. */
+  /** Adds the key at `offset` to `items`, with or without its value. */
   addTo(items: ItemList, offset: number, withValue: boolean): void {
     const valueLength = withValue ? this.valueLengthAt(offset) : 0;
     const keyLength = this.keyLengthAt(offset);

@@ -7,26 +7,29 @@ import { ALIGNMENT, recordBytes, RecordPage, type KeyHistory } from './record-pa
 /** A record's page number and offset, packed into one number. It may have more than 32 bits. */
 export type RecordLocation = number;
 
-/** Where changes are, in their order. `start` is the journal position of the first. */
+/** The locations of the changes' records, oldest first. `start` is the journal position of the first change. */
 export type CapturedChanges = Iterable<RecordLocation> & { readonly start: number; readonly length: number };
 
-/** A record is elsewhere from now on. */
+/** Called when a record has been copied to another page. */
 type OnMoved = (from: RecordLocation, to: RecordLocation) => void;
 
 const MIN_PAGE_BYTES = 16_384;
-/** A page is compacted in one step, and may hold a record for every 64 bytes. */
+/** Pages are this small because a page is compacted in one step, and may hold a record for every 64 bytes. */
 const MAX_PAGE_BYTES = 262_144;
 /** The bits of a location that hold the offset. */
 const OFFSET_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
 const OFFSET_MASK = 2 ** OFFSET_BITS - 1;
-/** A record that would take more than this part of a page gets one to itself, lest the end of another be wasted. */
+/**
+ * A record that would take more than this share of a page gets a page of its own, so that the rest of the open page
+ * is not wasted.
+ */
 const LARGE_RECORD_SHARE = 1 / 4;
-/** Records take at most `MAX_FILLED_SHARE` times the bytes of those that are needed, plus `SPARE_BYTES`. */
+/** All records together take at most `MAX_FILLED_SHARE` times the bytes of the live records, plus `SPARE_BYTES`. */
 const MAX_FILLED_SHARE = 1.18;
 const SPARE_BYTES = 16 * 1024 * 1024;
-/** A page of which a larger share is needed is not worth compacting. */
+/** A page with a larger share of live records is not worth compacting. */
 const MAX_COMPACTED_SHARE = 0.9;
-/** Pages among which one is chosen to be cleared. */
+/** The maximum number of pages that one search for a page to compact examines. */
 const SEARCHED = 2_048;
 
 /**
@@ -36,7 +39,7 @@ const SEARCHED = 2_048;
  * levels, and still finds every record that was live.
  */
 export class RecordPages {
-  /** By their numbers. */
+  /** Indexed by page number. */
   readonly #pages: (RecordPage | null)[] = [];
   readonly #unusedNumbers: number[] = [];
   readonly #memory = new PageMemory();
@@ -60,8 +63,8 @@ export class RecordPages {
   }
 
   /**
-   * Appends a record. `pieces` are the key and the value, cut anywhere; `previous` is the location, plus one, of what it takes the
-   * place of.
+   * Appends a record. `pieces` concatenate to the key and the value. `previous` is the location, plus one, of the
+   * record that the new one replaces.
    */
   add(history: KeyHistory, keyLength: number, pieces: readonly Uint8Array[], previous = 0): RecordLocation {
     const bytes = recordBytes(keyLength, lengthOf(pieces) - keyLength);
@@ -89,7 +92,7 @@ export class RecordPages {
     return this.pageAt(location).isKeyAt(offsetOf(location), key, length);
   }
 
-  /** Whether the key at `location` is one of a range. */
+  /** Whether the key at `location` is in the range. */
   isIn(location: RecordLocation, { key, end }: KeyRange): boolean {
     if (end === null) return this.isKeyAt(location, key, key.length);
     return this.compareKey(location, key) >= 0 && (end.length === 0 || this.compareKey(location, end) < 0);
@@ -99,7 +102,10 @@ export class RecordPages {
     return this.pageAt(location).historyAt(offsetOf(location));
   }
 
-  /** Follows the versions of a key back to the one at `revision`; null if it did not exist then. `budget` is charged for each later one. */
+  /**
+   * Follows the versions of a key back to the version at `revision`. Returns null if the key did not exist then.
+   * `budget` is charged for each later version.
+   */
   asOf(newest: RecordLocation, revision: number, budget?: { versions: number }): RecordLocation | null {
     let location = newest;
     for (;;) {
@@ -113,7 +119,7 @@ export class RecordPages {
     }
   }
 
-  /** The revision of a record that says that its key was deleted; Infinity for any other. */
+  /** The revision of a tombstone; Infinity for any other record. */
   deletedAt(location: RecordLocation): number {
     const page = this.pageAt(location);
     return page.versionAt(offsetOf(location)) === 0 ? page.modRevisionAt(offsetOf(location)) : Infinity;
@@ -146,19 +152,19 @@ export class RecordPages {
     return this.pageAt(location).keyAt(offsetOf(location));
   }
 
-  /** The order of a record's key and another one. */
+  /** Compares a record's key with `key`. */
   compareKey(location: RecordLocation, key: Uint8Array): number {
     return this.pageAt(location).compareKey(offsetOf(location), key);
   }
 
-  /** The order of two records by their keys. */
+  /** Compares two records by their keys. */
   compareKeys(a: RecordLocation, b: RecordLocation): number {
     return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
   }
 
   /**
-   * The records that were current at `since`, and those of `changes` later on, whatever is appended, ended and moved before they are
-   * read.
+   * Captures the records that were current at `since`, and the records of the later `changes`. The capture is not
+   * affected by records that are appended, ended or moved before it is read.
    */
   capture(since: number, changes: CapturedChanges): CapturedRecords {
     const pages = this.#pages.map((page) => page && { page: page.retain(), filled: page.filled });
@@ -171,10 +177,12 @@ export class RecordPages {
   }
 
   /**
-   * Copies the live records of the emptiest page to the open one and calls `onMoved` for each. The old
-   * locations stay valid until all are moved. Pages with records newer than `since` are left alone. Returns
-   * whether a page was worth it. The search gives up after `maxMisses` pages that are not, and the next one continues there.
-   * `start` is the position of the oldest change that the journal keeps.
+   * Copies the live records of the emptiest page to the open page, and calls `onMoved` for each. The old locations
+   * stay valid until all records are moved. Pages with records newer than `since` are skipped. `start` is the
+   * position of the oldest change that the journal keeps.
+   *
+   * Returns whether a page was worth compacting. The search gives up after `maxMisses` pages that are not worth it,
+   * and the next search continues from there.
    */
   compact(since: number, start: number, maxMisses: number, onMoved: OnMoved): boolean {
     const number = this.#emptiest(since, maxMisses);
@@ -230,8 +238,9 @@ export class RecordPages {
   }
 
   /**
-   * The page with the smallest live share, except the open page and pages with records newer than `since`.
-   * Searches at most `SEARCHED` pages, and only `maxMisses` if none of those is worth compacting.
+   * Finds the page with the smallest share of live records, other than the open page and pages with records newer
+   * than `since`. Examines at most `SEARCHED` pages, and stops after `maxMisses` pages if none of them is worth
+   * compacting.
    */
   #emptiest(since: number, maxMisses: number): number | null {
     let emptiest: number | null = null;
@@ -249,10 +258,10 @@ export class RecordPages {
   }
 }
 
-/** What was captured of a page; null where there was none of that number. */
+/** A captured page and its fill level; null for a page number that was not in use. */
 type CapturedPage = { readonly page: RecordPage; readonly filled: number } | null;
 
-/** The records of a store as they were at one revision, in no particular order, and the changes since then in theirs. */
+/** The records of a store as they were at one revision, in no particular order, and the later changes, oldest first. */
 export class CapturedRecords {
   readonly #pages: CapturedPage[];
   readonly #memory: PageMemory;
@@ -266,10 +275,14 @@ export class CapturedRecords {
     this.#changes = changes;
   }
 
-  /** Where each of them is. In the last pass, each page is released once it is read, unless it holds changes too. */
+  /**
+   * The location of each record that was current at that revision. In the last pass, each page is released once it
+   * has been read, unless it also holds later changes.
+   */
   *locations({ isLastPass = false } = {}): Generator<RecordLocation, void, undefined> {
     for (const [number, captured] of this.#pages.entries()) {
-      // Going through a long history for nothing would hold everything up.
+      // Skip pages that hold only later changes. Scanning a long history without yielding a record would block the
+      // event loop.
       if (captured === null || captured.page.oldest > this.#since) continue;
       const { page, filled } = captured;
       for (const offset of offsetsAfter(page, this.#changes.start, filled))
@@ -299,12 +312,12 @@ export class CapturedRecords {
     this.#pages[number] = null;
   }
 
-  /** Where each change is. */
+  /** The location of each later change. */
   get changes(): CapturedChanges {
     return this.#changes;
   }
 
-  /** The order of two of them by their keys. */
+  /** Compares two captured records by their keys. */
   compare(a: RecordLocation, b: RecordLocation): number {
     return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
   }

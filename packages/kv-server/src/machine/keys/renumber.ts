@@ -1,9 +1,10 @@
 import type { KeyValueStore } from './key-value-store.ts';
 
 /**
- * Moves the revisions above `kept`, up to `last`, behind the store's current one, in their order. Keys keep their values, versions
- * and leases. A client that compares such a key with a revision from the old cluster then fails, instead of matching a change that
- * it never saw. Takes time in proportion to the number of keys.
+ * Moves the revisions above `kept`, up to `last`, to after the store's current revision, and preserves their order.
+ * Keys keep their values, versions and leases. If a client then compares such a key with a revision from the old
+ * cluster, the comparison fails, instead of matching a change that the client never saw. Takes time in proportion
+ * to the number of keys.
  */
 export function renumber(store: KeyValueStore, kept: number, last: number): void {
   if (last <= kept) return;

@@ -14,7 +14,10 @@ export function isInGap(gap: RevisionGap | undefined, revision: number): gap is 
   return gap !== undefined && revision > gap.after && revision < gap.before;
 }
 
-/** Whether a watch from `since` on follows changes that are unknown. It may begin at every revision that a read returns. */
+/**
+ * Whether a watch that begins at `since` would continue after changes that are unknown. A watch may begin at every
+ * revision that a read can return.
+ */
 export function followsGap(gap: RevisionGap | undefined, since: number): gap is RevisionGap {
   return isInGap(gap, since - 1) && since < gap.before;
 }

@@ -20,7 +20,7 @@ export function* sortInPieces(
   return from;
 }
 
-/** Merges two neighbours of `width` items each, as far as there are any. */
+/** Merges two adjacent runs of `width` items each. At the end of the array, the runs may be shorter. */
 function* merge(
   from: Float64Array,
   to: Float64Array,

@@ -5,7 +5,7 @@ import { CHANGE_OVERHEAD_BYTES } from './overhead.ts';
 export interface WatchHold {
   /** The compacted changes after this revision stay in memory. */
   readonly after: number;
-  /** Beyond this many bytes of them, the oldest are freed all the same. */
+  /** If the held changes exceed this many bytes, the oldest are freed anyway. */
   readonly maxBytes: number;
   /** Called between transactions, before the changes up to a revision are compacted. */
   onForget(revision: number): void;
