@@ -12,7 +12,7 @@ interface TcpBinding {
   readonly TCP: { readonly prototype: { bind6(): number } };
 }
 
-it('a server on [::] listens on IPv4 where the kernel has no IPv6', async () => {
+it('a server told to listen on [::] listens on IPv4 if the kernel has no IPv6', async () => {
   const { TCP } = (process as unknown as { binding(name: string): TcpBinding }).binding('tcp_wrap');
   const bind6 = vi.spyOn(TCP.prototype, 'bind6').mockReturnValue(-constants.errno.EAFNOSUPPORT);
   onTestFinished(() => bind6.mockRestore());
@@ -26,6 +26,6 @@ it.each([
   ['::ffff:10.0.0.1', '10.0.0.1:5'],
   ['10.0.0.1', '10.0.0.1:5'],
   ['fd00::1', '[fd00::1]:5'],
-])('a client at %s is logged as %s', (remoteAddress, logged) => {
+])('the server logs a client at %s as %s', (remoteAddress, logged) => {
   expect(remoteOf({ remoteAddress, remotePort: 5 })).toBe(logged);
 });

@@ -47,7 +47,7 @@ async function persist(
   });
 }
 
-describe('one node', () => {
+describe('a cluster of one node', () => {
   it('serves, reports its status, and keeps its data over a restart', async () => {
     const server = await cluster.start('n1');
     await server.ready();
@@ -95,7 +95,7 @@ describe('one node', () => {
     expect(cluster.events[0]).toMatchObject({ node: 'n1', event: { type: 'started', last: 0 } });
   });
 
-  it('refuses a directory that another server holds, and one of another cluster', async () => {
+  it('refuses a data directory that another server holds, or that belongs to another cluster', async () => {
     await cluster.start('n1');
     await expect(cluster.start('n1')).rejects.toMatchObject({ code: 'locked' });
     await cluster.stop('n1');
@@ -128,8 +128,8 @@ describe('one node', () => {
   });
 });
 
-describe('three nodes', () => {
-  it('agree, send clients to the leader, and end with the same state', async () => {
+describe('the nodes of a cluster of three', () => {
+  it('replicate writes, redirect clients to the leader, and end with the same state', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     const follower = [...cluster.servers.values()].find((server) => server !== leader) as KvServer;
@@ -158,7 +158,7 @@ describe('three nodes', () => {
     expect(new Set(hashes).size).toBe(1);
   });
 
-  it('survive the loss of any one of them, which catches up by a snapshot when it returns', async () => {
+  it('survive the loss of any one node, which catches up from a snapshot when it returns', async () => {
     const more = { snapshotEveryEntries: 20, keepEntries: 5 };
     await cluster.startThree(more);
     let writes = 0;
@@ -202,8 +202,8 @@ async function spoil(node: string, text: string): Promise<void> {
   await writeFile(segment, bytes);
 }
 
-describe('nodes all of whose disks lost something', () => {
-  it('come back by themselves, with everything, as long as two of them have each entry between them', async () => {
+describe('nodes whose logs are all damaged', () => {
+  it('repair each other and lose nothing, as long as two running nodes have an intact copy of each entry between them', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)
@@ -228,7 +228,7 @@ describe('nodes all of whose disks lost something', () => {
   });
 });
 
-describe('a node whose disk lost something', () => {
+describe('a node whose log is damaged', () => {
   it('repairs its log from its peers, votes again, and can keep the cluster going', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();

@@ -41,7 +41,7 @@ afterAll(() => processCluster.close());
 const OUTDATED = /old copy of the directory was restored, or another process uses a copy/;
 
 describe('a copy of the data directory', () => {
-  it('that lacks what the node acknowledged since is refused, and the newest one is not', async () => {
+  it('is refused if it lacks writes that the node acknowledged later, whereas the newest copy is accepted', async () => {
     await node.copyTo(copy);
     await writer.write();
     await node.stop();
@@ -68,7 +68,7 @@ describe('a copy of the data directory', () => {
   // The remaining cases run only nightly.
   if (!isFullSweep()) return;
 
-  it('is refused when the node ran since, even if nothing was written', async () => {
+  it('is refused if the node has run since the copy was made, even if nothing was written', async () => {
     await node.stop();
     await node.copyTo(copy);
     node.start(...list);
@@ -84,7 +84,7 @@ describe('a copy of the data directory', () => {
     await writer.confirm(...nodes);
   });
 
-  it('does not start beside the original, which goes on', async () => {
+  it('is refused while the original node runs, and does not disturb that node', async () => {
     const [twin] = await processCluster.machines(node.name);
     // With the list as it is, and with one that was adapted.
     const adapted = cluster(...nodes.map((each) => (each === node ? twin : each)));
@@ -102,7 +102,7 @@ describe('a copy of the data directory', () => {
     await writer.confirm(...nodes);
   });
 
-  it('of a node alone does not start beside it, either', async () => {
+  it('is refused while the original node runs, also in a cluster of one node', async () => {
     const [alone, twin] = await processCluster.machines('n1', 'n1');
     alone.start();
     const client = new Writer(alone, twin);
@@ -114,7 +114,7 @@ describe('a copy of the data directory', () => {
     await client.confirm(alone);
   });
 
-  it('that ran in the place of the original is the node from then on', async () => {
+  it('becomes the member once it has run in place of the original, which is then refused', async () => {
     await node.stop();
     const [twin] = await processCluster.machines(node.name);
     await node.copyTo(twin.directory);

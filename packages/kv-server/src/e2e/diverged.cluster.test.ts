@@ -38,7 +38,7 @@ function damageOneServer(): void {
   onTestFinished(() => spy.mockRestore());
 }
 
-it('names a server whose data differs on all servers, until it has been replaced', async () => {
+it('all servers name a server whose data differs, until that server has been replaced', async () => {
   const cluster = await ServerCluster.create();
   onTestFinished(() => cluster.close());
   const warnings: string[] = [];

@@ -29,7 +29,7 @@ beforeAll(async () => {
 afterAll(() => processCluster.close());
 
 describe('a node whose disk was emptied', () => {
-  it('does not vote on what it forgot: the only other copy is waited for', async () => {
+  it('does not vote, so the cluster waits for the only other node that has the latest writes', async () => {
     const [n1, n2, n3] = nodes;
     await n3.stop();
     await writer.write();
@@ -50,7 +50,7 @@ describe('a node whose disk was emptied', () => {
   // The remaining cases run only nightly.
   if (!isFullSweep()) return;
 
-  it('is filled again while the leader stays, so that another one can be lost', async () => {
+  it('catches up under the same leader, so that the cluster then survives the loss of another node', async () => {
     const { followers } = await findLeader(...nodes);
     const [first, second] = followers as [Machine, Machine];
     await first.kill();
@@ -67,7 +67,7 @@ describe('a node whose disk was emptied', () => {
     await writer.confirm(...nodes);
   });
 
-  it('does not become a cluster of its own when the list is forgotten, too', async () => {
+  it('is refused if it is started without --cluster while the other members run', async () => {
     const [, n2] = nodes;
     await n2.kill();
     await n2.empty();
@@ -84,7 +84,7 @@ describe('a node whose disk was emptied', () => {
     await writer.confirm(...nodes);
   });
 
-  it('and began a cluster of its own while the others were away gives way to them', async () => {
+  it('exits when the other members return, if it formed its own cluster while they were down', async () => {
     const [n1, n2, n3] = nodes;
     for (const node of nodes) await node.stop();
     await n2.empty();
@@ -102,7 +102,7 @@ describe('a node whose disk was emptied', () => {
     await writer.confirm(...nodes);
   });
 
-  it('says how to go on with what is left when it was two out of three', async () => {
+  it('points to recover if two of three disks were emptied, and joins the recovered cluster', async () => {
     const [n1, n2, n3] = nodes;
     await writer.confirm(n3);
     for (const node of nodes) await node.kill();
@@ -122,7 +122,7 @@ describe('a node whose disk was emptied', () => {
     await writer.confirm(...nodes);
   });
 
-  it('comes back with another one out of five', async () => {
+  it('rejoins a cluster of five at the same time as a second emptied node', async () => {
     await processCluster.clear();
     const nodes = await processCluster.machines('n1', 'n2', 'n3', 'n4', 'n5');
     const [, n2, , n4] = nodes;

@@ -25,7 +25,7 @@ async function ask(method: string, path: string, headers = {}, body = ''): Promi
   return [response.statusCode ?? 0, await text(response)];
 }
 
-it.each(['', 'P', 'PRI', 'GET /'])('outlives a connection that is reset after "%s"', async (said) => {
+it.each(['', 'P', 'PRI', 'GET /'])('the server survives a connection that is reset after sending "%s"', async (said) => {
   const socket = connect(Number(new URL(server.clientUrl).port), '127.0.0.1');
   await once(socket, 'connect');
   socket.write(said);
@@ -34,7 +34,7 @@ it.each(['', 'P', 'PRI', 'GET /'])('outlives a connection that is reset after "%
   expect((await ask('GET', '/v1/status'))[0]).toBe(200);
 });
 
-it('answers in HTTP/1.1 a client that offers HTTP/2, as Java does', async () => {
+it('the server answers in HTTP/1.1 when a client offers an upgrade to HTTP/2, as Java does', async () => {
   const type = 'application/octet-stream';
   const headers = {
     connection: 'Upgrade, HTTP2-Settings',
@@ -48,7 +48,7 @@ it('answers in HTTP/1.1 a client that offers HTTP/2, as Java does', async () => 
   }
 });
 
-it('refuses the forms of other pages, and nothing else', async () => {
+it('the server refuses forms from pages of other origins, but accepts similar requests', async () => {
   const form = { origin: 'http://other.example', 'content-type': 'text/plain' };
   const put = async (headers: object): Promise<number> =>
     (await ask('POST', '/v3/kv/put', { ...form, ...headers }, '{"key":"YQ=="}'))[0];

@@ -23,14 +23,14 @@ it.each([
   ['get', '/v1/kv/a', undefined],
   ['get', '/v3/kv/range', { method: 'POST', body: '{"key":"YQ=="}' }],
   ['query', '/v3/kv/range', { method: 'POST', body: '{"key":"YQ==","range_end":"Yg=="}' }],
-] as const)('a %s whose answer cannot be made fails alone', async (method, path, init) => {
+] as const)('an exception while answering a %s fails only that request', async (method, path, init) => {
   await put();
   vi.spyOn(KvStateMachine.prototype, method).mockImplementationOnce(fail);
   expect((await fetch(`${server.clientUrl}${path}`, init)).status).toBe(500);
   expect((await fetch(`${server.clientUrl}${path}`, init)).status).toBe(200);
 });
 
-it('a watch whose changes cannot be read ends alone', async () => {
+it("an exception while reading a watch's changes ends only that watch", async () => {
   const events = await fetch(`${server.clientUrl}/v1/watch?key=a`);
   await until('one watch', () => server.service.watching, { accept: (found) => found === 1 });
   vi.spyOn(WatchPageCache.prototype, 'add').mockImplementationOnce(fail);

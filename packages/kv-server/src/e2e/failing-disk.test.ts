@@ -61,7 +61,7 @@ afterEach(async () => {
 });
 
 describe('a disk that fails', () => {
-  it('ends the node for good: nothing that was not synced is acknowledged', async () => {
+  it('stops the node permanently, and no unsynced write is acknowledged', async () => {
     const disk = new Disk();
     let tell: (error: Error) => void = () => undefined;
     const failed = new Promise<Error>((resolve) => (tell = resolve));
@@ -78,7 +78,7 @@ describe('a disk that fails', () => {
 });
 
 describe('a disk that fills up', () => {
-  it('stops writes, not reads, until there is space again', async () => {
+  it('stops writes, but not reads, until there is space again', async () => {
     const disk = new Disk();
     const node = await serve(disk);
     await until('a write to succeed', () => put(node, '1'), { accept: ({ status }) => status === 200 });
@@ -99,7 +99,7 @@ describe('a disk that fills up', () => {
 });
 
 describe('a leader whose disk fills up', () => {
-  it('hands over to a node that has space, and writes go on', async () => {
+  it('hands leadership over to a node that has space, and writes continue', async () => {
     const ports = await freePorts(3);
     const members = new Map(ports.map((port, at) => [`n${at + 1}`, { host: '127.0.0.1', port }]));
     const disks = new Map([...members.keys()].map((id) => [id, new Disk()]));
@@ -136,7 +136,7 @@ describe('a leader whose disk fills up', () => {
 });
 
 describe('a disk that hangs', () => {
-  it('is noticed: the process is no longer alive, though it still answers', async () => {
+  it('fails the liveness check, although the process still answers', async () => {
     const clock = new VirtualClock();
     const disk = new Disk();
     const log = new MonitoredLogStore(disk, clock);
@@ -161,7 +161,7 @@ describe('a disk that hangs', () => {
 });
 
 describe('NodeMonitor', () => {
-  it('is not ready before it has a node, and not once it stops', () => {
+  it('is not ready before its Raft node has started, or while the server stops', () => {
     const clock = new VirtualClock();
     const monitor = new NodeMonitor({
       clusterId: 'c',
@@ -182,7 +182,7 @@ describe('NodeMonitor', () => {
 });
 
 describe('within', () => {
-  it('waits for what comes in time, and no longer', async () => {
+  it('returns true if the promise settles in time, and false at the timeout', async () => {
     const clock = new VirtualClock();
     expect(await within(clock, 10, Promise.resolve())).toBe(true);
     expect(await within(clock, 10, Promise.reject(new Error('no matter')))).toBe(true);

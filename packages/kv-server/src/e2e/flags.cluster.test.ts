@@ -12,7 +12,7 @@ afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
 describe('a node that is started with the wrong --cluster', () => {
-  it('goes on as a member when the list is forgotten', async () => {
+  it('remains a member if the list is left out', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [, , n3] = nodes;
     const list = cluster(...nodes);

@@ -18,8 +18,8 @@ beforeAll(async () => {
 afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
-describe('a cluster that is to grow', () => {
-  it('from one node to three by a longer list is told how', async () => {
+describe('a growing cluster', () => {
+  it('refuses to grow from one node to three through a longer --cluster list, and points to --join', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
@@ -50,7 +50,7 @@ describe('a cluster that is to grow', () => {
     await writer.confirm(...nodes);
   });
 
-  it('takes in nodes that are started after they were added', async () => {
+  it('admits nodes that are started after they were added as members', async () => {
     const [n1, n2, n3, n4] = await processCluster.machines('n1', 'n2', 'n3', 'n4');
     n1.start();
     const writer = new Writer(n1);
@@ -85,7 +85,7 @@ describe('a cluster that is to grow', () => {
     await writer.confirm(n1, n2, n3);
   });
 
-  it('is told what is wrong with an address, and nothing has changed', async () => {
+  it('explains why a node at a given address cannot be added, and keeps its members unchanged', async () => {
     const [n1, n2, other] = await processCluster.machines('n1', 'n2', 'n9');
     n1.start();
     const writer = new Writer(n1);
@@ -129,7 +129,7 @@ describe('a cluster that is to grow', () => {
     await writer.confirm(n1, n2, other);
   });
 
-  it('goes on when a newcomer is killed while it catches up, and when it never comes back', async () => {
+  it('keeps working if a new node is killed while it catches up, even if that node never returns', async () => {
     const [n1, n2, n3] = await processCluster.machines('n1', 'n2', 'n3');
     n1.start();
     const writer = new Writer(n1);

@@ -60,7 +60,7 @@ afterAll(async () => {
   await cluster.close();
 });
 
-it('requires authentication on every HTTP route but the open ones', async () => {
+it('the server requires authentication on every HTTP route except the public ones', async () => {
   const { paths } = (await (await call('GET', '/openapi.json')).json()) as {
     paths: Record<string, Record<string, unknown>>;
   };
@@ -96,7 +96,7 @@ it('requires authentication on every HTTP route but the open ones', async () => 
   expect((await call('GET', '/v1/kv', undefined, ROOT)).status).toBe(200);
 });
 
-it('requires authentication for every operation of the line protocol', async () => {
+it('the server requires authentication for every operation of the line protocol', async () => {
   const given: Record<string, object> = {
     put: { value: '1' },
     append: { value: '1' },
@@ -129,7 +129,7 @@ it.each([
   ['no credentials', {}, 'unauthenticated'],
   ['a user with the wrong password', { authorization: 'Basic cm9vdDp4' }, 'unauthenticated'],
   ['a user', ROOT, 'ok'],
-])('authenticates a WebSocket connection: %s', async (_, headers, expected) => {
+])('the server authenticates a WebSocket connection: %s', async (_, headers, expected) => {
   const url = `${server.clientUrl.replace('http', 'ws')}${NATIVE_PATH}`;
   const socket = new WebSocket(url, NATIVE_PROTOCOL, { headers });
   const frames: Buffer[] = [];

@@ -17,7 +17,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster.close());
 
-it('answers the checks of HAProxy, which have no Host header and by default the method OPTIONS', async () => {
+it("the server answers HAProxy's health checks, which have no Host header and use OPTIONS by default", async () => {
   const statuses = async ({ clientAddress }: { clientAddress: { host: string; port: number } }) => {
     const answers = ['GET /readyz', 'OPTIONS /readyz', 'OPTIONS /'].map((line) => {
       const socket = connect(clientAddress);
@@ -32,7 +32,7 @@ it('answers the checks of HAProxy, which have no Host header and by default the 
   expect(await statuses(await cluster.start('n2', { waitToBeAdded: true }))).toEqual([503, 503, 503]);
 });
 
-it.runIf(process.platform === 'linux')('reports a deleted data directory and a full audit log', async () => {
+it.runIf(process.platform === 'linux')('the server reports a deleted data directory and a full audit log', async () => {
   const warnings = new Set<string>();
   const file = new AuditFile('/dev/full', () => undefined);
   const server = await cluster.start('n1', {

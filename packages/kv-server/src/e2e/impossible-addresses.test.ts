@@ -13,7 +13,7 @@ async function statusOf(server: KvServer, method: string, path: string, body: ob
 }
 
 it.each(['127.0.0.1', '127.0.0.1:99999', '127.0.0.256:1'])(
-  'refuses a member at %s, and starts with a log that has one',
+  'the server refuses to add a member at the invalid address %s, but starts if its log already has such a member',
   async (address) => {
     const dataDirectory = await mkdtemp(join(tmpdir(), 'seaworthy-addresses-'));
     onTestFinished(() => rm(dataDirectory, { recursive: true }));

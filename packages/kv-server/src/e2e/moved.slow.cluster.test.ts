@@ -22,7 +22,7 @@ afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
 describe('nodes whose addresses changed', () => {
-  it('find each other, one of them with the old list of the others, and all of them with a new one', async () => {
+  it('find each other when one has moved and the others keep the old list, and when all have moved and have a new list', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);
@@ -50,7 +50,7 @@ describe('nodes whose addresses changed', () => {
     await writer.confirm(...nodes);
   });
 
-  it('find each other by a DNS name that resolves late, beside a cluster that has taken their addresses', async () => {
+  it('find each other by a DNS name that is updated late, although another cluster has taken their old addresses', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const byName = ['--cluster', DNS_NAME, '--expect', '3'];
@@ -80,7 +80,7 @@ describe('nodes whose addresses changed', () => {
     await writer.confirm(...nodes);
   });
 
-  it('are expected where an operator of etcd says, while they are away', async () => {
+  it("can be given their new address with etcd's MemberUpdate while they are down", async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, , n3] = nodes;
     await startReady(nodes, ...cluster(...nodes));

@@ -78,7 +78,7 @@ function ownCalls(random: SeededRandom): Call[] {
   ];
 }
 
-it('answers empty, long and extreme values, and can read its snapshots afterwards', async ({
+it('the server answers requests with empty, long and extreme values, and can read its snapshots afterwards', async ({
   onTestFinished,
 }) => {
   const apply = vi.spyOn(KvStateMachine.prototype, 'apply');

@@ -39,8 +39,8 @@ beforeEach(async () => {
 afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
-describe('data of release 0fd5ceb', () => {
-  it('is taken over with the list that it had, and keeps its members without one', async () => {
+describe('data that was written by build 0fd5ceb', () => {
+  it('is upgraded with its original --cluster list, and afterwards keeps its members without a list', async () => {
     for (const node of nodes) node.start(...cluster(...nodes));
     await writer.write();
     await writer.confirm(...nodes);
@@ -50,7 +50,7 @@ describe('data of release 0fd5ceb', () => {
     await writer.confirm(...nodes);
   });
 
-  it('is not taken for a cluster of one when the list is forgotten', async () => {
+  it('does not replace the real cluster if a node is started without --cluster', async () => {
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
     n2.start();
@@ -73,7 +73,7 @@ describe('data of release 0fd5ceb', () => {
     await writer.confirm(...nodes);
   });
 
-  it('is taken over with a list of one node too many, which then is one', async () => {
+  it('is upgraded with a list that names an extra node, which then becomes a voter', async () => {
     const [n4] = await processCluster.machines('n4');
     const list = cluster(...nodes, n4);
     for (const node of nodes) node.start(...list);

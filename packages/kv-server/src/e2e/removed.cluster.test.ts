@@ -28,7 +28,7 @@ beforeAll(async () => {
 afterAll(() => processCluster.close());
 
 describe('a member that is removed', () => {
-  it('stops, and says so when it is started again, also if it led while clients wrote', async () => {
+  it('exits, and reports its removal at the next start, even if it was the leader while clients wrote', async () => {
     const { leader, followers } = await findLeader(...nodes);
     const [first, second] = followers as [Machine, Machine];
     writer.startLoad();
@@ -57,7 +57,7 @@ describe('a member that is removed', () => {
     await writer.confirm(...nodes);
   });
 
-  it('while it is down learns of it when it comes back', async () => {
+  it('learns of its removal when it returns, if it was down at the time', async () => {
     const { followers, leader } = await findLeader(...nodes);
     const [away, other] = followers as [Machine, Machine];
     await away.kill();

@@ -21,7 +21,7 @@ async function send({ clientUrl }: KvServer, path: string, body?: object, token?
   return { status: response.status, text: await response.text() };
 }
 
-it('a node that restarts alone has the access rules with which it stopped', async () => {
+it('a node that restarts while the others are down enforces the access rules that it had when it stopped', async () => {
   const [first] = (await cluster.startThree({ electionTimeoutMs: 1_000 })) as [KvServer];
   const change = (path: string, body: object) =>
     until(path, () => send(first, path, body), { accept: ({ status }) => status === 200 || status === 401 });
@@ -37,7 +37,7 @@ it('a node that restarts alone has the access rules with which it stopped', asyn
   expect((await send(alone, READ, undefined, token)).status).toBe(404);
 });
 
-it('a node that knows no rules lets nobody in through any API, and still counts as alive', async () => {
+it('a node that does not know the access rules yet admits nobody through any API, but passes its liveness check', async () => {
   const empty = await cluster.start('n1', { waitToBeAdded: true });
   const etcd = [
     'kv/range',

@@ -105,7 +105,7 @@ function check<Request>(
   cases: readonly Case<Request>[],
   ask: (request: Request, isKnown: boolean) => Promise<Code>,
 ): void {
-  it.each(cases)('%s', async (_, request, needs) => {
+  it.each(cases)('%s is allowed only with credentials and all the rights that it needs', async (_, request, needs) => {
     await fill();
     expect(await ask(request, false)).toBe('unauthenticated');
     for (const missing of needs === 'root' ? [null] : needs) {
@@ -118,7 +118,7 @@ function check<Request>(
   });
 }
 
-describe('HTTP', () => {
+describe('access control in the HTTP API', () => {
   const CASES: readonly Case<readonly [path: string, body?: unknown]>[] = [
     ['get /v1/kv/{key}', ['/v1/kv/a'], ['read']],
     ['put /v1/kv/{key}', ['/v1/kv/a', { value: '1' }], ['write']],
@@ -161,7 +161,7 @@ describe('HTTP', () => {
     /^get \/(?:livez|readyz|metrics|openapi\.json|v1\/(?:status|members(?:\/\{id\}\/status)?|access))$/;
   const methods = new Map(CASES.map(([name, request]) => [request, name.split(' ')[0] as string]));
 
-  it('has no other routes', async () => {
+  it('is tested for every route that is not public', async () => {
     const { paths } = (await (await fetch(`${server.clientUrl}/openapi.json`)).json()) as {
       paths: Record<string, object>;
     };
@@ -184,7 +184,7 @@ describe('HTTP', () => {
   });
 });
 
-describe('lines', () => {
+describe('access control in the line protocol', () => {
   const CASES: readonly Case<Readonly<Record<string, unknown>>>[] = [
     ['get', { key: 'a' }, ['read']],
     ['put', { key: 'a', value: '1' }, ['write']],
@@ -205,7 +205,7 @@ describe('lines', () => {
   ];
   const names = new Map(CASES.map(([name, request]) => [request, name]));
 
-  it('has no other operations', () => {
+  it('is tested for every operation', () => {
     // They are about the connection alone.
     const others = ['login', 'unwatch'];
     expect([...LINE_OPERATIONS.keys()].sort()).toEqual([...names.values(), ...others].sort());
@@ -226,7 +226,7 @@ describe('lines', () => {
   });
 });
 
-describe('WebSocket', () => {
+describe('access control in the native protocol', () => {
   const CASES = NEEDS.map(([name, request, needs]): Case<Command> => [name, request, needs]);
 
   check(CASES, async (request, isKnown) => {
@@ -243,7 +243,7 @@ describe('WebSocket', () => {
   });
 });
 
-describe("etcd's API", () => {
+describe("access control in etcd's API", () => {
   interface EtcdRequest {
     /** Behind `/v3/`. */
     readonly path: string;
@@ -439,7 +439,7 @@ describe("etcd's API", () => {
   /** These need no authentication: they log in, or report only the server's state. */
   const OPEN = ['Authenticate', 'AuthStatus', 'AuthEnable', 'MemberList', 'Status'];
 
-  it('has no other methods', () => {
+  it('is tested for every method that is not public', () => {
     const methods = Object.values(GATEWAY_PATHS).map((path) => path.split('/')[1]);
     const known = CASES.map(([, { method }]) => method.split('/')[1]);
     expect([...new Set(methods)].sort()).toEqual([...new Set([...known, ...OPEN])].sort());
@@ -450,7 +450,7 @@ describe("etcd's API", () => {
     return /etcdserver: (?:user name is empty|invalid auth token)/.test(said) ? 'unauthenticated' : 'ok';
   };
 
-  describe('as JSON', () => {
+  describe('through the JSON gateway', () => {
     check(CASES, async ({ path, body }, isKnown) => {
       const { body: answer } = await fetch(`${server.clientUrl}/v3/${path}`, {
         method: 'POST',
@@ -465,7 +465,7 @@ describe("etcd's API", () => {
     });
   });
 
-  describe('by gRPC', () => {
+  describe('through gRPC', () => {
     let client: ClientHttp2Session;
     beforeAll(() => void (client = connectHttp2(server.clientUrl)));
     afterAll(() => client.destroy());
@@ -496,7 +496,7 @@ function codeIn(code: string | undefined): Code {
   return code === 'unauthenticated' || code === 'permission_denied' ? code : 'ok';
 }
 
-it('refuses a permission with an empty end, which would grant every key', async () => {
+it('the server refuses a permission with an empty end, which would grant every key', async () => {
   const role = { name: 'unset', permissions: [{ to: '', access: 'read' }] };
   expect(await call('POST', '/v1/roles', role, basic('root'))).toBe(400);
 });

@@ -47,9 +47,9 @@ async function startThree(...flags: readonly string[]) {
   return { nodes, list, writer, leader, victim, witness, copy: `${victim.directory}-copy` };
 }
 
-describe('a disk that was rolled back to a snapshot of the running node', () => {
+describe('a disk that was rolled back to a copy taken while its node was running', () => {
   it.each(isFullSweep() ? ['follower', 'leader'] : ['follower'])(
-    'is refused by a restarted follower, if it is that of a %s',
+    'is detected by a restarted follower and refused, if the disk belongs to a %s',
     async (role) => {
       const { nodes, list, writer, leader, witness, copy, ...three } = await startThree();
       const [victim, third] = role === 'leader' ? [leader, three.victim] : [three.victim, leader];
@@ -81,7 +81,7 @@ describe('a disk that was rolled back to a snapshot of the running node', () => 
     ['entries', []],
     ['a snapshot', ['--snapshot-every-entries', '10', '--keep-entries', '0']],
   ])(
-    'where no peer could know stops the former leader, whose log is not replaced by %s',
+    "makes the former leader exit if no peer detected the rollback, and that leader's log is not replaced by %s",
     async (_, flags) => {
       const { list, writer, leader, victim, witness, copy } = await startThree(...flags);
       await witness.stop();

@@ -23,8 +23,8 @@ beforeAll(async () => {
 afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
-describe('nodes that are started', () => {
-  it('without --cluster go on as the members that they are', async () => {
+describe('mistakes in starting nodes', () => {
+  it('members that are restarted without --cluster remain members of their cluster', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [, , n3] = nodes;
     const list = cluster(...nodes);
@@ -49,7 +49,7 @@ describe('nodes that are started', () => {
     await writer.confirm(...nodes);
   });
 
-  it('without --cluster from the beginning are clusters of their own, which nothing mixes up', async () => {
+  it('nodes that were first started without --cluster form separate clusters, which neither --cluster nor --join merges', async () => {
     const nodes = await processCluster.machines('n1', 'n2');
     const [n1, n2] = nodes;
     const writers = nodes.map((node) => new Writer(node)) as [Writer, Writer];
@@ -71,7 +71,7 @@ describe('nodes that are started', () => {
     await writers[1].confirm(n2);
   });
 
-  it('under a new name on their data, as in a new container, name the flag that helps', async () => {
+  it('a node that is started on its data under a new name, as in a new container, exits and points to --node-id', async () => {
     const [old, renamed] = await processCluster.machines('3f2a9c', '9be04d');
     await old.start().ready();
     await old.stop();
@@ -81,7 +81,7 @@ describe('nodes that are started', () => {
     expect(renamed.program.stdout).toContain('3f2a9c');
   });
 
-  it('elsewhere than the list leads the others to say so', async () => {
+  it('a node warns if it advertises a port on which it does not listen', async () => {
     const [n1, n2] = await processCluster.machines('n1', 'n2');
     n2.start('--cluster', `n1=${n1.peers},n2=127.0.0.1:1`);
     expect(await n2.says(/advertises 127\.0\.0\.1:1 to the other nodes, but listens on port/)).toContain(
@@ -89,7 +89,7 @@ describe('nodes that are started', () => {
     );
   });
 
-  it('in the wrong order, far apart, begin one cluster once all are there', async () => {
+  it('nodes that are started in any order and long after each other form one cluster once all are running', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
@@ -108,7 +108,7 @@ describe('nodes that are started', () => {
     await writer.confirm(...nodes);
   });
 
-  it('under one name: the second is refused, and the first stays a member', async () => {
+  it('a second node with the name of a running member is refused, and the first remains a member', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2] = nodes;
     const list = cluster(...nodes);
@@ -130,7 +130,7 @@ describe('nodes that are started', () => {
     await writer.confirm(...nodes);
   });
 
-  it('under one name before the cluster is born: it is not born before each has its own', async () => {
+  it('a new cluster does not form while two of its nodes have the same name', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n2');
     const [n1, n2, twin] = nodes;
     const [n3] = await processCluster.machines('n3');
@@ -148,7 +148,7 @@ describe('nodes that are started', () => {
     await writer.confirm(n1, n2, n3);
   });
 
-  it('half of them with the list from before the cluster grew', async () => {
+  it('a cluster that has grown keeps all its members if some nodes restart with the old --cluster list', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);

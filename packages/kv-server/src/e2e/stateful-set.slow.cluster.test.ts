@@ -48,7 +48,7 @@ async function retiredIn(pod: Machine): Promise<readonly string[]> {
 }
 
 describe.concurrent('the pods of a StatefulSet', () => {
-  it('follow its replicas under a writer, with a leader or a dead pod among those that go', async (context) => {
+  it('adjust the members to the replicas during writes, even if the leader or a dead pod is scaled away', async (context) => {
     const set = await openSet(context);
     const [first, , , fourth, fifth] = set.pods;
     await set.scale(3);
@@ -72,7 +72,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await writer.confirm(first);
   });
 
-  it('keep the majority while one hangs, and stay members when all are stopped', async (context) => {
+  it('delay a stop that would cost the majority while one pod hangs, and remain members when scaled to zero', async (context) => {
     const set = await openSet(context);
     const [hanging, healthy, updated] = set.pods;
     await set.scale(3);
@@ -129,7 +129,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await writer.confirm(...set.pods);
   });
 
-  it('form no second cluster when a recovery was requested on a working one, and that pod crashes', async (context) => {
+  it('form no second cluster if a pod crashes after a recovery was requested on it while the cluster was working', async (context) => {
     const set = await openSet(context);
     const [first, , mistaken] = set.pods;
     await set.scale(3);
@@ -146,7 +146,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
 });
 
 describe('a leader that is stopped with --shutdown-delay-ms', () => {
-  it('fails no request of plain HTTP clients, and ends their connections', async (context) => {
+  it('fails no request of plain HTTP clients, and closes their connections', async (context) => {
     const set = await openSet(context);
     // On a busy machine, an election that nothing asked for would fail requests.
     await set.scale(3, '--shutdown-delay-ms', '1500', '--election-timeout-ms', '2000');

@@ -11,8 +11,8 @@ beforeAll(async () => {
 afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
-describe('two clusters that were born apart', () => {
-  it('stay apart when a node of one takes the address of a node of the other', async () => {
+describe('two clusters that were created separately', () => {
+  it('stay separate when a node of one cluster takes the address of a node of the other', async () => {
     const here = await processCluster.machines('n1', 'n2', 'n3');
     const there = await processCluster.machines('n1', 'n2', 'n3');
     const [lists, writers] = [

@@ -43,7 +43,7 @@ async function distantAddressOf({ peers }: Machine): Promise<string> {
   return `127.0.0.1:${(relay.address() as AddressInfo).port}`;
 }
 
-it('members 300 ms apart, with TLS, report on each other, refuse a running copy and replace a member', async () => {
+it("members that are 300 ms apart and use TLS report each other's status, refuse a copy of a running node and replace a member", async () => {
   const machines = await processCluster.machines('n1', 'n2', 'n3', 'n4');
   const [n1, n2, n3, n4] = machines;
   const [at1, at2, at3, at4 = ''] = await Promise.all(machines.map(distantAddressOf));

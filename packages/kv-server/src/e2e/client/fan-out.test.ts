@@ -62,7 +62,7 @@ const WATCHES: Record<string, (ports: Ports, count: Count) => void | Promise<voi
 };
 
 it.each(Object.entries(WATCHES))(
-  '%s: a long event waits for the budget of unsent bytes, and leaves nothing in it',
+  'a long watch event (%s) waits for room in the budget of unsent bytes, and releases all of it once sent',
   async (_, watch) => {
     const lines = await freePort();
     const server = await startAlone({

@@ -36,7 +36,7 @@ function put(session: ClientHttp2Session): Promise<string> {
   });
 }
 
-it('fails no write of clients that cannot retry while the leader stops', async () => {
+it('a leader that stops fails no write, even of clients that cannot retry', async () => {
   const servers = await cluster.startThree({ heartbeatMs: 100, electionTimeoutMs: 2000 });
   const leader = await cluster.leader();
   await using native = await connect({ endpoints: leader.clientUrl, session: false, timeoutMs: 60_000 });

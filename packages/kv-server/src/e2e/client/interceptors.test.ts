@@ -72,7 +72,7 @@ const CALLS: [string, () => Promise<unknown>][] = [
   ['access.roles', () => kv.access.roles()],
 ];
 
-it.each(CALLS)('shows "%s" once, and can refuse it', async (shown, call) => {
+it.each(CALLS)('a client interceptor sees "%s" once, and can refuse it', async (shown, call) => {
   current = (_, next) => Promise.resolve().then(next);
   await call();
   expect(seen).toEqual([shown]);
@@ -80,7 +80,7 @@ it.each(CALLS)('shows "%s" once, and can refuse it', async (shown, call) => {
   await expect(call()).rejects.toMatchObject({ code: 'refused', message: 'no', outcome: 'none' });
 });
 
-it('shows the result or the error of a call', async () => {
+it('a client interceptor sees the result or the error of a call', async () => {
   const outcomes: unknown[] = [];
   current = async (_, next) => outcomes.push(await next().catch((error: unknown) => error));
   const result = await kv.put('text', 'x');
@@ -89,7 +89,7 @@ it('shows the result or the error of a call', async () => {
   expect(error).toMatchObject({ code: 'not_a_number' });
 });
 
-it('shows a transaction function once, and the keys of each of its steps', async () => {
+it('a client interceptor sees a transaction function once, and each of its reads and commits with their keys', async () => {
   let runs = 0;
   await kv.transaction(async (tx) => {
     await tx.get('read');
@@ -100,7 +100,7 @@ it('shows a transaction function once, and the keys of each of its steps', async
   expect(seen).toEqual(['transaction', ...attempt, ...attempt]);
 });
 
-it('shows a retried write once, and returns its result although the server refuses the retry', async () => {
+it('a client interceptor sees a retried write once, and the write succeeds although the server refuses the retry', async () => {
   onServer = (_, next) => {
     onServer = ({ refuse }) => refuse('no');
     cluster.cutOff(kv);
@@ -113,7 +113,7 @@ it('shows a retried write once, and returns its result although the server refus
   expect((await kv.get('twice'))?.text).toBe('xy');
 });
 
-it('reports an unknown outcome for a refused retry whose first attempt may still be applied', async () => {
+it('the client reports an unknown outcome if a retry is refused while the first attempt may still be applied', async () => {
   onServer = () => {
     onServer = ({ refuse }) => refuse('no');
     cluster.cutOff(kv);
@@ -122,7 +122,7 @@ it('reports an unknown outcome for a refused retry whose first attempt may still
   await expect(kv.put('lost', 'x')).rejects.toMatchObject({ outcome: 'unknown', cause: { code: 'refused' } });
 });
 
-it('writes what the arguments held when the call was made', async () => {
+it('an intercepted write sends the bytes that its arguments held at the time of the call', async () => {
   current = (_, next) => Promise.resolve().then(next);
   const bytes = Buffer.from('own');
   const written = Promise.all([
@@ -134,7 +134,7 @@ it('writes what the arguments held when the call was made', async () => {
   expect((await kv.getMany(['own', 'plan'])).map((item) => item?.text)).toEqual(['own', 'own']);
 });
 
-it('lets an interceptor use the client', async () => {
+it('a client interceptor can use the client itself', async () => {
   current = async ({ keys }, next) => {
     if (keys[0] !== 'log') await kv.append('log', 'x');
     return await next();
@@ -147,13 +147,13 @@ it.each<[string, ClientInterceptor, string]>([
   ['throws', fault, 'refused'],
   ['returns before it calls next', (_, next) => void setImmediate(() => void next()), 'refused'],
   ['hangs', never, 'timeout'],
-])('sends nothing if an interceptor %s', async (_, faulty, code) => {
+])('the client sends nothing if an interceptor %s', async (_, faulty, code) => {
   current = faulty;
   await expect(kv.put('unsent', '1', { timeoutMs: 20 })).rejects.toMatchObject({ code, outcome: 'none' });
   expect(await cluster.client.get('unsent')).toBeNull();
 });
 
-it('returns the result of a write whose interceptor throws afterwards, and warns', async () => {
+it('the client warns, but returns the result, if an interceptor throws after the write', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   onTestFinished(() => warned.mockRestore());
   current = (_, next) => next().then(fault);
@@ -161,7 +161,7 @@ it('returns the result of a write whose interceptor throws afterwards, and warns
   await until('the warning', () => warned.mock.calls.length === 1);
 });
 
-it('ends the wait for an interceptor when the call is aborted or the client is closed', async () => {
+it('a call stops waiting for an interceptor when the call is aborted or the client is closed', async () => {
   const client = await cluster.connect({ interceptors: [never], timeoutMs: Infinity });
   const abort = new AbortController();
   const ended = Promise.allSettled([client.get('k', { signal: abort.signal }), client.get('k')]);
@@ -170,7 +170,7 @@ it('ends the wait for an interceptor when the call is aborted or the client is c
   expect(await ended).toMatchObject([{ reason: { code: 'aborted' } }, { reason: { code: 'closed' } }]);
 });
 
-it.each([[pass], [null], [[1]]])('refuses the interceptors %o', (interceptors) => {
+it.each([[pass], [null], [[1]]])('createClient refuses %o as its interceptors', (interceptors) => {
   expect(() => createClient({ endpoints: cluster.endpoints, interceptors: interceptors as never })).toThrow(
     expect.objectContaining({ code: 'invalid_argument' }) as Error,
   );

@@ -52,7 +52,7 @@ it('a watch gets all previous values of a deletion of 75 MB, in fragments', asyn
   expect(events).toBe(KEYS);
 });
 
-it('deletes more than 10,000 keys in parts if a native watch could not take their previous values at once', async () => {
+it('the store deletes more than 10,000 keys in parts if their previous values are too large for a native watch', async () => {
   const server = await startAlone({
     memoryBytes: 2 ** 33,
     settings: { ...DEFAULT_SETTINGS, historyBytes: 2 ** 28 },

@@ -46,7 +46,7 @@ it.each<[string, () => AsyncIterable<unknown>]>([
   await watches(0);
 });
 
-it('a watch that was left while it waited goes on in the next loop, without a gap', async () => {
+it('a watch whose loop was left while it waited continues in the next loop without missing a change', async () => {
   const watch = await kv.watch({ key: 'k' }).ready();
   const first = watch[Symbol.asyncIterator]();
   void first.next();

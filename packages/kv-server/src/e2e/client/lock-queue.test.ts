@@ -41,7 +41,7 @@ const untilKeys = (count: number): Promise<unknown> =>
 const acquire = (permits: number) =>
   permits === 1 ? kv.lock('q', LONG) : kv.semaphore('q', { permits }).acquire(LONG);
 
-it.each([1, 3])('with %d permits, a waiter reads no more in a long queue', async (permits) => {
+it.each([1, 3])('with %d permits, the bytes that a waiter reads do not grow with the length of the queue', async (permits) => {
   const bytesEach = async (length: number): Promise<number> => {
     const before = received;
     const pass = async (): Promise<void> => {
@@ -56,7 +56,7 @@ it.each([1, 3])('with %d permits, a waiter reads no more in a long queue', async
   expect(await bytesEach(100)).toBeLessThan(2 * few);
 });
 
-it.each([1, 3])('with %d permits, creation decides the order, however the keys sort', async (permits) => {
+it.each([1, 3])('with %d permits, waiters are served in the order in which their keys were created, not in key order', async (permits) => {
   const leases = await Promise.all(Array.from({ length: 12 }, () => kv.lease(LONG)));
   const queue: { key: Promise<string> | string; isHolder?: boolean }[] = [];
   await kv.putMany({ 'q/0': '', 'q/data': '' });
@@ -86,7 +86,7 @@ it.each([1, 3])('with %d permits, creation decides the order, however the keys s
   }
 });
 
-it('data with an expiry is no waiter', async () => {
+it("a key with a TTL under a lock's prefix is not mistaken for a waiter", async () => {
   await kv.put('q/20240131120000', 'a report', LONG);
   expect(await kv.holderOf('q')).toBeNull();
   expect(await kv.tryLock('q', LONG)).not.toBeNull();

@@ -5,7 +5,7 @@ import { startTestCluster } from '../../test-cluster/index.ts';
 
 const client = { timeoutMs: 60_000 };
 
-it('a mirror of a user with rights on a prefix outlasts an outage with compaction, and ends with the rights', async () => {
+it('a mirror of a prefix survives an outage with a compaction, and ends when its user loses the right to read', async () => {
   await using cluster = await startTestCluster({ nodes: 3, accessControl: true, client });
   const root = cluster.client;
   const app = await cluster.connect(await cluster.createUser('app', [{ prefix: 'f/', access: 'read' }]));
@@ -45,7 +45,7 @@ it('a mirror of a user with rights on a prefix outlasts an outage with compactio
   }
 });
 
-it('a revision that is larger than a page is one change, and keys that are no text stay apart', async () => {
+it('a mirror reports a revision larger than a page as one change, and does not confuse keys that are not UTF-8', async () => {
   await using cluster = await startTestCluster({ client });
   const kv = cluster.client;
   await using mirror = await kv.mirror();

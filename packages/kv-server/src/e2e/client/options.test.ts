@@ -14,13 +14,13 @@ beforeAll(async () => {
 afterEach(() => vi.restoreAllMocks());
 afterAll(() => cluster.close());
 
-it("an election's ttlMs is that of its candidates", async () => {
+it("an election's ttlMs sets the TTL of its candidates' leases", async () => {
   await using leadership = await kv.election('job', HOUR).campaign();
   const lease = (await kv.get(leadership.key))?.lease ?? 0;
   expect((await kv.transaction({ then: [{ lease }] })).results).toMatchObject([HOUR]);
 });
 
-it('tx.get and tx.delete warn of options, also in a typed scope', async () => {
+it('tx.get and tx.delete warn when they are given options, also in a typed scope', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   const schema = {
     '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
@@ -35,7 +35,7 @@ it('tx.get and tx.delete warn of options, also in a typed scope', async () => {
   ]);
 });
 
-it("the first read of a transaction fails with the key and the caller's stack", async () => {
+it("an error from the first read of a transaction has the key and the caller's stack", async () => {
   const key = 'k'.repeat(100_000);
   const error = await kv
     .scope('scope/')

@@ -75,7 +75,7 @@ describe('a server that allows another origin', () => {
     );
   }
 
-  it('answers its preflights, and lets it read errors too', async () => {
+  it("answers that origin's preflight requests, and lets its pages read error responses too", async () => {
     const headers = {
       origin,
       'access-control-request-method': 'PUT',
@@ -92,12 +92,12 @@ describe('a server that allows another origin', () => {
     expect([error.statusCode, error.headers['access-control-allow-origin']]).toEqual([401, origin]);
   });
 
-  it('takes a token from the sub-protocol', async () => {
+  it('accepts a token in the WebSocket sub-protocol', async () => {
     expect(await readOver([authorizationProtocol(authorization)], { origin })).toBe('ok');
     expect(await readOver(['seaworthy.authorization.!'], { origin })).toBe('unauthenticated');
   });
 
-  it('does not honour what a browser adds by itself', async () => {
+  it('ignores credentials that a browser adds automatically', async () => {
     const ambient = { ...certificate, headers: { authorization } };
     expect(await readOver([], ambient)).toBe('ok');
     expect(await readOver([], { ...ambient, origin })).toBe('unauthenticated');
@@ -110,7 +110,7 @@ describe('a server that allows another origin', () => {
     expect(await post(authorization)).not.toBe(403);
   });
 
-  it('stays closed to all others, and logs each once', async () => {
+  it('sends no CORS headers to any other origin, and logs each refused origin once', async () => {
     for (const other of ['http://app.example.com', 'https://app.example.com.example.net', 'null', 'null']) {
       const { headers } = await send('/v1/status', { headers: { origin: other } });
       expect(headers).not.toHaveProperty('access-control-allow-origin');
@@ -119,7 +119,7 @@ describe('a server that allows another origin', () => {
   });
 });
 
-it('a follower forwards the writes of an allowed origin, which could not follow a redirect', async () => {
+it('a follower forwards the writes of an allowed origin, because its pages could not follow a redirect', async () => {
   await using cluster = await startTestCluster({ nodes: 3, server: { allowedOrigins: ['*'] } });
   const headers = { origin, 'content-type': 'application/octet-stream' };
   for (const endpoint of cluster.endpoints) {

@@ -103,7 +103,7 @@ describe('the result of a read', () => {
       expect([item?.key, item?.text, item?.json()]).toEqual(['\uFEFFa', '\uFEFF[1]', [1]]);
   });
 
-  it("has its own key, not the caller's buffer", async () => {
+  it("has its own copy of the key, not the caller's buffer", async () => {
     const key = Buffer.from('own');
     await cluster.client.put(key, 'v');
     const item = await cluster.client.get(key);

@@ -31,7 +31,7 @@ async function leasesAddedBy(act: () => Promise<unknown>): Promise<number> {
 }
 
 describe('put with ttlMs', () => {
-  it('expires, also for a user who may only write', async () => {
+  it('writes a key that expires, even for a user who may only write', async () => {
     await app.put('short', 'x', { ttlMs: 0.5 });
     await user.put('inbox/short', 'x', { ttlMs: 1 });
     await until('the keys to expire', async () =>
@@ -39,7 +39,7 @@ describe('put with ttlMs', () => {
     );
   });
 
-  it('keeps one lease for a key that is put again and again, even at once', async () => {
+  it('leaves only one lease for a key that is put many times, even concurrently', async () => {
     const puts = (): Promise<unknown> =>
       Promise.all(Array.from({ length: 20 }, (_, at) => app.put('hot', String(at), HOUR)));
     expect(await leasesAddedBy(puts)).toBe(1);
@@ -47,7 +47,7 @@ describe('put with ttlMs', () => {
     expect(previous).toMatchObject({ key: 'hot', version: 20 });
   });
 
-  it("revokes neither the caller's own lease nor one that has another key", async () => {
+  it('revokes neither a lease that the caller created nor a lease that has another key', async () => {
     await using lease = await app.lease(HOUR);
     await app.put('owned', 'x', { lease: lease.id });
     await app.put('owned', 'y', HOUR);
@@ -57,7 +57,7 @@ describe('put with ttlMs', () => {
     expect(await app.get('rider')).not.toBeNull();
   });
 
-  it('loses its expiry by put and cas, and keeps it through append and increment', async () => {
+  it('sets an expiry that a later put or cas removes, and that append and increment keep', async () => {
     await app.putMany({ put: '1', cas: '1', append: '1', increment: '1' }, HOUR);
     await Promise.all([app.put('put', '2'), app.cas('cas', '1', '2')]);
     await Promise.all([app.append('append', '2'), app.increment('increment')]);
@@ -65,7 +65,7 @@ describe('put with ttlMs', () => {
     expect(items.map((item) => item?.lease !== 0)).toEqual([false, false, true, true]);
   });
 
-  it('leaves no lease if it is refused', async () => {
+  it('leaves no lease behind if the write is refused', async () => {
     await app.put('taken', 'x');
     const refusals = async (): Promise<void> => {
       expect(await app.put('taken', 'y', { ...HOUR, ifAbsent: true })).toMatchObject({ succeeded: false });
@@ -82,7 +82,7 @@ describe('put with ttlMs', () => {
     expect(await leasesAddedBy(refusals)).toBe(0);
   });
 
-  it('chooses another id if its first one is taken', async () => {
+  it('chooses another lease id if its first choice is taken', async () => {
     const numbers = [5, 5, 6];
     const random = { uint32: (): number => (isPutting ? (numbers.shift() ?? 0) : 0) };
     let isPutting = false;
@@ -96,7 +96,7 @@ describe('put with ttlMs', () => {
   });
 
   it.each([{ ttlMs: 0 }, { ttlMs: NaN }, { ttlMs: '5' }, { ttlMs: 1e300 }, { ttlMs: 5, lease: 1 }])(
-    'refuses %o',
+    'refuses the options %o',
     async (options) => {
       const put = app.put('bad', 'x', options as object);
       await expect(put).rejects.toMatchObject({ code: 'invalid_argument', key: 'bad' });
@@ -113,7 +113,7 @@ it('put with ifAbsent lets one caller win, and shows the others its value', asyn
     expect(result).toMatchObject({ succeeded: false, current: { key: 'once', text: names[winner] } });
 });
 
-it('get reads at a revision', async () => {
+it('get can read a key at a past revision', async () => {
   const { revision } = await app.put('past', 'then');
   await app.putMany({ past: 'now', later: 'now' });
   expect(await app.get('past', { revision })).toMatchObject({ key: 'past', text: 'then', revision });
@@ -124,11 +124,11 @@ it('get reads at a revision', async () => {
   });
 });
 
-describe('many keys', () => {
+describe('putMany, getMany and deleteMany', () => {
   const keys = Array.from({ length: 1_000 }, (_, at) => `many/${at}`);
   const all = (value: string): Map<string, string> => new Map(keys.map((key) => [key, value]));
 
-  it('are written at one revision, and read at one while they change', async () => {
+  it('write all keys at one revision, and read all keys at one revision while they change', async () => {
     const { revision } = await app.putMany(all('old'), HOUR);
     const [items] = await Promise.all([app.getMany(['none', ...keys, 'many/0']), app.putMany(all('new'))]);
     expect(items.map((item) => item?.key)).toEqual([undefined, ...keys, 'many/0']);
@@ -137,13 +137,13 @@ describe('many keys', () => {
     expect(await app.deleteMany([...keys.slice(1), 'none'])).toMatchObject({ deleted: 999 });
   });
 
-  it('are read in parts if their values exceed an answer', async () => {
+  it('read in parts if the values are too large for one answer', async () => {
     await app.put('large', new Uint8Array(1_000_000));
     const items = await app.getMany(Array<string>(7).fill('large'));
     expect(items.map((item) => item?.value.length)).toEqual(Array(7).fill(1_000_000));
   });
 
-  it('may be none, and a key may be deleted twice', async () => {
+  it('accept an empty list, and a list that deletes a key twice', async () => {
     const { revision } = await app.put('twice', 'x');
     expect(await app.getMany([])).toEqual([]);
     expect(await app.putMany({})).toEqual({ revision });
@@ -151,7 +151,7 @@ describe('many keys', () => {
     expect(await app.deleteMany(['twice', 'twice'])).toMatchObject({ deleted: 1 });
   });
 
-  it('are refused as a whole', async () => {
+  it('change no key if the request is refused', async () => {
     const large = new Uint8Array(1_000_000);
     const refusals = [
       ['transaction_too_large', () => app.putMany([['first', 'x'], ...all('x')])],
@@ -170,8 +170,8 @@ describe('many keys', () => {
   });
 });
 
-describe('the other writes', () => {
-  it('expire with ttlMs', async () => {
+describe('writes other than put', () => {
+  it('make their key expire when they are given ttlMs', async () => {
     const [kv, short] = [app.scope('other/'), { ttlMs: 1 }];
     await kv.putMany({ count: '4', log: 'a', swap: 'a' });
     expect((await kv.increment('count', 2, short)).value).toBe(6);
@@ -182,13 +182,13 @@ describe('the other writes', () => {
     await until('the keys to expire', async () => (await kv.count()) === 0);
   });
 
-  it('lose no concurrent change, and keep the first expiry', async () => {
+  it("lose no concurrent change when they are given ttlMs, and keep the key's first expiry", async () => {
     const both = () => [app.increment('hits', 1, HOUR), app.append('marks', 'x', HOUR)];
     expect(await leasesAddedBy(() => Promise.all([1, 2, 3].flatMap(both)))).toBe(2);
     expect((await app.getMany(['hits', 'marks'])).map((item) => item?.text)).toEqual(['3', 'xxx']);
   });
 
-  it('leave no lease that is refused or replaced', async () => {
+  it('leave no lease behind when the write is refused or the lease is replaced', async () => {
     const added = await leasesAddedBy(async () => {
       await app.put('word', 'a');
       await expect(app.increment('word', 1, HOUR)).rejects.toMatchObject({ code: 'not_a_number' });
@@ -202,7 +202,7 @@ describe('the other writes', () => {
     expect(added).toBe(1);
   });
 
-  it('obey or refuse ifAbsent', async () => {
+  it('either honour ifAbsent or refuse it, and never ignore it', async () => {
     const once = { ifAbsent: true, ...HOUR };
     expect((await app.putMany({ claimed: '1' }, once)).succeeded).toBe(true);
     expect((await app.putMany({ unclaimed: '2', claimed: '2' }, once)).succeeded).toBe(false);

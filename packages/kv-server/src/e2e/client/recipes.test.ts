@@ -41,14 +41,14 @@ async function revokeLeaseOf(key: string): Promise<void> {
 }
 
 describe('tryLock', () => {
-  it('is null while the lock is taken, and writes nothing', async () => {
+  it('returns null and writes nothing while the lock is taken', async () => {
     const lock = await kv.tryLock('job', LONG);
     expect(await kv.tryLock('job', LONG)).toBeNull();
     expect((await kv.holderOf('job'))?.revision).toBe(lock?.token);
     await lock?.release();
   });
 
-  it('has one winner of a race, and the others leave neither key nor lease', async () => {
+  it('lets one of several concurrent callers win, and the others leave no key or lease behind', async () => {
     const leases = (await root.leases()).length;
     const locks = await Promise.all([1, 2, 3].map(() => kv.tryLock('job', LONG)));
     expect(locks.filter((lock) => lock !== null)).toHaveLength(1);
@@ -57,7 +57,7 @@ describe('tryLock', () => {
 });
 
 describe('withLock', () => {
-  it('passes the token and the condition, returns the result, and releases', async () => {
+  it('passes the token and the condition to the function, returns its result, and releases the lock', async () => {
     const run = await kv.withLock('job', ({ held }) => kv.transaction({ if: [held] }), LONG);
     expect(run.succeeded).toBe(true);
     const error = new Error('mine');
@@ -65,7 +65,7 @@ describe('withLock', () => {
     expect(await kv.count()).toBe(0);
   });
 
-  it('rejects if the lock was lost, also before the signal has said so', async () => {
+  it("rejects if the lock was lost, even before the lock's signal is aborted", async () => {
     await expect(kv.withLock('job', ({ key }) => kv.delete(key), LONG)).rejects.toMatchObject({
       code: 'lease_not_found',
       outcome: 'unknown',
@@ -73,7 +73,7 @@ describe('withLock', () => {
     });
   });
 
-  it("passes on the caller's abort", async () => {
+  it("aborts the function's signal when the caller's signal is aborted", async () => {
     const stop = new AbortController();
     const run = ({ signal }: { signal: AbortSignal }): boolean => (stop.abort(), signal.aborted);
     expect(await kv.withLock('job', run, { ...LONG, signal: stop.signal })).toBe(true);
@@ -81,7 +81,7 @@ describe('withLock', () => {
 });
 
 describe('a semaphore', () => {
-  it('admits as many as it has permits, in order, whichever holder leaves', async () => {
+  it('admits as many holders as it has permits, in order of arrival, whichever holder leaves', async () => {
     const semaphore = kv.semaphore('pool', { permits: 2, ...LONG });
     const [oldest, second] = [await semaphore.acquire(), await semaphore.acquire()];
     expect(await semaphore.tryAcquire()).toBeNull();
@@ -97,7 +97,7 @@ describe('a semaphore', () => {
     expect(await fourth).toBe(true);
   });
 
-  it('refuses another number of permits, and the name of a lock, while they are in use', async () => {
+  it('refuses a different number of permits while it is in use, and refuses the name of a held lock', async () => {
     const permit = await kv.semaphore('pool', { permits: 1 }).acquire(LONG);
     const larger = kv.semaphore('pool', { permits: 5, ...LONG });
     await expect(larger.acquire()).rejects.toThrow('in use with permits: 1, not 5');
@@ -109,7 +109,7 @@ describe('a semaphore', () => {
     await expect(larger.acquire()).rejects.toThrow('in use as a lock');
   });
 
-  it('does not pass a waiter that disagrees, which would be a holder if the oldest left', async () => {
+  it('does not overtake a waiter with a different number of permits, which would become a holder if the oldest left', async () => {
     const semaphore = kv.semaphore('pool', { permits: 3, ...LONG });
     await using _ = await semaphore.acquire();
     await using lease = await kv.lease(LONG);
@@ -127,7 +127,7 @@ describe('a semaphore', () => {
 });
 
 describe('an election', () => {
-  it('has one leader after the other, which an observer sees with their values', async () => {
+  it('has one leader at a time, and an observer sees each leader with its value', async () => {
     const election = kv.election('boss');
     const stop = new AbortController();
     const observer = election.observe({ signal: stop.signal });
@@ -150,7 +150,7 @@ describe('an election', () => {
     expect((await last).done).toBe(true);
   });
 
-  it('keeps a candidate that has lost its place, until its timeout', async () => {
+  it('queues a candidate again if it loses its place, and gives up only at the timeout', async () => {
     const election = kv.election('boss');
     const first = await election.campaign('a', LONG);
     await expect(election.campaign('late', { ...LONG, timeoutMs: 5 })).rejects.toThrow('not won within 5 ms');
@@ -163,7 +163,7 @@ describe('an election', () => {
     expect(await kv.count()).toBe(1);
   });
 
-  it("is the same through etcd's election service", async () => {
+  it("shares its queue with etcd's Election service", async () => {
     const base64 = (text: string): string => Buffer.from(text).toString('base64');
     const etcd = async (path: string, body: object): Promise<Record<string, unknown>> => {
       const init = { method: 'POST', headers: { authorization: token }, body: JSON.stringify(body) };
@@ -185,7 +185,7 @@ describe('an election', () => {
     await (await again).resign();
   });
 
-  it('fails without rights, and ends with its client', async () => {
+  it('fails for a user without rights, and ends when its client is closed', async () => {
     await expect(user.election('other').campaign()).rejects.toMatchObject({ code: 'permission_denied' });
     await expect(user.election('other').observe().next()).rejects.toMatchObject({
       code: 'permission_denied',
@@ -214,7 +214,7 @@ describe('a registration', () => {
     ['deleted', () => kv.delete('me')],
     ['put without a lease', () => kv.put('me', 'other')],
     ['ended with its lease', () => revokeLeaseOf('me')],
-  ])('comes back with its latest value when its key is %s, and goes at its end', async (_, remove) => {
+  ])('restores its latest value when its key is %s, and deletes the key when it is closed', async (_, remove) => {
     const registration = await kv.register('me', 'one', LONG);
     const events = eventsOf(registration);
     expect(await Promise.all([registration.update('x'), registration.update('two')])).toEqual([true, true]);
@@ -226,7 +226,7 @@ describe('a registration', () => {
     await expect(registration.update('late')).rejects.toMatchObject({ code: 'closed' });
   });
 
-  it('yields to a newer one without a fight, and neither deletes the key of the other', async () => {
+  it("yields to a newer registration of the same key, and neither deletes the other's key", async () => {
     const older = await kv.register('me', 'older', LONG);
     const newer = await kv.register('me', 'newer', LONG);
     await until('the older one to yield', () => !older.registered);
@@ -246,7 +246,7 @@ describe('a registration', () => {
     expect(await kv.get('me')).toMatchObject({ text: 'newest', version: 2 });
   });
 
-  it('says that it is lost in an outage, comes back after it, and ends with its client', async () => {
+  it('reports that it is lost during an outage, registers again afterwards, and ends when its client is closed', async () => {
     const client = await connectUser();
     const short = await client.scope(prefix).register('me', 'one', { ttlMs: 500 });
     cluster.cutOff(client);
@@ -258,7 +258,7 @@ describe('a registration', () => {
     expect([short.signal.aborted, short.registered]).toEqual([true, false]);
   });
 
-  it('rejects what the cluster refuses, and keeps the previous value', async () => {
+  it('rejects a value that the cluster refuses, and keeps the previous value', async () => {
     await expect(user.register('other', 'x')).rejects.toMatchObject({ code: 'permission_denied' });
     const large = new Uint8Array(1_600_000);
     await expect(kv.register('me', large, LONG)).rejects.toMatchObject({ code: 'value_too_large' });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { startTestCluster } from '../../test-cluster/index.ts';
 
-it('a scope without a schema is a plain one, and a transaction tells its plan and revision', async () => {
+it('a scope with options but no schema is a plain scope, and a transaction exposes its plan and revision', async () => {
   await using cluster = await startTestCluster({ client: { timeoutMs: 60_000 } });
   const kv = cluster.client;
   const scope = (kv.scope as (prefix: string, options: object) => ReturnType<typeof kv.scope>).call(

@@ -31,7 +31,7 @@ afterAll(async () => {
   await processCluster.close();
 });
 
-it('a cluster restored with its list starts with that list', async () => {
+it('a cluster that is restored with a --cluster list starts with that list', async () => {
   const [first] = nodes;
   const backup = join(processCluster.directory, 'backup');
   await first.start().ready();
@@ -64,7 +64,7 @@ it('a cluster restored with its list starts with that list', async () => {
   await expect(client.put('other', '', { lease })).rejects.toMatchObject({ code: 'lease_not_found' });
 });
 
-it('a running node that reads damaged data exits with 75, and its next start repairs it', async () => {
+it('a running node that reads damaged data exits with 75, and repairs the data at its next start', async () => {
   const [n1, n2, n3] = nodes;
   await n3.stop();
   await client.put('damaged', VALUE);

@@ -29,7 +29,7 @@ async function writeBackup(file: string): Promise<void> {
   }
 }
 
-it('--restore-from starts a new cluster, and never replaces a living one', async () => {
+it('--restore-from starts a new cluster, and never replaces an existing one', async () => {
   const file = join(processCluster.directory, 'backup');
   const nodes = await processCluster.machines('n1', 'n2');
   const [n1, n2] = nodes;

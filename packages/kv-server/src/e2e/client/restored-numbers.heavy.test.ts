@@ -100,7 +100,7 @@ function expectGrowing(clusters: readonly Used[], above: number, below: number):
   expect(highest).toBeLessThan(below);
 }
 
-it('keeps numbers growing, and within 14 digits, whatever is restored or recovered', async () => {
+it('revisions and ids keep growing, and stay within 14 digits, across any restore or recovery', async () => {
   const original = await use('n0');
   const first = await restored(original.backup);
   const later = [
@@ -113,7 +113,7 @@ it('keeps numbers growing, and within 14 digits, whatever is restored or recover
   expectGrowing([original, first, ...later], 0, 1e14);
 });
 
-it('keeps long numbers growing, also from an older backup that is restored as the upgrade notes say', async () => {
+it('revisions of 16 digits keep growing, also when an older backup is restored as the upgrade guide says', async () => {
   const original = await use('n0');
   const long = await restored(original.backup, ...LONG);
   // This is the store that earlier releases made: it went on at the time of day in microseconds.
@@ -130,7 +130,7 @@ it('keeps long numbers growing, also from an older backup that is restored as th
 });
 
 describe('a clock that is far ahead', () => {
-  it('gets a warning from restore and recover, also where they write nothing', async () => {
+  it('makes restore and recover warn, even when they write nothing', async () => {
     const { backup } = await use('n0');
     const etcd = await etcdSnapshot();
     const warningsOfAll = async (): Promise<readonly string[]> => [
@@ -149,7 +149,7 @@ describe('a clock that is far ahead', () => {
       );
   });
 
-  it('gets one as soon as revisions would have 15 digits, though the file has the same date', async () => {
+  it("causes a warning as soon as revisions would have 15 digits, even if the file's date agrees with the clock", async () => {
     const file = await etcdSnapshot();
     const warningOn = async (date: string): Promise<string> => {
       nowMs = Date.parse(date);
@@ -160,7 +160,7 @@ describe('a clock that is far ahead', () => {
     expect(await warningOn('2056-10-01')).toMatch(/shows 2056-10-01.*more than 14 digits/);
   });
 
-  it('stops --restore-from, whose node would serve at once', async () => {
+  it('makes --restore-from fail, because that node would serve at once', async () => {
     const { backup } = await use('n0');
     nowMs = Date.parse('2099-01-01');
     const listenPeers = { host: '127.0.0.1', port: await freePort() };

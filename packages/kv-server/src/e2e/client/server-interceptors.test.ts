@@ -55,7 +55,7 @@ afterAll(async () => {
   await server.end();
 });
 
-describe('a rule about values', () => {
+describe('a server interceptor that checks values', () => {
   const [key, bad] = ['config/a', 'not json'];
   const put = { key: base64(key), value: base64(bad) };
   const nested = { if: [{ of: key, exists: true }], else: [{ then: [{ put: key, value: bad }] }] };
@@ -103,20 +103,20 @@ describe('a rule about values', () => {
     expect(calls).toMatchObject([{ name: 'put', keys: [key], caller: { api: 'grpc', user: null } }]);
   });
 
-  it('refuses one line, and carries out the next', async () => {
+  it('refuses one request of the line protocol, and lets the next one through', async () => {
     const requests = [bad, '1'].map((value) => ({ op: 'append', key: 'line', value }));
     expect(await sendLines(lines, requests)).toMatchObject([{ code: 'refused', retryable: false }, {}]);
     expect((await kv.get('line'))?.text).toBe('1');
   });
 });
 
-it('shows a put that keeps its value as a touch', async () => {
+it('sees a put that keeps its value as the operation touch', async () => {
   await kv.put('kept', '1');
   await http('POST', '/v3/kv/put', { key: base64('kept'), ignore_value: true });
   expect(calls.at(-1)?.operations).toMatchObject([{ name: 'touch', key: 'kept', value: undefined }]);
 });
 
-it('lets no interceptor change what is written, or what the next one sees', async () => {
+it('cannot change what is written, or what the next interceptor sees', async () => {
   current = (call, next) => {
     for (const { value, keyBytes } of call.operations)
       for (const bytes of [value, keyBytes]) bytes?.fill(120);
@@ -130,7 +130,7 @@ it('lets no interceptor change what is written, or what the next one sees', asyn
 describe('the start of a watch', () => {
   const create = { create_request: { key: base64('w') } };
 
-  it('can be refused in every API', async () => {
+  it('can be refused by an interceptor in every API', async () => {
     current = async (call) => call.refuse(await Promise.resolve('no watch'));
     await expect(kv.watch({ key: 'w' })[Symbol.asyncIterator]().next()).rejects.toMatchObject(REFUSED);
     expect((await http('GET', '/v1/watch?key=w')).status).toBe(403);
@@ -139,7 +139,7 @@ describe('the start of a watch', () => {
     expect(calls.map(({ name, keys }) => `${name} ${keys.join()}`)).toEqual(Array(4).fill('watch w'));
   });
 
-  it('is shown once, however often the server polls for it', async () => {
+  it('is shown to interceptors once, however often the server polls for changes', async () => {
     const response = await http('GET', '/v1/watch?key=polled');
     const reader = (response.body as ReadableStream<Uint8Array>).getReader();
     for (const value of ['first', 'second']) {
@@ -152,7 +152,7 @@ describe('the start of a watch', () => {
   });
 });
 
-it('shows administrative changes, which can be refused', async () => {
+it('a server interceptor sees administrative changes, and can refuse them', async () => {
   current = (call) => call.refuse('frozen');
   await expect(kv.access.setUser('ann', { roles: [] })).rejects.toMatchObject(REFUSED);
   await expect(kv.members.remove('n9')).rejects.toMatchObject(REFUSED);
@@ -180,7 +180,7 @@ describe('a faulty interceptor', () => {
     ['rejects', () => Promise.resolve().then(fault)],
     ['returns before it calls next', (_, next) => void setImmediate(() => void next())],
     ['hangs', never],
-  ])('fails its request alone if it %s', async (name, faulty) => {
+  ])('fails only its own request if it %s', async (name, faulty) => {
     current = (call, next) => (call.keys[0] === `bad ${name}` ? faulty : pass)(call, next);
     const [failed, later] = await Promise.allSettled([kv.put(`bad ${name}`, '1'), kv.put(name, '1')]);
     expect([failed, later]).toMatchObject([{ reason: REFUSED }, { status: 'fulfilled' }]);
@@ -228,7 +228,7 @@ describe('pipelined writes', () => {
     expect((await kv.get(key.toUpperCase()))?.text).toBe(values.join(''));
   });
 
-  it('pass an interceptor that lets only one run at a time', async () => {
+  it('all complete if an interceptor lets only one of them run at a time', async () => {
     let last: Promise<unknown> = Promise.resolve();
     current = (_, next) => (last = last.then(next));
     await Promise.all(values.map((value) => kv.append('one', value)));
@@ -236,7 +236,7 @@ describe('pipelined writes', () => {
   });
 });
 
-it('runs interceptors only on the node that takes a write, and shows them the user', async () => {
+it('interceptors run only on the node that receives a write, and see the user', async () => {
   const cluster = await ServerCluster.create();
   onTestFinished(() => cluster.close());
   const seen: string[] = [];
@@ -267,7 +267,7 @@ it('runs interceptors only on the node that takes a write, and shows them the us
   expect(seen).toEqual([`${name} root k`]);
 });
 
-it('answers a waiting request when the server stops', async () => {
+it('a stopping server answers a request that is waiting for an interceptor', async () => {
   const alone = await startAlone({ interceptors: [never] });
   onTestFinished(() => alone.end());
   const response = http('PUT', '/v1/kv/k', { value: '1' }, alone.clientUrl);
@@ -276,14 +276,14 @@ it('answers a waiting request when the server stops', async () => {
   expect(await (await response).json()).toMatchObject({ code: 'shutting_down' });
 });
 
-it('sends a refusal with a code that released clients know as final', () => {
+it("an interceptor's refusal has a code that clients of earlier releases do not retry", () => {
   const bytes = new EncodedRefusals().encode(refusal('refused', 'no'));
   expect(JSON.parse(Buffer.from(bytes.subarray(4)).toString())).toMatchObject({ code: 'invalid_request' });
   expect(decodeReply(bytes)).toMatchObject({ refusal: { code: 'refused' } });
 });
 
 it.each([[pass], [null], [[1]], [Array(1)]])(
-  'does not start with the interceptors %o',
+  'startServer refuses %o as its interceptors',
   async (interceptors) => {
     const options = { nodeId: 'n1', dataDirectory: 'unused', interceptors: interceptors as never };
     await expect(startServer(options)).rejects.toMatchObject({ code: 'invalid_argument' });

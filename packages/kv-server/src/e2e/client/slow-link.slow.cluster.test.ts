@@ -73,7 +73,7 @@ describe.concurrent.for([
     context.expect([item?.text === LONG, lock.signal.aborted]).toEqual([true, false]);
   });
 
-  it('follows a long change in a mirror', async (context) => {
+  it('keeps a mirror up to date through a large change', async (context) => {
     const { near, far } = await start(context);
     const mirror = await far.mirror();
     await mirror.waitFor((await near.put('long', LONG)).revision);

@@ -36,7 +36,7 @@ describe('tx.list', () => {
     [{ from: 'e', to: 'g', keysOnly: true }, 'e= f='],
     [{ prefix: 'b' }, ''],
     [{ limit: 0 }, ''],
-  ])("merges the transaction's writes into %j", async (options, expected) => {
+  ])("includes the transaction's own writes in a list with the options %j", async (options, expected) => {
     const kv = await scopeWith('bcdf');
     const found = await kv.transaction((tx) => {
       for (const key of 'gdae') tx.put(key, 'new');
@@ -61,7 +61,7 @@ describe('tx.list', () => {
     ['changes beyond the limit', { ...RANGE, limit: 1 }, 'e', 'd', 1],
     ['an insertion before the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'g', '', 2],
     ['changes beyond the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'e', 'd', 1],
-  ])('runs as often as it must after %s', async (_, options, put, deleted, expected) => {
+  ])('reruns the transaction only if the listed keys are affected, after %s', async (_, options, put, deleted, expected) => {
     const kv = await scopeWith('cdf');
     const puts = Array.from(put, (key) => ({ put: key, value: 'new' }));
     const then = [...puts, ...Array.from(deleted, (key) => ({ delete: key }))];
@@ -86,7 +86,7 @@ describe('tx.list', () => {
     expect(keys).toBe('abc');
   });
 
-  it('refuses to commit more than it can guard, and reads any number', async () => {
+  it('refuses a commit that would need too many conditions, but lists any number of keys in a read-only transaction', async () => {
     const kv = await scopeWith(Array.from({ length: 1_022 }, (_, at) => `k${at}`));
     const copy = async (tx: Draft): Promise<void> => tx.put('all', await listed(tx, { prefix: 'k' }));
     await expect(kv.transaction(copy)).rejects.toThrow(/read 1023 keys and ranges .* maximum is 1024/);
@@ -95,13 +95,13 @@ describe('tx.list', () => {
     await kv.transaction(copy);
   });
 
-  it('refuses a misspelt range, which would mean all keys', async () => {
+  it('refuses a misspelt range option, which would otherwise select all keys', async () => {
     const misspelt = app.transaction((tx) => listed(tx, { prefx: 'a' } as DraftListOptions));
     await expect(misspelt).rejects.toMatchObject({ code: 'invalid_argument' });
   });
 });
 
-it('a transaction that has ended throws', async () => {
+it('every method of a transaction throws once the transaction has ended', async () => {
   const [tx, keys] = await app.transaction((draft) => [draft, draft.list()] as const);
   const ended = /after the transaction had ended/;
   expect(() => tx.put('a', '')).toThrow(ended);
@@ -112,7 +112,7 @@ it('a transaction that has ended throws', async () => {
   await expect(keys.next()).rejects.toThrow(ended);
 });
 
-it('lock.held holds in every scope until the lock is released', async () => {
+it('the condition lock.held is true in every scope until the lock is released', async () => {
   const places = [cluster.client, app, app.scope('other/')];
   for (const owner of places) {
     const lock = await owner.lock('job');
@@ -138,7 +138,7 @@ it('lock.held holds in every scope until the lock is released', async () => {
   }
 });
 
-it("lock.held with another `of` means that key, in the transaction's scope", async () => {
+it("a copy of lock.held with another `of` refers to that key in the transaction's scope", async () => {
   await using lock = await app.lock('job');
   const moved = { ...lock.held, of: `app/${lock.key}` };
   expect((await cluster.client.transaction({ if: [moved] })).succeeded).toBe(true);

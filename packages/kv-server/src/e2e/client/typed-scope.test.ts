@@ -58,7 +58,7 @@ describe.each([
     expect(await users.put('ada', ADA, { previous: true })).toMatchObject({ previous: { value: BOB } });
   });
 
-  it('writes nothing if an input does not fit', async () => {
+  it('writes nothing if an input does not match the schema', async () => {
     const users = newScope().scope('', { schema });
     const bad = { name: schema === slowUser ? 'nobody' : 1 } as never;
     for (const write of [
@@ -79,7 +79,7 @@ describe.each([
     expect(await users.count()).toBe(0);
   });
 
-  it('keeps the order of the calls of a transaction', async () => {
+  it('applies the calls of a transaction in the order in which they were made', async () => {
     const users = newScope().scope('', { schema });
     const [seen, ended] = await users.transaction(async (tx) => {
       tx.put('gone', ADA);
@@ -94,7 +94,7 @@ describe.each([
     expect(() => ended.put('late', ADA)).toThrow(/had ended/);
   });
 
-  it('fails at a stored value that does not fit', async () => {
+  it('fails when it reads a stored value that does not match the schema', async () => {
     const plain = newScope();
     const users = plain.scope('', { schema });
     await using mirror = await users.mirror();
@@ -119,7 +119,7 @@ describe.each([
     await expect(users.get('bytes')).rejects.toThrow(/not UTF-8/);
   });
 
-  it('skips such a value with onInvalid', async () => {
+  it('skips a stored value that does not match the schema if onInvalid is set', async () => {
     const plain = newScope();
     const errors: SeaworthyError[] = [];
     const users = plain.scope('', { schema, onInvalid: (error) => errors.push(error) });
@@ -188,7 +188,7 @@ describe('a value that JSON or the schema would change', () => {
     expect((await scope.get('k'))?.value).toStrictEqual(read);
   });
 
-  it('gets its defaults once', async () => {
+  it("gets the schema's defaults once when it is written, and not again when it is read", async () => {
     let next = 0;
     const scope = newScope().scope('', { schema: z.object({ id: z.number().default(() => next++) }) });
     await scope.put('k', {});
@@ -197,7 +197,7 @@ describe('a value that JSON or the schema would change', () => {
 });
 
 describe('a typed scope', () => {
-  it('refuses what it cannot do', async () => {
+  it('refuses arguments that it does not support', async () => {
     expect(() => client.scope('app/', user as never)).toThrow(/expected \{ schema \}/);
     const users = newScope().scope('', { schema: user });
     await expect(users.transaction({ then: [] } as never)).rejects.toThrow(/is a function/);

@@ -156,7 +156,7 @@ async function exercise(random: SeededRandom, dataDirectory: string, backup: str
   }
 }
 
-it.each(SEEDS)('refuses a command, or else can apply, store and show it (seed %i)', async (seed) => {
+it.each(SEEDS)('the server can apply, store and return every command that it does not refuse (seed %i)', async (seed) => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-extremes-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   const [random, backup, restored] = [

@@ -94,7 +94,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'watches, streams, and one revision in a watch': [],
 };
 
-it('the page of limits gives the constants of the code', () => {
+it('the limits in the manual match the constants in the code', () => {
   const listed = ManualPage.read('reference/limits.md')
     .rows()
     .map(([what = '', limit = '']) => [what, LIMITS[what] === null ? null : quantitiesIn(limit)]);

@@ -62,9 +62,9 @@ function numbersByName(columns: readonly string[]): Record<string, number> {
   );
 }
 
-describe('the page of the native protocol', () => {
+describe("the manual's page on the native protocol", () => {
   it.each(['Replies', 'Watches'])(
-    'shows bytes under %s that a server understands and sends',
+    'has an example under %s whose bytes match a real exchange with a server',
     async (heading) => {
       await using client = await connectRaw();
       const frames = page

@@ -14,7 +14,7 @@ import { startTestCluster } from '../../test-cluster/index.ts';
 
 const sorted = (values: Iterable<string>): string[] => [...new Set(values)].sort();
 
-describe('the page of errors', () => {
+describe("the manual's page on errors", () => {
   const page = ManualPage.read('reference/errors.md');
 
   it('gives the status of every server code, and whether it is retryable', () => {
@@ -31,7 +31,7 @@ interface OpenApi {
   readonly paths: Record<string, Record<string, { parameters?: { name: string; in: string }[] }>>;
 }
 
-it('the page of the HTTP API lists every route with its query parameters', async () => {
+it("the manual's page on the HTTP API lists every route with its query parameters", async () => {
   await using cluster = await startTestCluster();
   const { paths } = (await (await fetch(`${cluster.endpoints[0]}/openapi.json`)).json()) as OpenApi;
   const actual = Object.entries(paths).flatMap(([path, methods]) =>
@@ -48,7 +48,7 @@ it('the page of the HTTP API lists every route with its query parameters', async
   expect(listed.sort()).toEqual(actual.sort());
 });
 
-it('the page of monitoring lists every condition', async () => {
+it("the manual's page on monitoring lists every condition", async () => {
   await using cluster = await startTestCluster();
   const response = await fetch(`${cluster.endpoints[0]}/readyz?verbose`);
   const { conditions } = (await response.json()) as { conditions: { name: string }[] };
@@ -56,7 +56,7 @@ it('the page of monitoring lists every condition', async () => {
   expect(rows.flatMap(([name]) => codeSpans(name))).toEqual(conditions.map(({ name }) => name));
 });
 
-it('the page of the line protocol lists every operation with its fields', () => {
+it("the manual's page on the line protocol lists every operation with its fields", () => {
   const listed = ManualPage.read('reference/lines.md')
     .rows('`op`')
     .map((row) => row.map((cell) => sorted(codeSpans(cell))));
@@ -72,7 +72,7 @@ it('the page of the line protocol lists every operation with its fields', () => 
   expect(listed).toEqual(actual);
 });
 
-describe('the page of seaworthy-server', () => {
+describe("the manual's page on seaworthy-server", () => {
   const page = ManualPage.read('reference/server-cli.md');
   const program = commandArgs('seaworthy-server');
   const outputOf = async (...args: string[]): Promise<string> =>
