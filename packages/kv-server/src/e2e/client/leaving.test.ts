@@ -29,7 +29,7 @@ it.each<[string, () => AsyncIterable<unknown>]>([
   ['a typed watch', () => kv.scope('quiet/', { schema: z.string() }).watch()],
   ['its typed revisions', () => kv.scope('quiet/', { schema: z.string() }).watch().revisions()],
   ['the observer of an election', () => kv.election('quiet').observe()],
-])('%s ends while it waits, by return() and by a destroyed stream', async (_, open) => {
+])('%s can be ended while it waits, by return() or by destroying its stream', async (_, open) => {
   const iterator = open()[Symbol.asyncIterator]();
   const pending = Promise.all([iterator.next(), iterator.next()]);
   await watches(1);
