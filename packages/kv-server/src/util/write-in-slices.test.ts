@@ -1,10 +1,12 @@
 import { randomBytes } from 'node:crypto';
-import type { Socket } from 'node:net';
+import { once } from 'node:events';
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { finished } from 'node:stream/promises';
 
 import { liveBytes, useUpSlab } from '@seaworthy/test-support';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { writeInSlices } from './write-in-slices.ts';
 
@@ -42,6 +44,27 @@ it.each([
   expect(Buffer.concat(writes)).toEqual(expected);
   expect(Math.max(...writes.map(({ length }) => length))).toBe(100);
   expect(progress()).toBe(expected.length);
+});
+
+// This test notices if a socket of Node.js stops writing through `_write` and `_writev`.
+it('splits single and batched writes to a real TCP socket into slices', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [socket] = (await once(server, 'connection')) as [Socket];
+  onTestFinished(() => {
+    for (const end of [client, socket]) end.destroy();
+    server.close();
+  });
+  const slices: number[] = [];
+  writeInSlices(socket, () => 100, (bytes) => slices.push(bytes));
+  const [single, ...batch] = [randomBytes(250), randomBytes(80), randomBytes(80)];
+  await new Promise((resolve) => socket.write(single, resolve));
+  socket.cork();
+  for (const chunk of batch) socket.write(chunk);
+  socket.end();
+  expect(await buffer(client)).toEqual(Buffer.concat([single, ...batch]));
+  expect(slices.filter((bytes) => bytes > 0).sort((a, b) => a - b)).toEqual([50, 60, 100, 100, 100]);
 });
 
 it('fails the write at the first slice that fails', async () => {
