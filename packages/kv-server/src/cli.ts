@@ -17,7 +17,7 @@ const LOADERS: Record<CommandName, () => Promise<Command>> = {
 function usage(): string {
   const all = {
     ...COMMANDS,
-    '<command>': { operands: '--help', summary: 'the flags of a command, and an example' },
+    '<command>': { operands: '--help', summary: 'show the flags of a command, and an example' },
   };
   const lines = Object.entries(all).map(
     ([name, { operands, summary }]) => `seaworthy-server ${`${name} ${operands}`.padEnd(18)}${summary}`,

@@ -2,24 +2,24 @@
 export const COMMANDS = {
   run: {
     operands: '',
-    summary: 'one node of a cluster; the word run is optional',
+    summary: 'run one node of a cluster (the default command)',
     example: '--node-id n1 --data-dir data/n1 --listen-clients 127.0.0.1:7400',
   },
-  up: { operands: '', summary: 'a local cluster, each node a process', example: '--nodes 5 --ephemeral' },
-  inspect: { operands: 'DIR', summary: 'what a data directory holds, verified', example: 'data/n1' },
+  up: { operands: '', summary: 'start a local cluster, with one process per node', example: '--nodes 5 --ephemeral' },
+  inspect: { operands: 'DIR', summary: 'verify a data directory and show what it holds', example: 'data/n1' },
   recover: {
     operands: 'DIR…',
-    summary: 'a new cluster from what remains when a majority is lost for good',
+    summary: 'rebuild a cluster that has lost its majority for good',
     example: 'data/n1 data/n2 --yes',
   },
   restore: {
     operands: 'FILE',
-    summary: 'a new cluster from a backup, or from a snapshot of etcd',
+    summary: 'create a cluster from a backup or an etcd snapshot',
     example: 'monday.backup --node-id n1 --data-dir restored/n1',
   },
   certs: {
     operands: 'DIR [NODE]…',
-    summary: 'certificates for servers and clients',
+    summary: 'create or renew certificates for servers and clients',
     example: 'certs n1=host-1 n2=host-2 n3=host-3 --client shop',
   },
 } as const;

@@ -29,6 +29,6 @@ export function configurationHelp(): string {
   );
   return `${command.helpInformation()}
 Flags override environment variables (${ENVIRONMENT_PREFIX}NODE_ID for --node-id), which override the file.
-Of a replicated option, the leader's value applies on all nodes.
+For an option marked "Replicated", the leader's value applies on all nodes.
 ${exampleOf('run')}`;
 }

@@ -375,8 +375,8 @@ describe('readConfiguration', () => {
     ).toMatchObject({
       configuration: { advertiseClients: 'http://x' },
       warnings: [
-        'advertise-clients: the URL is used without anything but its scheme, host and port',
-        'trace-url: the URL is used without a user, a password or a fragment',
+        'advertise-clients: only the scheme, host and port of the URL are used',
+        'trace-url: a user, password or fragment in the URL is ignored',
       ],
     });
     expect(read({ argv: ['--advertise-clients=http://x/', '--trace-url=http://y/otlp?a=1'] })).toMatchObject({

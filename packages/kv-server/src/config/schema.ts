@@ -47,18 +47,18 @@ export const configurationSchema = z.strictObject({
     defaultText: 'only this node',
   }),
   expect: described(wholeNumber(1, 99), {
-    description: 'Fewest nodes that start a cluster if --cluster is a DNS name; further nodes join later',
+    description: 'Minimum number of nodes that form a new cluster when --cluster is a DNS name; other nodes can join later',
     placeholder: 'n',
     defaultText: 'none',
   }),
   'stateful-set': described(textLike(/^[a-z\d](?:[a-z\d.-]{0,59}[a-z\d])?$/, 'the name of a StatefulSet'), {
     description:
-      'StatefulSet of this pod in Kubernetes: the members follow its replicas, and a removed node joins again by itself. Replaces --expect',
+      'Name of the Kubernetes StatefulSet of this pod. The number of members follows its replicas, and a removed node rejoins automatically. Replaces --expect',
     placeholder: 'name',
     defaultText: 'none',
   }),
   'service-account-dir': described(path(), {
-    description: 'Directory with the files namespace, token and ca.crt, with which --stateful-set is read',
+    description: 'Directory with the files namespace, token and ca.crt, which are used to read the StatefulSet from the Kubernetes API',
     placeholder: 'path',
     default: '/var/run/secrets/kubernetes.io/serviceaccount',
   }),
@@ -70,7 +70,7 @@ export const configurationSchema = z.strictObject({
   }),
   'shutdown-wait-ms': described(wholeNumber(0, 86_400_000), {
     description:
-      'Maximum time after --shutdown-delay-ms for which a stopping node waits until the others have a majority without it or, after scaling down, until it is no member',
+      'Maximum time that a stopping node waits after --shutdown-delay-ms. It waits until the other nodes have a majority without it or, after scaling down, until it has been removed from the cluster',
     placeholder: 'ms',
     defaultText: '`0`; with --stateful-set, `15000`',
   }),
@@ -90,12 +90,12 @@ export const configurationSchema = z.strictObject({
   }),
   'restore-from': described(path(), {
     description:
-      'A backup or a snapshot of etcd from which a new cluster starts; give it to all nodes. It is not read while any of them has data',
+      'Backup or etcd snapshot from which a new cluster starts; give it to all nodes. The file is ignored if any node has data',
     placeholder: 'file',
     defaultText: 'none',
   }),
   'restore-key-file': described(path(), {
-    description: 'File with the secret with which that backup was encrypted',
+    description: 'File with the secret that decrypts the backup of --restore-from',
     placeholder: 'path',
     defaultText: 'none',
   }),
@@ -163,7 +163,7 @@ export const configurationSchema = z.strictObject({
   }),
   'tls-dir': described(path(), {
     description:
-      'Directory with tls.crt, tls.key and ca.crt, as `seaworthy-server certs` makes them: encrypts clients and, unless --peer-tls-dir is set, peers. Read again when the files change',
+      'Directory with tls.crt, tls.key and ca.crt, as created by `seaworthy-server certs`. Turns on TLS for clients and, unless --peer-tls-dir is set, between nodes. The files are reloaded when they change',
     placeholder: 'path',
     defaultText: 'none',
   }),
@@ -193,7 +193,7 @@ export const configurationSchema = z.strictObject({
   }),
   'allowed-hosts': described(hostNames(), {
     description:
-      'Further public host names under which browsers may use this server without TLS, separated by commas',
+      'Additional public host names under which browsers may use this server without TLS, separated by commas',
     placeholder: 'names',
     defaultText: 'none',
   }),
@@ -278,7 +278,7 @@ export const configurationSchema = z.strictObject({
   }),
   'max-transaction-keys': described(wholeNumber(10_000, 10_000_000), {
     description:
-      'Maximum number of keys that a transaction compares or deletes, and that a lease has. Each further 50000 also allows more leases and larger etcd requests. Replicated',
+      'Maximum number of keys that one transaction may compare or delete, and that one lease may have. Each additional 50000 also raises the limits on the number of leases and on the size of etcd requests. Replicated',
     placeholder: 'n',
     default: DEFAULT_SETTINGS.maxTransactionKeys,
   }),
@@ -356,7 +356,7 @@ export const configurationSchema = z.strictObject({
     default: DEFAULT_SETTINGS.historyMs,
   }),
   'history-bytes': described(wholeNumber(0, 65_536 * MIB), {
-    description: 'Maximum memory for old revisions; beyond it, the oldest are forgotten early. Replicated',
+    description: 'Maximum memory for old revisions; beyond it, the oldest are compacted early. Replicated',
     placeholder: 'bytes',
     defaultText: 'follows from the memory that the store leaves free',
   }),
@@ -381,7 +381,7 @@ export const configurationSchema = z.strictObject({
     defaultText: 'none',
   }),
   'trace-ratio': described(share(), {
-    description: 'Share of requests to trace that do not belong to a trace of the client; 0 to 1',
+    description: 'Share of requests to trace, from 0 to 1, among those that the client does not trace itself',
     placeholder: 'share',
     default: 0.001,
   }),

@@ -7,8 +7,7 @@ export function urlWarnings({ values, effective }: Reading): readonly Mistake[] 
     const [used, given] = [values[name], effective[name]?.value];
     if (used === undefined || typeof given !== 'string' || new URL(given).href === new URL(used).href)
       return [];
-    const parts =
-      name === 'trace-url' ? 'a user, a password or a fragment' : 'anything but its scheme, host and port';
-    return `${name}: the URL is used without ${parts}`;
+    const what = name === 'trace-url' ? 'a user, password or fragment in the URL is ignored' : 'only the scheme, host and port of the URL are used';
+    return `${name}: ${what}`;
   });
 }

@@ -149,7 +149,7 @@ export class Conditions {
       if (wrong === null) this.#wrong.delete(name);
       else this.#wrong.set(name, wrong);
       if ((wrong === null) === (before === undefined)) continue;
-      onWarning({ component: 'server', code: name, message: wrong ?? `${name}: all is well again` });
+      onWarning({ component: 'server', code: name, message: wrong ?? `${name}: this condition has ended` });
     }
     this.#examineDisk();
   }
@@ -188,7 +188,7 @@ export class Conditions {
   #checkMemory(wasWrong: boolean): string | null {
     for (const share of this.#options.memory?.() ?? memoryOfProcess(this.#options))
       if (isNearlyAll(share, wasWrong))
-        return `the process uses ${inWords(share)} of memory. Beyond that it is ended: give it more, delete keys, or lower --history-bytes`;
+        return `the process uses ${inWords(share)} of memory. It will be killed if it reaches the limit: give it more memory, delete keys, or lower --history-bytes`;
     return null;
   }
 
@@ -204,7 +204,7 @@ export class Conditions {
   #checkSmallMembers(): string | null {
     const problems = this.#options.smallMembers();
     if (problems.length === 0) return null;
-    return `${problems.join('. ')}, or remove it. The quota leaves it out, so it may run out of memory`;
+    return `${problems.join('. ')}, or remove it. The quota ignores a member that is too small, so that member may run out of memory`;
   }
 
   #checkClock(): string | null {
@@ -214,7 +214,7 @@ export class Conditions {
     if (Math.abs(lead - this.#lead) >= JUMP_MS) this.#jump = { ms: Math.round(lead - this.#lead), at: now };
     this.#lead = lead;
     if (this.#jump === null || now - this.#jump.at > JUMP_REPORTED_MS) return null;
-    return `the time of day jumped by ${this.#jump.ms} ms. Data and leases are not affected, but logs and certificates are: let a time service (NTP) keep the clock`;
+    return `the time of day jumped by ${this.#jump.ms} ms. Data and leases are not affected, but logs and certificates are: synchronize the clock with a time service (NTP)`;
   }
 
   #checkDigests(): string | null {
@@ -236,7 +236,7 @@ export class Conditions {
     const conflicts = this.#options.conflicts();
     if (conflicts.size === 0) return null;
     const names = [...conflicts.keys()].sort().join(', ');
-    return `the cluster has lost acknowledged writes from index ${Math.min(...conflicts.values())} on, because a member voted with a disk that was rolled back. ${names} has them, and has stopped: keep a copy of its --data-dir, and see its log for the two ways to go on`;
+    return `the cluster has lost acknowledged writes from index ${Math.min(...conflicts.values())} on, because a member voted with a disk that was rolled back. ${names} has them, and has stopped: keep a copy of its --data-dir, and see its log for the two ways to continue`;
   }
 
   #checkAlarms(): string | null {
@@ -252,7 +252,7 @@ export class Conditions {
       const days = Math.floor((expiry.endsAt - now) / DAY_MS);
       const when = days < 0 ? 'has expired' : `expires in ${days} days`;
       if (days < CERTIFICATE_DAYS)
-        return `the certificate ${expiry.what} ${when}. Replace the files in --tls-dir; the server reads them by itself`;
+        return `the certificate ${expiry.what} ${when}. Replace the files in --tls-dir; the server reloads them automatically`;
       if (revocationsEndAt - now < DAY_MS)
         return `the list of revoked certificates ends at ${new Date(revocationsEndAt).toISOString()}, and every certificate of its authority is refused from then on. Replace ca.crl`;
     }

@@ -172,7 +172,7 @@ export class NodeMonitor {
     if (this.#isFull) return { name: 'disk', ok: true, detail: FULL };
     const stalledMs = Math.round(this.log?.stalledMs ?? 0);
     const detail =
-      stalledMs === 0 ? 'no write is waiting' : `the oldest write is waiting for ${stalledMs} ms`;
+      stalledMs === 0 ? 'no write is waiting' : `the oldest write has been waiting for ${stalledMs} ms`;
     return { name: 'disk', ok: stalledMs < limitMs, detail };
   }
 
@@ -185,7 +185,7 @@ export class NodeMonitor {
     return {
       name: 'feature-level',
       ok: !isDue,
-      detail: isDue ? `is about to rise from ${level}` : `${level}`,
+      detail: isDue ? `waiting for the feature level to rise from ${level}` : `${level}`,
     };
   }
 

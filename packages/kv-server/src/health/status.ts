@@ -36,7 +36,7 @@ export const statusAnswer = z
       .number()
       .nullable()
       .optional()
-      .openapi({ description: 'Time that the disk takes lately to make a write durable.' }),
+      .openapi({ description: 'Time that the disk has recently taken to make a write durable.' }),
     quota: z
       .object({
         bytes: z.int().openapi({ description: '0 means no limit.' }),

@@ -19,7 +19,7 @@ export async function openClientCertificates(options: CompleteOptions): Promise<
   if (tls.requireCertificate === true && tls.isOptional === true)
     warn(
       'certificates_unusable',
-      'clients that come without TLS need no certificate. Restart without --tls-optional once all of them use TLS',
+      'clients that connect without TLS need no certificate. Restart without --tls-optional once all of them use TLS',
     );
   if (advertiseClients !== undefined && advertisedUrl(advertiseClients, options) !== advertiseClients)
     warn(

@@ -69,7 +69,7 @@ export async function prepareStop(
   const isInTime = await within(clock, shutdownDelayMs + shutdownWaitMs, prepare());
   isOver = true;
   if (!isInTime && shutdownWaitMs > 0) {
-    const message = `stops although it is not done waiting, after ${shutdownDelayMs + shutdownWaitMs} ms`;
+    const message = `this node gave up waiting for a safe moment to stop after ${shutdownDelayMs + shutdownWaitMs} ms, and stops now; see --shutdown-wait-ms`;
     onWarning({ component: 'server', code: 'shutdown_wait_over', message });
   }
 }

@@ -19,7 +19,7 @@ export function admitCommand(
 ): Operation | ErrorReply {
   try {
     const { op, isChecked } = request.read(encoded, limits);
-    if (isChecked) throw new WireError('invalid_request', `${op} has flags that mean nothing`);
+    if (isChecked) throw new WireError('invalid_request', `${op} has flags that a client may not set`);
     counters.countRequest(op);
     return authorise?.(decodeCommand(encoded)) ?? op;
   } catch (error) {

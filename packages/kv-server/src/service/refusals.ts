@@ -23,7 +23,7 @@ export const RECOVERING: ErrorReply = refusal('busy', 'this server is still reco
 /** The refusal of a server that requires access control, while the cluster has no users. */
 export const AWAITS_ROOT: ErrorReply = refusal(
   'busy',
-  'the user root is not created yet; that needs a leader, and this release on all members',
+  'the user root has not been created yet; that requires a leader, and all members must run this release',
 );
 
 /** The refusal of a server whose data and access rules may be older than before its start. */

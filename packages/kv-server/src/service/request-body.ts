@@ -34,7 +34,7 @@ export function readBody(
 ): BodyRequest {
   const { level } = machine;
   if (level < 2) {
-    const message = `${op} works once all members of the cluster know it; some may run an older release`;
+    const message = `${op} cannot be used until all members of the cluster support it; some may run an older release`;
     return { op: 'refused', refusal: refusal('upgrade_incomplete', message) };
   }
   try {
@@ -42,9 +42,9 @@ export function readBody(
     const shape = isWide && level >= WORK_LIMITS_LEVEL ? WIDE_SHAPE : NATIVE_SHAPE;
     const transaction = decodeTransaction(body, limits, shape);
     if (op === 'query' && !isReadOnly(transaction))
-      throw new WireError('invalid_request', 'a query changes nothing; send a txn');
+      throw new WireError('invalid_request', 'a query cannot change anything; send a txn instead');
     if (level < 3 && isOfLevel3(transaction))
-      throw new WireError('upgrade_incomplete', 'not all members know this kind of transaction yet');
+      throw new WireError('upgrade_incomplete', 'not all members support this kind of transaction yet');
     const tooMuch = op === 'txn' ? whyTooMuchWork(transaction, machine) : null;
     if (tooMuch !== null)
       return { op: 'refused', refusal: { ...refusal(tooMuch.code, tooMuch.message), ...tooMuch.details } };

@@ -108,7 +108,7 @@ export function addBackupRoutes(
       const number = context.req.param('number') ?? '';
       const piece = /^\d{1,15}$/.test(number) ? await backups.read(id, Number(number)) : undefined;
       if (piece === undefined)
-        throw new HttpError('not_found', 'the backup has ended on this server, or is not at this piece', {
+        throw new HttpError('not_found', 'the backup has ended on this server, or this piece is neither the next one nor the last one read', {
           details: { holder },
         });
       const data = piece === null ? '' : Buffer.from(piece.buffer, piece.byteOffset, piece.length);

@@ -53,7 +53,7 @@ export class LineSplitter {
   #add(piece: Uint8Array): void {
     this.#length += piece.length;
     if (this.#length > this.#maxBytes)
-      throw new ApiError('frame_too_large', `a line has at most ${this.#maxBytes} bytes`);
+      throw new ApiError('frame_too_large', `a line may have at most ${this.#maxBytes} bytes`);
     addPiece(this.#pieces, piece);
     if (this.#length <= UNCOUNTED_BYTES) return;
     const hasCapacity = this.#reservation?.grow(piece.length) ?? this.#receive();

@@ -32,7 +32,7 @@ function streamTo(context: Context, feed: LiveFeed): Response {
   const headers = streamHeaders(context, 'application/x-ndjson');
   if (context.req.method === 'HEAD') return new Response(null, { headers });
   if (feed.viewers >= MAX_VIEWERS)
-    throw new HttpError('busy', `${MAX_VIEWERS} pages are open on this server`);
+    throw new HttpError('busy', `too many consoles are open on this server: ${MAX_VIEWERS}`);
   markEndless(context);
   const encoder = new TextEncoder();
   let leave = (): void => undefined;

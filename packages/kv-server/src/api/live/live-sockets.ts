@@ -58,7 +58,7 @@ export class LiveSockets {
         status: 403,
       });
     if (this.#feed.viewers < MAX_VIEWERS) return null;
-    return new HttpError('busy', `${MAX_VIEWERS} pages are open on this server`);
+    return new HttpError('busy', `too many consoles are open on this server: ${MAX_VIEWERS}`);
   }
 
   #serve(webSocket: WebSocket, socket: Duplex): TrackedConnection {

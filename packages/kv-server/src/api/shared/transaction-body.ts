@@ -183,7 +183,7 @@ class Checker {
     if (++this.#count > MAX_ACTIONS)
       throw new ApiError(
         'transaction_too_large',
-        `a transaction has at most ${MAX_ACTIONS} conditions and actions`,
+        `a transaction may have at most ${MAX_ACTIONS} conditions and actions`,
       );
     if (this.#count % PARTS_PER_TICK === 0) yield PARTS_PER_TICK * PART_BYTES;
   }

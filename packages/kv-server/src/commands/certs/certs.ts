@@ -126,7 +126,7 @@ function authorityIn(directory: string, now: number): Issued {
     const made = createAuthority('Seaworthy CA', { from: now, to: now + AUTHORITY_DAYS * DAY_MS });
     save(directory, 'ca.key', made.key);
     save(directory, 'ca.crt', made.certificate);
-    say(`${directory}: a new authority; keep ca.key secret, and off the servers`);
+    say(`${directory}: created a new certificate authority; keep ca.key secret, and do not copy it to the servers`);
     return made;
   }
   // A new authority would invalidate every certificate in use.
@@ -143,7 +143,7 @@ function endOf({ certificate }: Issued): number {
   try {
     return Date.parse(new X509Certificate(certificate).validTo);
   } catch (error) {
-    throw new Mistake(`ca.crt is no certificate: ${(error as Error).message}`);
+    throw new Mistake(`ca.crt is not a valid certificate: ${(error as Error).message}`);
   }
 }
 

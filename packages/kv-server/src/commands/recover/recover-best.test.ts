@@ -115,7 +115,7 @@ describe('the choice of the best copy', () => {
     expect(report.why).toContain('/n2, which is damaged, is later');
     expect(report.survivors[1]).toMatchObject({ position: { index: 4, term: 1 } });
     // Together they may have everything.
-    expect(report.next[0]?.what).toContain('repair the damage of each other');
+    expect(report.next[0]?.what).toContain("repair each other's damaged data");
     const alone = await inspectSurvivors(['/n2'], disk);
     expect(alone.missing).toContain('everything after the damage');
     expect(alone.next).toHaveLength(1);

@@ -38,7 +38,7 @@ export function reportOn(
 function whyIt(best: Survivor, survivors: readonly Survivor[]): string {
   if (survivors.length === 1)
     return (
-      'It is the only one given. If others survive on other machines, run this command there, too, and compare the positions: use ' +
+      'It is the only directory given. If others survive on other machines, run this command there, too, and compare the positions: use ' +
       'the one with the highest term, then the highest index; use a damaged one only if all are damaged'
     );
   const further = survivors.find(
@@ -48,7 +48,7 @@ function whyIt(best: Survivor, survivors: readonly Survivor[]): string {
   const why =
     'It has the latest log of all undamaged copies, and so every acknowledged write ' +
     'that any of them has';
-  if (best.damage.length > 0) return 'All are damaged. Of the readable parts, its log is the latest';
+  if (best.damage.length > 0) return 'All copies are damaged. This copy has the latest log, counting only the readable parts';
   if (further === undefined) return why;
   return `${why}. But the readable part of ${further.directory}, which is damaged, is later; to use it, give only that directory`;
 }
@@ -99,11 +99,11 @@ function whyToStartFirst(survivors: readonly Survivor[]): string | null {
   const remainder = remainderOf(survivors);
   const isMajority = remainder !== null && remainder.here.length >= remainder.majority;
   const isDamaged = survivors.some(({ damage }) => damage.length > 0);
-  const heal = 'The nodes repair the damage of each other';
+  const heal = "The nodes can repair each other's damaged data";
   if (isMajority)
-    return `These are a majority of the voters, which does not need a recovery${isDamaged ? `. ${heal}` : ''}`;
+    return `These nodes are a majority of the voters, so no recovery is needed${isDamaged ? `. ${heal}` : ''}`;
   if (!isDamaged || survivors.length === 1) return null;
-  return `${heal}: start them first, until \`lost\` is null in the status of each, and stop them again`;
+  return `${heal}: start them first, wait until \`lost\` is null in the status of each, and stop them again`;
 }
 
 function afterwards(best: Survivor, survivors: readonly Survivor[], disablesAccess: boolean): Report['next'] {
@@ -111,11 +111,11 @@ function afterwards(best: Survivor, survivors: readonly Survivor[], disablesAcce
   const start = commandToStart(best.name, best.cluster, best.directory);
   const withoutAccess = [
     {
-      what: 'Access control is off, so any client that reaches the node may do everything. Start it with its previous flags, but for local clients only',
+      what: 'Access control is off, so any client that reaches the node may do everything. Start the node with its previous flags, but for local clients only',
       commands: [`${start} --listen-clients 127.0.0.1:PORT`],
     },
     {
-      what: 'Give a root a password, turn access control on, and restart the node with its previous flags',
+      what: 'Set a password for a user with the role root, turn access control on, and restart the node with its previous flags',
       commands: ['seaworthy user set NAME --role root --password', 'seaworthy access on'],
     },
   ];

@@ -19,6 +19,6 @@ export function clockAheadWarning(nowMs: number, writtenAtMs: number): string | 
     : `${days} days after the data was written`;
   return (
     `the clock of this machine shows ${new Date(nowMs).toISOString()}, ${evidence}. ` +
-    'New revisions follow from the clock and never go back. If it is wrong, correct it first, and start no node on data made with it'
+    'New revisions follow from the clock and never go back. If the clock is wrong, correct it first, and do not start a node on data that was created with the wrong time'
   );
 }

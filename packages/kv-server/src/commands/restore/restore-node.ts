@@ -68,11 +68,11 @@ export async function loadSource(options: SourceOptions): Promise<Source> {
       );
     const source = await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
     if (source.highestNumber + options.skip > MAX_FLOOR)
-      throw new RestoreMistake(`revisions cannot go on above ${MAX_FLOOR}; give fewer --skip-revisions`);
+      throw new RestoreMistake(`revisions cannot continue above ${MAX_FLOOR}; use a smaller --skip-revisions`);
     const now = systemClock.wallNow();
     if (floorAt(now, source.highestNumber + options.skip) > MAX_FLOOR)
       throw new RestoreMistake(
-        `revisions cannot go on above ${MAX_FLOOR}; correct the clock of this machine`,
+        `revisions cannot continue above ${MAX_FLOOR}; correct the clock of this machine`,
       );
     const warning = clockAheadWarning(now, source.writtenAt);
     return warning === null ? source : { ...source, warnings: [...source.warnings, warning] };

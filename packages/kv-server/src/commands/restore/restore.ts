@@ -27,7 +27,7 @@ const OPTIONS = {
   'data-dir': {
     type: 'string',
     placeholder: 'path',
-    description: 'Its new data directory (default: ./data/<node-id>)',
+    description: 'New data directory of the first node (default: ./data/<node-id>)',
   },
   cluster: {
     type: 'string',
@@ -44,7 +44,7 @@ const OPTIONS = {
   'key-file': {
     type: 'string',
     placeholder: 'path',
-    description: 'File with the secret with which the backup was encrypted',
+    description: 'File with the secret that decrypts the backup',
   },
   'skip-revisions': {
     type: 'string',
@@ -77,7 +77,7 @@ const USAGE = helpOf(
   `Makes a new cluster from a backup, or from a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
 Start that node, then add others to it with --join. Revisions continue far above the old ones, at a number that follows
 from the time of day, so the clock of this machine must be right. After a backup, clients must read their keys again;
-after etcd's snapshot, their watches and leases go on.`,
+after etcd's snapshot, their watches and leases continue.`,
   OPTIONS,
 );
 

@@ -38,7 +38,7 @@ export class LimitMonitor {
     if (memoryBytes < limitBytes)
       logger.warn(
         { memoryBytes },
-        'uses only part of its memory until it restarts, because the JavaScript heap cannot grow',
+        'this node uses only part of its memory until it restarts, because the JavaScript heap cannot grow',
       );
     for (const warning of memoryWarnings({ ...configuration, memoryBytes }))
       logger.warn({ memoryBytes }, warning);

@@ -62,7 +62,7 @@ const OPERATOR_ERRORS: ReadonlySet<number> = new Set([
 const REMOVED = 'this node was removed from its cluster';
 const NOT_STARTED = 'the server could not start';
 const OF_ANOTHER_NODE =
-  'If these are its data, set --node-id to the node that they belong to; the default is the host name, which changes when a container is made anew. Otherwise choose another --data-dir';
+  'If the data belongs to this node, set --node-id to the name under which it was written. The default is the host name, which changes when a container is recreated. Otherwise choose another --data-dir';
 const SIGNAL_NUMBERS = { SIGINT: 2, SIGTERM: 15 } as const;
 
 /** `seaworthy-server run`: one node, until it is told to stop. Resolves with an exit code, or ends the process. */
@@ -235,7 +235,7 @@ class Daemon {
     await finishRetirement(dataDirectory);
     const report = await recoverIfRequested(dataDirectory);
     if (report === 'outdated')
-      this.#logger.warn('does not recover: the log has changed since that was requested');
+      this.#logger.warn('the recovery requested with --at-next-start is skipped, because the log has changed since the request');
     else if (report?.recovered)
       this.#logger.warn(
         { identity: report.recovered.identity },
@@ -249,7 +249,7 @@ class Daemon {
   #dropNeedlessRecovery(): void {
     const hasLeader = (this.#server?.node?.status().leader ?? null) !== null;
     if (hasLeader && cancelRecovery(this.#configuration.dataDirectory))
-      this.#logger.warn('will not recover at its next start, because its cluster has a leader');
+      this.#logger.warn('this node will not recover at its next start, because its cluster has a leader');
   }
 
   #orchestration(): Orchestration | undefined {
@@ -268,7 +268,7 @@ class Daemon {
     if (this.#stopping) return;
     this.#server = null;
     const folder = await retireData(this.#configuration.dataDirectory, data);
-    this.#logger.warn({ ...data, folder }, 'has set its data aside, and joins as a new member');
+    this.#logger.warn({ ...data, folder }, 'this node has moved its old data aside, and joins as a new member');
     await this.#start();
   }
 

@@ -36,11 +36,11 @@ export async function startOrRestore(
   const joined = await startUnlessFirst(options);
   const { file, keyFile, endsLeases } = restore;
   if (joined !== null) {
-    logger.info({ file }, 'the cluster exists, so the file is not read');
+    logger.info({ file }, 'the cluster already exists, so --restore-from is ignored');
     return joined;
   }
 
-  logger.info({ file }, 'no node has data: restoring');
+  logger.info({ file }, 'no node has data: restoring the file of --restore-from');
   await whileAlive(options.listenHealth, async () => {
     // The node serves at once, so nobody could act on a warning.
     if (isClockPastLimit(systemClock.wallNow()))

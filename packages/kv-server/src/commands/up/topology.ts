@@ -116,7 +116,7 @@ export function planFor(
     ok: false,
     why:
       `nodes: expected ${there.length} or more, got ${nodes} (flag --nodes): the cluster has ${there.join(', ')}, ` +
-      'and up removes no node by itself. Start it without --nodes, select the node to remove, and press x',
+      'and up never removes a node automatically. Start it without --nodes, select the node to remove, and press x',
   };
 }
 

@@ -60,7 +60,7 @@ it('--restore-from starts a new cluster, and never replaces an existing one', as
     await kv.close();
   }
 
-  await n2.says(/the file is not read/);
+  await n2.says(/--restore-from is ignored/);
 
   await n1.kill();
   await n1.empty();

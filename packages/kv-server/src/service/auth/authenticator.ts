@@ -112,7 +112,7 @@ export class Authenticator {
         return this.#authentication(refusal('unauthenticated', CREDENTIALS_REQUIRED));
       if (this.#machine.access.users.has(certificate))
         return this.#authentication({ user: certificate, by: 'certificate', credential: '' });
-      const message = `the client certificate is that of ${certificate}, which is no user`;
+      const message = `the client certificate is for ${certificate}, but there is no user with that name`;
       return this.#authentication(refusal('unauthenticated', message));
     }
     const token = /^bearer +(\S+)$/i.exec(authorization)?.[1];

@@ -13,7 +13,7 @@ const HASH = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
 /** Why a password cannot be verified against `hash`; null if that is a bcrypt hash of bearable cost. */
 export function whyUnusable(hash: string): string | null {
   const cost = Number(HASH.exec(hash)?.[1] ?? 0);
-  if (cost < MIN_COST) return 'the hash of the password is not of bcrypt';
+  if (cost < MIN_COST) return 'the password hash is not a bcrypt hash';
   return cost > MAX_COST ? `the password has the bcrypt cost ${cost}; the maximum is ${MAX_COST}` : null;
 }
 

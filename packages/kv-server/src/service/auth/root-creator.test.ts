@@ -35,7 +35,7 @@ it('a follower with a root password turns access control on, and serves no clien
   const n2 = await cluster.start('n2', { rootPassword, electionTimeoutMs: 600_000 });
   expect(await statusOf(n2, '/v1/kv/a?consistency=serializable')).toBe(503);
   expect(await statusOf(n2, '/v1/users')).toBe(503);
-  expect(await (await fetch(`${n2.clientUrl}/readyz`)).text()).toContain('root is not created');
+  expect(await (await fetch(`${n2.clientUrl}/readyz`)).text()).toContain('root has not been created');
   await cluster.stop('n2');
 
   const [n1] = await Promise.all([

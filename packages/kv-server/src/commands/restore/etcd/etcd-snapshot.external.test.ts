@@ -169,7 +169,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
 
   it('is refused for a value that is too large, and has no history once that is deleted', async () => {
     await etcd.put('huge', 'x'.repeat(4_200_000));
-    await expect(restore(await save(etcdUrl), 'n1')).rejects.toThrow(/does not fit[^]*"huge"/);
+    await expect(restore(await save(etcdUrl), 'n1')).rejects.toThrow(/cannot be restored[^]*"huge"/);
     await etcd.call('kv/deleterange', { key: base64('huge') });
     const last = await etcd.put('a', '1');
     const { floor } = await restore(await save(etcdUrl), 'n1');

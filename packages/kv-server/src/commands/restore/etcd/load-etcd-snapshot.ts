@@ -47,7 +47,7 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
   const { leasedKeys, quotaBytes } = await inSlices(checkKeys(store, leases, findings));
   checkAlarms(database, findings);
   findings.throwIfRefused();
-  const renewal = endsLeases ? 'ends after one more TTL' : 'begins its TTL anew and can be renewed';
+  const renewal = endsLeases ? 'ends after one more TTL' : 'starts with its full TTL and can be renewed';
   return {
     summary: `${store.size} keys at revision ${store.revision + 1} of ${originOf(database)}`,
     details: [
