@@ -7,11 +7,15 @@ import type { ClientCredit } from './client-credit.ts';
 export const DEFAULT_QUEUE_DELAY_MS = 5;
 /** Bulk work rests at most this many times as long as it worked. */
 const MAX_REST = 7;
-/** Caps on the time that counts as the work of one tick, and of one write: the excess was other work. */
+/**
+ * Caps on the time that counts as the work of one tick, and of one write. Any time beyond them was spent on other
+ * work.
+ */
 const MAX_TICK_MS = 2;
 const MAX_WRITE_MS = 30;
 /**
- * Each late request adds this to the rest factor. Punctual ones reduce it, so one in a hundred may be late.
+ * Each late request adds this to the rest factor. Punctual requests reduce the factor, so one request in a hundred
+ * may be late without effect.
  */
 const REST_PER_DELAY = 0.5;
 const LATE_SHARE = 0.01;
@@ -85,7 +89,10 @@ export class BulkThrottle implements Scheduler {
     this.#clock.defer(() => this.afterWrite(since, run, MAX_TICK_MS));
   }
 
-  /** Bulk work, by default writes, lasted from `since` until now. Calls `run` when more may start, usually at once. */
+  /**
+   * Call after bulk work (by default, writes) that lasted from `since` until now. Calls `run` when more work may
+   * start, which is usually at once.
+   */
   afterWrite(since: number, run: () => void, maxWorkMs: number = MAX_WRITE_MS): void {
     const restMs = this.#restNow() * Math.min(maxWorkMs, this.#clock.monotonicNow() - since);
     if (restMs === 0) run();

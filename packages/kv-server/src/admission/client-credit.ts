@@ -34,7 +34,8 @@ export class ClientCredit {
   }
 
   /**
-   * Records a range scan. Scans are slow by themselves; as latency samples they would throttle themselves.
+   * Records a range scan. Scans are inherently slow, so if they served as latency samples, they would throttle
+   * themselves.
    */
   countScan(): void {
     this.#hasScanned = true;
@@ -52,8 +53,8 @@ export class ClientCredit {
   }
 
   /**
-   * While a connection is occupied, time is spent, not saved. That is for HTTP/1, where a busy client has many connections with few
-   * requests on each.
+   * While a connection is occupied, it spends credit instead of earning it. This rule is for HTTP/1, where a busy
+   * client has many connections with few requests on each.
    */
   setOccupied(isOccupied: boolean, now: number): void {
     this.#count(now);

@@ -83,7 +83,10 @@ export class ConnectionLimiter {
     this.release(tracked);
   }
 
-  /** `sparesUpgraded`: a client of the native protocol or gRPC has one connection, and would not get another. */
+  /**
+   * `sparesUpgraded` excludes upgraded connections from eviction. A client of the native protocol or gRPC has only
+   * one connection, and would not get another.
+   */
   #evictOne(sparesUpgraded: boolean): boolean {
     const idle = this.#longLeaving() ?? this.#longSilent() ?? this.#longIdle(sparesUpgraded);
     if (idle === null) return false;

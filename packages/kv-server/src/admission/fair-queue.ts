@@ -25,7 +25,10 @@ export class FairQueue<Item> {
     )[0]?.item;
   }
 
-  /** Removes the next item. The others of its address go to the end, and those of its user to the very end. */
+  /**
+   * Removes the next item. Other items from the same address move to the end of the queue, and those of the same
+   * user move behind them.
+   */
   take(): Item | undefined {
     const next = this.#entries.shift();
     const rank = ({ address, user }: { address: string; user: string }): number =>
@@ -35,7 +38,7 @@ export class FairQueue<Item> {
   }
 }
 
-/** The most entries that agree in `field`; the last such group in a tie. */
+/** The largest group of entries that have the same `field`. In a tie, the last such group wins. */
 function largestGroup<Entry>(entries: readonly Entry[], field: keyof Entry): Entry[] {
   const groups = entries.map((entry) => entries.filter((other) => other[field] === entry[field]));
   return groups.reduce((best, next) => (next.length >= best.length ? next : best));

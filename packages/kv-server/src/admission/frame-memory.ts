@@ -45,7 +45,10 @@ export class FrameMemory {
     this.#reservation = null;
   }
 
-  /** Discounts a ping or pong. Over days, their bytes would add up to a large frame that never ends. */
+  /**
+   * Subtracts a ping or pong from the count. Otherwise, over days, their bytes would look like a large frame that
+   * never ends.
+   */
   passOver(bytes: number): void {
     this.#bytes -= bytes;
     if (this.#bytes <= 0) this.complete();

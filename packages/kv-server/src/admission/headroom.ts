@@ -23,7 +23,7 @@ export const LEVELS = {
 
 interface MemorySample {
   readonly level: (typeof LEVELS)[keyof typeof LEVELS];
-  /** What counts against the limit, and the kernel's socket buffers among it. */
+  /** The memory that counts against the limit, and how much of it is the kernel's socket buffers. */
   readonly chargedBytes: number;
   readonly socketBytes: number;
   /** What is left until memory is exhausted. */
@@ -32,7 +32,10 @@ interface MemorySample {
 
 /** What a process takes besides its objects and buffers: code, stacks and the young generation. */
 const UNCOUNTED_BYTES = 64 * 1_048_576;
-/** A sample costs as much as several writes, so it counts until memory could have become short at this rate of growth. */
+/**
+ * A sample costs as much as several writes. It is therefore reused until memory could have become short at this
+ * rate of growth.
+ */
 export const MAX_GROWTH_BYTES_PER_MS: number = 2 * 1_048_576;
 const MIN_SAMPLE_MS = 10;
 const MAX_SAMPLE_MS = 1_000;
@@ -91,7 +94,10 @@ export class Headroom {
     return (this.#latest = { level, chargedBytes, socketBytes, leftBytes });
   }
 
-  /** The memory of objects and buffers. Pages that the kernel has got back would count until the next collection. */
+  /**
+   * The memory of objects and buffers. Pages that were returned to the kernel would otherwise count until the next
+   * collection.
+   */
   get usedBytes(): number {
     return Math.min(this.#gauges.used(), this.sample.chargedBytes - UNCOUNTED_BYTES);
   }

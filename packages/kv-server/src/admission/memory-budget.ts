@@ -16,10 +16,10 @@ const HISTORY_FACTOR = 3;
  * written while keys are overwritten.
  */
 const STORE_FACTOR = 3;
-/** One session may keep 8 MiB of answers; the limit for all must not end it. */
+/** One session may keep 8 MiB of answers, and the limit for all sessions must not end such a session. */
 const MIN_ANSWER_BYTES = 16 * MIB;
 const MAX_ANSWER_BYTES = 256 * MIB;
-/** A quota of 0 would mean no limit, and a tiny one a store that takes nothing. */
+/** A quota of 0 would mean no limit, and a tiny quota would give a store that accepts no writes. */
 const MIN_QUOTA_BYTES = 4 * MIB;
 
 /** What a node keeps in memory besides the replicated state. */

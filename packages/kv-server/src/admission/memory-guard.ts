@@ -5,9 +5,12 @@ import { Headroom } from './headroom.ts';
 import { OutputBudget } from './output-budget.ts';
 import { Semaphore } from './semaphore.ts';
 
-/** Between two checks of the memory while long answers or backups are being read. */
+/** The interval between checks of the memory while long answers or backups are being read. */
 const CHECK_MS = 100;
-/** An answer keeps little alive until this many bytes were written beside it, or this much time has passed. */
+/**
+ * An answer keeps few old values alive until this many bytes have been written since it began, or this much time
+ * has passed.
+ */
 const GRACE_BYTES = 8 * 1_048_576;
 const GRACE_MS = 60_000;
 /** While a snapshot is written, the log may grow at full speed by this share of the store, or by the minimum. */
@@ -21,8 +24,9 @@ const RESERVABLE_SHARE = 3 / 4;
 export const MAX_WATCH_HISTORY_BYTES: number = 512 * 1_048_576;
 const FEW_WAITING = 16;
 /**
- * The free memory that each object of a kind needs, for what it may take at once, such as the buffers of TLS or the
- * promises of an event over HTTP, and how many are admitted regardless. What it holds already is in the measured use.
+ * For each kind of object: the free memory that one object needs, and how many objects are admitted regardless. The
+ * free memory covers sudden allocations, such as the buffers of TLS or the promises of an event over HTTP. The
+ * memory that an object already holds is part of the measured use.
  */
 const KINDS = {
   watch: { bytes: 4_096, assured: 8_192 },
@@ -43,7 +47,10 @@ export interface MemoryGuardOptions {
   readonly stateMachine: { readonly heldBytes: number; readonly appliedBytes: number };
 }
 
-/** Applies the level of memory to the work whose size no option limits, so that it cannot get the process killed. */
+/**
+ * Limits the work whose size no option bounds, according to the memory level, so that such work cannot get the
+ * process killed.
+ */
 export class MemoryGuard {
   readonly output: OutputBudget;
   /** How many requests were refused for lack of memory. */
@@ -77,7 +84,7 @@ export class MemoryGuard {
     return Math.min(MAX_WATCH_HISTORY_BYTES, usableBytes * sample.level.watchShare);
   }
 
-  /** Whether memory is exhausted, and not by the store alone. */
+  /** Whether memory is exhausted, and the store is not the only cause. */
   get isExhausted(): boolean {
     return this.#headroom.sample.level.isCritical && this.#refusesAnswers;
   }
@@ -95,7 +102,10 @@ export class MemoryGuard {
     return this.#counted(this.#overdrawn <= OVERDRAFT_BYTES);
   }
 
-  /** Whether another object of a kind fits, if the `count` that exist all grow, as they do at an event for all. */
+  /**
+   * Whether another object of a kind fits even if all `count` existing objects grow at once, as they do when an
+   * event goes to all of them.
+   */
   admitsAnother(kind: keyof typeof KINDS, count: number): boolean {
     const { bytes, assured } = KINDS[kind];
     if (count < assured) return true;

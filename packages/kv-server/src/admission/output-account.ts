@@ -6,17 +6,23 @@ import { writeInSlices } from '../util/write-in-slices.ts';
 import type { OutputBudget } from './output-budget.ts';
 import type { Waiter } from './semaphore.ts';
 
-/** A shorter answer is written at once, so it need not be held before it counts in its socket. */
+/** An answer shorter than this is written at once, so it need not be counted before it reaches its socket. */
 export const SHORT_ANSWER_BYTES = 4_096;
 /** The longest single write. */
 export const SLICE_BYTES = 262_144;
 /** Longer answers take turns on a multiplexed connection. */
 export const TURN_BYTES = 16_384;
-/** A client that takes less is not reading: its kernel also accepts pings and headers while it is stopped. */
+/**
+ * A client that takes fewer bytes than this counts as not reading. Even a stopped client's kernel accepts pings and
+ * headers.
+ */
 export const MIN_PROGRESS_BYTES = 4_096;
 /** How long a client may read nothing while the node is at its limit. */
 export const UNREAD_MS = 5_000;
-/** The same for a WebSocket, server-sent events and lines at any time. */
+/**
+ * How long a client of a WebSocket, of server-sent events or of lines may read nothing, even if the node is not at
+ * its limit.
+ */
 export const SLOW_READER_MS = 30_000;
 /** A TLS connection keeps a buffer of this size anyway, and one as large as its longest write. */
 const MIN_TLS_SLICE_BYTES = 16_000;
@@ -27,7 +33,7 @@ const MIN_TLS_SLICE_BYTES = 16_000;
  */
 export type OutputKind = 'answer' | 'piece' | 'write';
 
-/** Where the producer of an answer asks before it encodes. */
+/** The gate that the producer of an answer asks for permission before it encodes the answer. */
 export type OutputGate = Pick<OutputAccount, 'admits' | 'wait' | 'delayedReads'>;
 
 /** A protocol whose answers share a connection and may overtake each other. */
@@ -57,8 +63,9 @@ export function outputOf(socket: object): OutputAccount | undefined {
 }
 
 /**
- * The bytes that wait for one client, below all APIs: those in its socket, and those that an API holds for it. Long answers
- * are admitted one after another as the link takes them, so a short one finds little ahead of it.
+ * Accounts for the bytes that wait for one client, whichever API it uses: the bytes in its socket, and the bytes
+ * that an API holds for it. Long answers are admitted one after another as the link takes them, so a short answer
+ * has little to wait behind.
  */
 export class OutputAccount {
   /** Set by a protocol whose own flow control stops the whole connection. */
@@ -70,7 +77,10 @@ export class OutputAccount {
   delayedReads = 0;
   /** When a check last found that the client had sent something. */
   heardAt = -Infinity;
-  /** When a check last found that bytes were waiting, less the time for which the client is known to have taken none. */
+  /**
+   * When a check last found that bytes were waiting, minus the time during which the client is known to have read
+   * nothing.
+   */
   progressAt = -Infinity;
   readonly budget: OutputBudget;
   readonly #socket: Socket;
@@ -85,7 +95,7 @@ export class OutputAccount {
   /** The bytes that the kernel has taken, and those of them that count as unsent. */
   #written = 0;
   #inKernel = 0;
-  /** What was taken from the budget's reserve. Every byte that leaves gives one back. */
+  /** The bytes taken from the budget's reserve. Each byte that is sent returns one byte to the reserve. */
   #reserved = 0;
   /** The value of `#written` at which the latest long answer has left. */
   #turnEndsAt = 0;
@@ -157,7 +167,10 @@ export class OutputAccount {
     return this.#waiting.length === 0 && this.#isLinkFree ? this.#turns : this.#waiting;
   }
 
-  /** Short answers may keep the queue full for ever, so the end of the previous turn also frees the link. */
+  /**
+   * Short answers may keep the queue full for ever, so the link also counts as free once the previous long answer
+   * has left.
+   */
   get #isLinkFree(): boolean {
     const fullBytes = this.multiplexer?.fullBytes ?? Infinity;
     // An API may queue an answer some microtasks after it was admitted.
@@ -246,7 +259,7 @@ export class OutputAccount {
     if (this.#socket.bytesRead > this.#heard) [this.#heard, this.heardAt] = [this.#socket.bytesRead, now];
     this.#setInKernel(this.budget.countsKernel ? this.#inKernel : 0);
     this.#isLagging ||= this.waitsForClient;
-    // Readings may be far apart, and the client gets the benefit of the doubt in between.
+    // Readings may be far apart. Between two readings, the client is assumed to be reading.
     if (this.#isLagging) this.progressAt = now - this.#unreadMs;
   }
 
@@ -255,7 +268,10 @@ export class OutputAccount {
     this.#writtenBeforeReading = this.#written;
   }
 
-  /** Takes a reading that began at `beganAt`, and returns for how long the client has read nothing of what waits for it. */
+  /**
+   * Processes a reading of the send queues that began at `beganAt`. Returns how long the client has read none of
+   * its pending bytes.
+   */
   measureUnreadMs(beganAt: number, now: number, queues: SendQueues): number {
     if (!this.#isLagging && !this.budget.countsKernel) return 0;
     const queued = queues.bytesOf(this.#socket);
@@ -314,7 +330,8 @@ export class OutputAccount {
     this.budget.accounts.delete(this);
     this.hold(0);
     this.#returnReserve(Infinity);
-    // Short answers are still given: the server reads on a lost client's behalf to give up its lock.
+    // Short answers are still produced, because the server reads on behalf of a disconnected client in order to
+    // release its lock.
     for (const { run } of [...this.#waiting.splice(0), ...this.#turns.splice(0)]) run(true);
   }
 }

@@ -10,8 +10,9 @@ const MIB = 1_048_576;
 const MIN_SHARE_BYTES = 4_096;
 const MAX_SHARE_BYTES = MIB;
 /**
- * One tick of the event loop admits this part of the limit in fair shares, and as much beyond them. Encoding leaves garbage of
- * several times that size, and the collector and the peers are served only between ticks.
+ * One tick of the event loop admits this part of the limit within the connections' fair shares, and the same amount
+ * again beyond those shares. Encoding leaves several times that much garbage, and the garbage collector and the
+ * peers are served only between ticks.
  */
 const TICK_SHARE = 1 / 12;
 const MAX_TICK_BYTES = 8 * MIB;
@@ -47,7 +48,7 @@ export class OutputBudget {
   bytes = 0;
   /** The part of the reserve that is in use. */
   reservedBytes = 0;
-  /** How many connections, streams and answers were given up. */
+  /** How many connections, streams and answers were dropped. */
   drops = 0;
   onDrop: (message: string) => void = () => undefined;
   /** Whether the kernel's send queues count, because the memory limit covers them and they have grown large. */
@@ -64,7 +65,10 @@ export class OutputBudget {
   #readAt = -Infinity;
   #otherSockets = 0;
   #maxBytes = 0;
-  /** Whether little memory is in use, whatever the accounts say: a thousand watches may wait for the same bytes. */
+  /**
+   * Whether little memory is really in use. The accounts may overstate it, because a thousand watches may wait for
+   * the same bytes.
+   */
   #isAmple = false;
   /** What this tick has admitted. It counts here because the APIs may add it to their accounts only later in the tick. */
   #admitted = 0;
@@ -184,7 +188,10 @@ export class OutputBudget {
     return bytes;
   }
 
-  /** Slow readers may keep the budget full. A little more goes to the clients that have read all, the last to have spoken first. */
+  /**
+   * Slow readers may keep the budget full. So clients that have read everything may exceed it a little, beginning
+   * with the client that sent a request most recently.
+   */
   #admitActive(now: number): void {
     const { usableBytes, sample } = this.#headroom;
     if (this.#usedBytes() > usableBytes * sample.level.activeShare) return;

@@ -42,7 +42,7 @@ export interface MemoryReservation {
  */
 export class RequestMemory {
   readonly total: number;
-  /** @internal How many arriving or complete requests have not fitted. */
+  /** @internal How many arriving or complete requests did not fit. */
   refusals = 0;
   readonly #budget: TickBudget;
   readonly #clock: Clock;

@@ -40,7 +40,8 @@ export class TickBudget {
     this.#isResetDue = true;
     this.#scheduler.defer(() => {
       this.#isResetDue = false;
-      // Before the work, whose duration a throttling scheduler measures.
+      // Schedule the next reset before the work runs, because a throttling scheduler measures the duration of that
+      // work.
       if (this.#spent.waiting > 0) this.#resetSoon();
       this.#spent.release(this.#spent.taken);
     });

@@ -4,7 +4,7 @@ import type { Scheduler } from './bulk-throttle.ts';
 
 /** A step takes about 2 ms, so the work gets an eighth of the time. */
 const STEP_EVERY_MS = 16;
-/** A shorter step was the last one, or delayed nothing. */
+/** A step shorter than this was either the last step, or delayed nothing. */
 const MIN_STEP_MS = 1;
 /** The cluster counts as busy for this long after an entry was applied. */
 const BUSY_MS = 100;

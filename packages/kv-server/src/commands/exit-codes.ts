@@ -25,7 +25,7 @@ export const EXIT = {
   repairable: 75,
 } as const;
 
-/** A failure whose cause has told its exit code. */
+/** A failure whose exit code is already known from its cause. */
 export class ExitError extends Error {
   readonly exitCode: number;
 

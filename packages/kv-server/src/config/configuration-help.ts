@@ -23,7 +23,8 @@ export function configurationHelp(): string {
   const others = Object.entries(COMMANDS)
     .filter(([name]) => name !== 'run')
     .map(([name, { summary }]) => `  ${name.padEnd(9)}${summary}`);
-  // They precede the options, which fill many screens: a new user looks for `up`.
+  // The other commands come before the options, because the options fill many screens and a new user is looking for
+  // `up`.
   command.description(
     `${command.description()}\n\nOther commands (see seaworthy-server COMMAND --help):\n${others.join('\n')}`,
   );

@@ -127,7 +127,10 @@ export const fileShape = {
   ...shape,
 };
 
-/** Reads flags over environment over file over defaults, and finds all mistakes at once. */
+/**
+ * Reads the configuration, and reports all mistakes at once. Flags override the environment, which overrides the
+ * file, which overrides the defaults.
+ */
 export function readConfiguration(input: ConfigurationInput): ConfigurationResult {
   const mistakes: Mistake[] = [];
   const warnings: Mistake[] = [];
@@ -145,7 +148,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   checkTls(reading);
   requireSecurity(reading);
   if (mistakes.length > 0) return { ok: false, mistakes: [...mistakes, ...warnings] };
-  // Every option has a default, so without a mistake every one has a value, but for the secret.
+  // Every option has a default. So if there is no mistake, every option except the secret has a value.
   const configuration = {
     ...toConfiguration(reading.values as Options, secret, reading.isGiven('repair')),
     ...orchestrationOptions(reading.values as Options, input.env),

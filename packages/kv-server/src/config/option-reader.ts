@@ -174,7 +174,7 @@ export function check(name: string, schema: z.ZodType, given: Given, mistakes: M
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   const expected = result.error.issues.map(({ message }) => message).join('; ');
-  // Mistakes end up in logs, where the password of a URL must not.
+  // Mistakes end up in logs, which must not contain the password of a URL.
   const got = JSON.stringify(value).replace(/:\/\/[^/]*@/g, '://…@');
   mistakes.push(`${name}: expected ${expected}, got ${got} (${describeSource(source)})`);
   return undefined;

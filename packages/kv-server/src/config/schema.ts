@@ -28,7 +28,10 @@ import {
 
 const MIB = 1_048_576;
 
-/** Every option of a server, once: flags, environment, file, help and reference are all made from this. */
+/**
+ * The single definition of every option of a server. The flags, the environment variables, the file, the help and
+ * the reference are all derived from it.
+ */
 export const configurationSchema = z.strictObject({
   'node-id': described(nodeIdentifier(), {
     description: 'Name of this node; must be unique in the cluster',

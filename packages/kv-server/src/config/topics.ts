@@ -1,6 +1,9 @@
 import type { OptionName } from './schema.ts';
 
-/** The order and the headings of the options in the help and in the manual. A test demands each option once. */
+/**
+ * The order and the headings of the options in the help and in the manual. A test checks that each option appears
+ * exactly once.
+ */
 export const TOPICS: Readonly<Record<string, readonly OptionName[]>> = {
   'Usual options': [
     'node-id',

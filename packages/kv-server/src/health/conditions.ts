@@ -63,7 +63,7 @@ const DAY_MS = 86_400_000;
 /** Hysteresis: a condition begins at the first share of a limit, and ends only below the second. */
 const NEARLY = 0.8;
 const ENOUGH_AGAIN = 0.75;
-/** A disk is nearly full with less than a tenth free, or, where that is much, with less than 4 GiB. */
+/** A disk is nearly full when less than a tenth of it is free, and that is also less than 4 GiB. */
 const SMALL_SHARE = 0.1;
 const MUCH_SPACE = 4 * 2 ** 30;
 /** What the log may need at any time; the next snapshot comes on top. */
@@ -268,10 +268,10 @@ function inWords({ used, limit }: Share): string {
   return `${Math.floor((used / limit) * 100)} % (${used} of ${limit} bytes)`;
 }
 
-/** More than any machine has: there is no limit. */
+/** A limit above this is more than any machine has, and means that there is no limit. */
 const NO_LIMIT = 2 ** 50;
 
-/** A server without `memoryBytes` has no sampler, and is still ended at the limit of its container. */
+/** A server without `memoryBytes` has no sampler, but is still killed at the limit of its container. */
 function memoryOfProcess({ headroom }: ConditionsOptions): readonly Share[] {
   const limit =
     headroom !== undefined && headroom.limitBytes < Infinity ? headroom.limitBytes : memoryLimit();

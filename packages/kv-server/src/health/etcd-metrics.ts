@@ -45,7 +45,8 @@ function observeServer(registry: MetricRegistry, { status, monitor, service }: E
     addGauge(registry, `etcd_server_${name}`, help, read);
   const count = (name: string, help: string, read: () => number): void =>
     addCounter(registry, `etcd_server_${name}`, help, read);
-  // 0 instead of absent without a Raft node: a node that waits for its cluster must raise the alert.
+  // Without a Raft node, report 0 instead of omitting the metric, because a node that waits for its cluster must
+  // raise the alert.
   gauge('has_leader', '1 if this node knows a leader', () => Number((status()?.leader ?? null) !== null));
   gauge('is_leader', '1 if this node is the leader', () => Number(status()?.role === 'leader'));
   count('leader_changes_seen', 'As seaworthy_raft_leader_changes_total', () => monitor.leaderChanges.count);
@@ -57,7 +58,8 @@ function observeServer(registry: MetricRegistry, { status, monitor, service }: E
 }
 
 function observeStorage(registry: MetricRegistry, { monitor, stateMachine }: EtcdMetricSources): void {
-  // One figure for both: the quota counts no free space that a defragmentation could give back.
+  // Both metrics have the same value, because the quota counts no free space that a defragmentation could give
+  // back.
   for (const name of ['etcd_mvcc_db_total_size_in_bytes', 'etcd_mvcc_db_total_size_in_use_in_bytes'])
     addGauge(registry, name, 'As seaworthy_quota_used_bytes', () => stateMachine.store.quotaUsedBytes);
   // Absent instead of 0, because alerts divide by it.

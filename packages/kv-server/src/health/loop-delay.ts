@@ -6,9 +6,10 @@ const DEFAULT_HEARTBEAT_MS = 100;
 const MICROS_PER_MS = 1000;
 
 /**
- * Measures the delay of the event loop at the timers that a node has anyway, since a timer for sampling would wake an idle
- * process. A sample is how late a timer fires. A follower's timers rarely fire, but each heartbeat sets one. So a loop
- * that works for longer than a heartbeat while no timer is set or fires is late too, by the excess.
+ * Measures the delay of the event loop with the timers that a node has anyway, because a sampling timer would wake
+ * an idle process. A sample is how late a timer fires. A follower's timers rarely fire, but each heartbeat sets a
+ * timer. So if the loop is busy for longer than a heartbeat and no timer is set or fires, the excess counts as
+ * delay too.
  */
 export class LoopDelay {
   /** The given clock, with its timers observed. */

@@ -23,7 +23,7 @@ import type { Check, NodeLocation, ServerStatus } from './status.ts';
 
 /** A write that is not durable after this long means that the disk hangs. */
 const STALLED_MS = 30_000;
-/** A node is not ready from this delay on, at which its clients time out. */
+/** A node is not ready once a write has waited this long, which is when its clients time out. */
 const SLOW_WRITE_MS = 5_000;
 /** A node waits this long for the feature level, which cannot rise while a member is down. */
 const LEVEL_WAIT_MS = 5_000;
@@ -202,7 +202,7 @@ export class NodeMonitor {
     const isCaughtUp = this.membership?.isCaughtUp ?? true;
     const waitsFor = this.node === null ? null : (this.membership?.waitsFor ?? null);
     const why = waitsFor === null ? '' : `; this node ${waitsFor}`;
-    // Without a leader only that check fails, so that it is enough to exclude it.
+    // Without a leader, only the check `leader` fails, so that excluding that one check is enough.
     const lacksReads = leader !== null && this.reads?.isServing === false;
     return [
       { name: 'recovered', ok: this.node !== null, detail: this.node === null ? this.activity : 'yes' },

@@ -1,7 +1,10 @@
 // eslint-disable-next-line no-restricted-imports -- a digest is pure
 import { createHash } from 'node:crypto';
 
-/** V8 hashes a string of 16 KiB or more by its length alone, so a `Map` of many would take quadratic time. Two of these stay below. */
+/**
+ * V8 hashes a string of 16 KiB or more only by its length, so a `Map` of many such strings would take quadratic
+ * time. Twice this length is still below that threshold.
+ */
 export const MAX_MAP_KEY_BYTES = 8_000;
 
 /** A string of one character per byte; byte strings are ordered as their strings are. */
@@ -9,7 +12,10 @@ export function keyToString(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
 }
 
-/** What stands for a key in a `Map`: {@link keyToString}, or for a long key a digest that equals no such string. */
+/**
+ * The string that represents a key in a `Map`. It is {@link keyToString} or, for a long key, a digest that cannot
+ * equal such a string.
+ */
 export function mapKeyOf(bytes: Uint8Array): string {
   if (bytes.length <= MAX_MAP_KEY_BYTES) return keyToString(bytes);
   return `\u0100${createHash('sha256').update(bytes).digest('base64')}`;

@@ -1,6 +1,6 @@
 /**
- * Lower values for the limits of the state that no setting changes, with which a simulation reaches them. All replicas must
- * refuse alike, so all need the same values.
+ * Lower values for the fixed limits of the state, so that a simulation can reach those limits. All replicas must
+ * refuse the same commands, so all need the same values.
  */
 export interface Capacities {
   /** For each of users, roles, tokens and logins. */

@@ -88,7 +88,10 @@ export class KvStateMachine implements StateMachine<Replies> {
   /** @internal Only simulations set them, before the first entry is applied. */
   capacities: Capacities = {};
 
-  /** `secret` keeps clients from choosing keys that make the store slow; each process should draw its own by chance. */
+  /**
+   * `secret` keeps clients from choosing keys that make the store slow. Each process should choose its own secret
+   * at random.
+   */
   constructor(secret: HashSecret = [0, 0], layout: StateLayout = {}) {
     this.#secret = secret;
     this.#layout = layout;
@@ -145,7 +148,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#store.liveBytes;
   }
 
-  /** 0: there is none. */
+  /** The quota in bytes; 0 if there is none. */
   get quotaBytes(): number {
     return this.#store.quotaBytes;
   }
@@ -335,7 +338,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return reply;
   }
 
-  /** At least once for each entry of the log: doing it for each put would make all of them dearer. */
+  /** This runs at least once for each log entry. Running it for each put would make every put slower. */
   #limitMemory(): void {
     this.#sessions.limitAnswers(this.#settings.maxAnswerMemoryBytes ?? Infinity);
     if (this.#level > 1) limitHistory(this.#store, this.#settings);
@@ -490,7 +493,10 @@ export class KvStateMachine implements StateMachine<Replies> {
     }
   }
 
-  /** Every replica builds the order anew, even if it has one, so that all finish at about the same time. */
+  /**
+   * Every replica rebuilds the sorted index, even if it already has one, so that all replicas finish at about the
+   * same time.
+   */
   #keepOrder(): void {
     this.#keepsOrder = true;
     this.#store.keys.dropOrder();

@@ -4,7 +4,7 @@ export interface Cached<Value> {
   readonly keepMs: number;
 }
 
-/** Lets a view that polls repeat a read the less often, the more it costs the server. */
+/** Caches the reads of a view that polls. The more a read costs the server, the less often it is repeated. */
 export class ReadCache {
   readonly #entries = new Map<string, { readonly value: unknown; readonly until: number }>();
   readonly #now: () => number;

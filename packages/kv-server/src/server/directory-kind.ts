@@ -34,7 +34,7 @@ export async function assertServerDirectory(
   if (other !== null) throw new StorageError('wrong_cluster', other, { path });
 }
 
-/** A sentence that says whose the directory is; null unless that is another program. */
+/** A sentence that names the program to which the directory belongs; null unless that is another program. */
 export async function otherProgramIn(
   path: string,
   fileSystem: FileSystem = new NodeFileSystem(),
@@ -46,7 +46,7 @@ export async function otherProgramIn(
 
 async function otherKindOf(sample: StorageSample): Promise<keyof typeof OTHERS | null> {
   const { identity, note } = sample;
-  // A server may have any cluster id, so its data have the last word.
+  // A server may have any cluster id, so the data itself decides.
   if (identity.clusterId.startsWith(CLUSTER_ID_PREFIX))
     return (await hasServerData(sample)) === true ? null : 'replica';
   if (note === 'unreadable' || (note !== null && isMemberRecord(note))) return null;
@@ -54,7 +54,7 @@ async function otherKindOf(sample: StorageSample): Promise<keyof typeof OTHERS |
   return ((await hasServerData(sample)) ?? note === null) ? null : 'program';
 }
 
-/** Null if there are no data to tell by. */
+/** Returns null if there is no data from which to tell. */
 async function hasServerData(sample: StorageSample): Promise<boolean | null> {
   const start = await sample.snapshotStart();
   if (start !== null) return Buffer.from(start.subarray(0, SNAPSHOT_START_BYTES)).includes(`"${FORMAT}"`);

@@ -3,13 +3,16 @@ import { within, type OpenStorage } from '@seaworthy/replica/internal';
 
 /** A store has shrunk when it has lost half of its size, and at least this much. */
 const MIN_LOST_BYTES = 32 * 1_048_576;
-/** How long it must stay so: a queue that fills again needs its disk space anyway. */
+/** How long the store must stay small. A queue that fills again needs its disk space anyway. */
 const SETTLE_MS = 10_000;
 /** That time doubles after each failure, since an attempt may fill the rest of the disk. */
 const MAX_WAIT_MS = 3_600_000;
 /** How long `defragment` waits for the leader. It also works without one. */
 const CATCH_UP_MS = 1_000;
-/** How long it then waits for the trim, which goes on afterwards. etcdctl gives up after 5 s. */
+/**
+ * How long `defragment` then waits for the trim, which continues in the background afterwards. etcdctl gives up
+ * after 5 s.
+ */
 const ANSWER_MS = 3_000;
 
 interface Machine {

@@ -66,14 +66,16 @@ export async function finishRequests(
     );
   service.refuseNew();
   await within(clock, Math.max(0, endsAt - clock.monotonicNow()), service.drained());
-  // The client library leaves at its first refusal, which tells it more than a close: that the write had no effect.
-  // A client whose request was held back during the handover sends its next one only now.
+  // The client library moves to another node at its first refusal. A refusal is better than a close, because it
+  // says that the write had no effect. A client whose request was held back during the handover sends its next
+  // request only now.
   await waitWhile(() => native.wasUsedWithin(clock.monotonicNow() - beganAt + quietMs), quietMs);
 }
 
 /**
- * Returns a function that looks for progress and tells how long ago it last saw some. Progress is traffic with a client, or a
- * log that is applied while this node has a write open. A client that has stalled and a write without a majority make neither.
+ * Returns a function that checks for progress and returns the time since the last progress. Progress is traffic
+ * with a client, or entries being applied while this node has a write open. A stalled client and a write without a
+ * majority produce neither.
  */
 function watchProgress({ member, service, apis }: Omit<ServerParts, 'native'>, clock: Clock): () => number {
   let [traffic, applied] = [apis?.traffic, member.node?.status().applied];

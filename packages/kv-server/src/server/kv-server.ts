@@ -459,9 +459,9 @@ export class KvServer {
 }
 
 /**
- * Starts a node of a cluster within this process, and resolves when it has recovered and takes part; it may not have a
- * leader yet. Fails with a `StorageError`, a `TransportError`, a `RaftError`, or as `net.Server` does when the address
- * for clients is not to be had; nothing stays open then.
+ * Starts a node of a cluster within this process. Resolves when the node has recovered and takes part in the
+ * cluster, although it may not have a leader yet. Fails with a `StorageError`, a `TransportError` or a `RaftError`,
+ * or as `net.Server` does when the address for clients is not available. After a failure, nothing stays open.
  */
 export async function startServer(options: KvServerOptions): Promise<KvServer> {
   const server = new KvServer(completeOptions(options));

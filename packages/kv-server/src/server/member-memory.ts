@@ -40,7 +40,8 @@ interface Survey {
 
 /**
  * Fits the limits of the cluster to the member with the least memory. A member that is too small for the data would
- * stop all writes in this way, so it is not admitted, and does not count if it returns with less memory than it had.
+ * then stop all writes. So such a node is not admitted, and a member that returns with too little memory is
+ * ignored.
  */
 export class MemberMemory {
   readonly #options: MemberMemoryOptions;
@@ -117,7 +118,10 @@ export class MemberMemory {
     };
   }
 
-  /** A member of about the present size is never too small, so that a full store can replace its members. */
+  /**
+   * A member with about as much memory as the current members is never too small, so that a full store can replace
+   * its members.
+   */
   #isTooSmall(quotaBytes: number, present: number): boolean {
     const { bytesWithOverhead } = this.#options.stateMachine.store;
     return bytesWithOverhead > NEARLY * quotaBytes && quotaBytes < NEARLY * present;

@@ -8,12 +8,15 @@ const REPEAT_MS = 10_000;
 
 type Peers = Pick<Member<unknown>, 'node' | 'network' | 'transport'>;
 
-/** Exchanges the members' memory: in the handshake, and by a request once it has changed, as connections last. */
+/**
+ * Exchanges the members' memory sizes. A node sends its size in the handshake. Connections are long-lived, so it
+ * also sends a request once the size has changed.
+ */
 export class MemoryReports {
   readonly #clock: Clock;
   readonly #stateMemory: () => number;
   readonly #member: () => Peers;
-  /** By the facts of the peer's last handshake, so that its next handshake replaces its report. */
+  /** Keyed by the facts of the peer's last handshake, so that the next handshake replaces the report. */
   readonly #updated = new WeakMap<PeerFacts, PeerFacts>();
   #sent: number;
   #repeatAt = Infinity;

@@ -195,8 +195,8 @@ export interface KvServerOptions extends EngineOptions {
   /** @deprecated Use {@link KvServerOptions.peerDetectionMs}. */
   readonly knockMs?: number;
   /**
-   * The node cannot go on, such as after a failed sync. The process should end: what is in memory may not be
-   * on disk.
+   * Called when the node cannot continue, such as after a failed sync. The process should end, because what is in
+   * memory may not be on disk.
    */
   readonly onFailure?: (error: Error) => void;
 }
@@ -253,7 +253,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
   const headroom = options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes);
   // The buffers keep their sizes when the limit changes.
   const buffers = memoryBytes === undefined ? null : buffersFor(memoryBytes);
-  // A restart sizes them anew, and must not lower the quota.
+  // A restart recomputes the sizes of the buffers, and that must not lower the quota.
   const stateMemory = (): number =>
     Math.min(
       stateMemoryOf(headroom.limitBytes, { ...buffers, ...options }),

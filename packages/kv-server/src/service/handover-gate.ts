@@ -40,8 +40,8 @@ export class HandoverGate {
   }
 
   /**
-   * Closes the gate until another node than `leader` leads; the transfer may begin `leadMs` from now. Resolves when the
-   * requests that have passed are answered.
+   * Closes the gate until a node other than `leader` leads. The transfer may begin `leadMs` from now. Resolves when
+   * the requests that have already passed the gate are answered.
    */
   async close(leader: NodeId, leadMs = 0): Promise<void> {
     this.#closed?.cancel();

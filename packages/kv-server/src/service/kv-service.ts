@@ -413,7 +413,7 @@ export class KvService extends DeprecatedMethods {
     this.#batcher.together(hand, 'unordered');
   }
 
-  /** From now on, requests are refused; those in flight go on. */
+  /** Refuses new requests from now on. Requests in flight continue. */
   refuseNew(): void {
     this.#stopping = true;
     this.handoverGate.open();
@@ -468,7 +468,7 @@ export class KvService extends DeprecatedMethods {
   ): void {
     const { level } = this.#options.stateMachine;
     if (this.#guard.isOn) stampChecked(encoded);
-    // A session is named by the entry that opens it, so that entry holds nothing else.
+    // A session's id is derived from the entry that opens it, so that entry must hold nothing else.
     const entry = op === 'open-session' ? 'own' : 'shared';
     const trace = entry === 'shared' && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
     const named = level >= SENDER_LEVEL ? sender : undefined;

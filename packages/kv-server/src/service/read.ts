@@ -112,7 +112,7 @@ export class Reads {
     });
   }
 
-  /** A read changes nothing, so the node can go on after one that fails. */
+  /** A read changes nothing, so the node can continue after a read fails. */
   #replyTo({ key, isQuery }: Read): Reply {
     const { stateMachine, onInternal } = this.#source;
     try {

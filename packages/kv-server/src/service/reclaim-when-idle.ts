@@ -9,7 +9,10 @@ const CHECK_MS = 1_000;
 /** One step does as much as a revision with this many changes would, which takes a millisecond or two. */
 const STEP_CHANGES = 256;
 
-/** Frees the memory of compacted history in the background. Each write frees some, but a quiet store has few. */
+/**
+ * Frees the memory of compacted history in the background. Each write frees some of that memory, but a quiet store
+ * has few writes.
+ */
 export function reclaimWhenIdle(
   clock: Clock,
   scheduler: Scheduler,

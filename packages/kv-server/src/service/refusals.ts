@@ -14,7 +14,7 @@ export const INTERNAL: ErrorReply = refusal('internal', 'internal server error; 
 /** The refusal of load shedding; a retry succeeds once the queue has drained. */
 export const TOO_MANY_WRITES: ErrorReply = refusal('busy', 'too many writes are waiting');
 
-/** The end of a query that nobody waits for any more. */
+/** The refusal that ends a query for which nobody is waiting any more. */
 export const CLIENT_GONE: ErrorReply = refusal('busy', 'the client is gone');
 
 /** The refusal of a server that has no Raft node yet. */

@@ -15,8 +15,8 @@ const FULL_FOR_WRITES_BYTES = 4 * 1_048_576;
 export class CallQueues {
   readonly output: OutputAccount | undefined;
   /**
-   * No account shows the memory of a list that has begun. The next one therefore begins when the others have selected their
-   * keys, and only if the node still has memory to spare.
+   * No account includes the memory of a list that is still selecting its keys. The next list therefore begins only
+   * when the others have selected their keys, and only if the node still has memory to spare.
    */
   readonly lists: Semaphore;
   /** Writes that return stored values. */
@@ -27,7 +27,7 @@ export class CallQueues {
   readonly unansweredWrites = new Set<CallGate>();
   /** Whether the cluster has answered one of them since the last {@link checkWrites}. */
   hasAnsweredWrite = false;
-  /** Whether the queue of writes stands still because of the cluster, and not because of the client. */
+  /** Whether the queue of writes is stalled by the cluster, and not by the client. */
   areWritesStuck = false;
 
   constructor(output: OutputAccount | undefined, unsentBytes: () => number) {
@@ -113,10 +113,10 @@ export class CallGate implements OutputGate {
       this.#queues.hasAnsweredWrite = true;
   }
 
-  /** The call's long answer now depends on the client. */
+  /** From now on, the call's long answer progresses only as fast as the client reads. */
   beginSending(): void {
     this.noteAnswer();
-    // Other writes wait for its end only if as many are being sent as lists may be.
+    // Other writes wait for this answer to end only if `MAX_LISTS` such answers are being sent.
     this.#releaseExpected(FULL_FOR_WRITES_BYTES / MAX_LISTS);
     if (this.#list !== 'selecting') return;
     this.#list = 'sending';

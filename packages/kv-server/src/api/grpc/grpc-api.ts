@@ -88,7 +88,7 @@ export class GrpcApi {
     return connection;
   }
 
-  /** Sends GOAWAY, and goes on serving the calls that clients have made before they see it. */
+  /** Sends GOAWAY, and keeps serving the calls that clients make before they see it. */
   drain(): void {
     this.#isDraining = true;
     for (const connection of this.#connections) connection.drain();
@@ -98,7 +98,7 @@ export class GrpcApi {
     return [...this.#connections].every((connection) => connection.isDrained);
   }
 
-  /** Whether a call is open that ends by itself, or its work goes on. */
+  /** Whether a finite call is open, or work continues for a call that has ended. */
   get isWorking(): boolean {
     return (
       this.#options.hasUnfinishedWork?.() === true ||

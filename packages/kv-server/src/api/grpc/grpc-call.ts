@@ -23,7 +23,7 @@ export interface GrpcCallOptions {
   readonly api: GrpcApiOptions;
   readonly stream: Http2Stream;
   readonly method: Method;
-  /** Has counted the start of the call already. */
+  /** The meter, which has already counted the start of the call. */
   readonly meter: MethodMeter;
   readonly headers: CallHeaders;
   readonly context: CallContext;
@@ -91,7 +91,10 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
   #isOver = false;
   /** Whether a part of a message was written, after which only a reset can end the call. */
   #isMidMessage = false;
-  /** What was unsent after the latest shared message. Those wait for backpressure, but one revision may be of any size. */
+  /**
+   * The unsent bytes after the latest shared message. Shared messages obey backpressure, but a single revision may
+   * be of any size.
+   */
   #sharedBytes = 0;
 
   constructor(options: GrpcCallOptions) {

@@ -19,7 +19,7 @@ import { GrpcError, noMemoryForStream } from './status.ts';
 
 /** High-water mark: all reads wait while this many bytes are queued. Long answers stop far below it. */
 const FULL_BYTES = 4 * 1_048_576;
-/** The same for the messages of one stream. */
+/** The high-water mark for the messages of one stream. */
 const FULL_STREAM_BYTES = 1_048_576;
 /** The interval at which deadlines are checked. */
 const CHECK_MS = 500;
@@ -193,7 +193,7 @@ export class GrpcConnection implements TrackedConnection {
     return this.#session?.takesRequests !== true && [...this.#calls].every((call) => call.isLongRunning);
   }
 
-  /** Whether a call is open that ends by itself. */
+  /** Whether a finite call is open, as opposed to a stream or a wait for a lock. */
   get isWorking(): boolean {
     return [...this.#calls].some((call) => call.endsByItself);
   }

@@ -135,7 +135,7 @@ export class MessageReader {
   }
 
   #inOrder(view: Buffer, isZipped: boolean): void {
-    // A client can send them faster than they are unzipped, so even an empty one counts.
+    // A client can send messages faster than they are unzipped, so even an empty message counts.
     const bytes = UNCOUNTED_BYTES + view.length;
     if (!this.#memory.hold(bytes)) return this.#fail(noMemory());
     const message = owned(view);

@@ -101,7 +101,7 @@ const DEFAULTS: Readonly<Record<Kind, unknown>> = {
   enum: 0,
   message: undefined,
 };
-/** Two for each level of the deepest transaction, and its operations. */
+/** The maximum nesting of messages: two for each level of the deepest transaction, plus its operations. */
 export const MAX_MESSAGE_DEPTH = 260;
 /**
  * Fields and list items of one request, nested and unknown ones included. That is eight for each operation of the largest transaction.
@@ -111,7 +111,10 @@ export const MAX_MESSAGE_DEPTH = 260;
 export const MAX_REQUEST_FIELDS = 65_536;
 const writer = new ProtoWriter();
 
-/** How many more fields the decoder may read, of how many, and how the error begins beyond that. */
+/**
+ * How many more fields the decoder may read, the total that is allowed, and the prefix of the error for exceeding
+ * it.
+ */
 interface FieldBudget {
   left: number;
   readonly most: number;
@@ -278,7 +281,7 @@ export class SharedFields<All extends Fields = Fields> {
   framed(moreBytes: number): Buffer {
     if (this.#framed === null) this.#framed = this.#keep(this.#type.encodeFramed(this.draft, moreBytes));
     else if (this.#moreBytes !== moreBytes) {
-      // A copy, because a stream may not have sent the other one yet.
+      // Make a copy, because a stream may not have sent the earlier encoding yet.
       this.#framed = owned(Buffer.from(this.#framed));
       this.#framed.writeUInt32BE(this.#framed.length - PREFIX_BYTES + moreBytes, 1);
     }

@@ -15,7 +15,7 @@ export interface CallContext {
   readonly whenWritable: WhenWritable;
   /** Admits the call's answers. Default: the account of the caller's connection. */
   readonly gate?: CallGate | undefined;
-  /** Whether a transaction has the limits of a native one, because the caller can do a refused one in parts. */
+  /** Whether a transaction has the limits of a native transaction, because the caller can split it if it is refused. */
   readonly isDivisible?: boolean;
   /** Whether the interceptors are not shown this work, because they have seen the request that needs it. */
   readonly isIntercepted?: boolean;
@@ -91,7 +91,7 @@ export interface StreamMethod {
 
 export type Method = UnaryMethod | StreamMethod;
 
-/** Whether a call ends by itself, unlike a watch or the wait for a lock. */
+/** Whether a call is finite, unlike a watch or the wait for a lock. */
 export function endsByItself(method: Method): boolean {
   return method.kind === 'stream' ? method.isFinite === true : !method.isLongRunning;
 }

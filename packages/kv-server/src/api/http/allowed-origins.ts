@@ -24,14 +24,17 @@ export class AllowedOrigins {
   readonly #reported = new Set<string>();
   #periodEndsAt = -Infinity;
 
-  /** `origins` may include `*` for all. Throws if one is no origin. */
+  /** `origins` may include `*` for all. Throws if an entry is not a valid origin. */
   constructor(origins: readonly string[], clock: Clock, onRefused: (message: string) => void) {
     this.#origins = new Set(origins.map(checkedOrigin));
     this.#clock = clock;
     this.#onRefused = onRefused;
   }
 
-  /** Whether a request is from a page of another, allowed origin. Marks it so, or reports an origin that is not allowed. */
+  /**
+   * Whether a request comes from a page of another origin that is allowed. Such a request is marked. An origin that
+   * is not allowed is reported.
+   */
   admit(request: IncomingMessage): boolean {
     const { origin, 'sec-fetch-site': site } = request.headers;
     if (origin === undefined || !isCrossOrigin(request)) return false;

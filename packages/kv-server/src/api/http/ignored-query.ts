@@ -7,7 +7,10 @@ import { KEY_ROUTE } from './key-path.ts';
 const MAX_NAMES = 5;
 const MAX_NAME_CHARACTERS = 40;
 
-/** Options of our client and of other stores, in lower case and without separators, and what serves their purpose here. */
+/**
+ * Options of our client and of other stores, in lower case and without separators, each with its equivalent in this
+ * API.
+ */
 const KEY_ADVICE: readonly (readonly [names: RegExp, advice: string])[] = [
   [
     /^(?:(?:if)?absent|ifnotexists?|ifnonematch|nx)$/,
@@ -50,7 +53,8 @@ export async function warnOfIgnoredQuery(
   if (ignored.length > MAX_NAMES) parts.push(`ignored ${ignored.length - MAX_NAMES} more`);
   const warning = parts.join('; ');
   response.headers.set('seaworthy-warning', warning);
-  // curl shows only the body. That of a GET stays as it is, for it may have a foreign format, such as OpenAPI.
+  // Put the warning into the body too, because curl shows only the body. The body of a GET is left unchanged,
+  // because it may have a foreign format, such as OpenAPI.
   const isJson = response.headers.get('content-type')?.startsWith('application/json') === true;
   if (route.method === 'get' || !isJson || response.body === null) return response;
   return new Response(response.body.pipeThrough(prependWarning(warning)), response);

@@ -19,7 +19,10 @@ export function keyRouteOf({ req }: Context): string | undefined {
   return match === null ? undefined : KEY_ROUTE + (match[1] ?? '');
 }
 
-/** Refuses a request whose key or name was changed by the parsing of its URL, because it would act on another one. */
+/**
+ * Refuses a request whose key or name was changed when its URL was parsed, because the request would act on the
+ * wrong key or name.
+ */
 export function requireUnchangedPath({ env }: Context): void {
   if (NORMALIZED.test((env as Partial<HttpBindings> | undefined)?.incoming?.url ?? ''))
     throw new HttpError(

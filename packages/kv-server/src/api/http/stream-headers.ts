@@ -2,8 +2,9 @@ import type { HttpBindings } from '@hono/node-server';
 import type { Context } from 'hono';
 
 /**
- * The headers of a response that may last for days. By default, nginx would hold its chunks back until a buffer is full,
- * and Hono's server would keep the first ones alive, which it reads ahead to find the length of the body.
+ * The headers of a response that may last for days. Without them, nginx would hold the chunks back until a buffer
+ * is full. Hono's server would also read the first chunks ahead to find the length of the body, and keep them
+ * alive.
  */
 export function streamHeaders({ env }: Context, contentType: string): Record<string, string> {
   const isChunked = (env as Partial<HttpBindings> | undefined)?.incoming?.httpVersion === '1.1';

@@ -119,7 +119,7 @@ export class LineConnection {
     return this.#waiting > 0 || this.#watches.size > 0;
   }
 
-  /** Whether a request from no later than `time` is still being answered. */
+  /** Whether a request that arrived at or before `time` is still being answered. */
   isWorkingSince(time: number): boolean {
     return this.#waiting > 0 && (this.#lastRequestAt ?? Infinity) <= time;
   }
@@ -159,8 +159,8 @@ export class LineConnection {
   }
 
   /**
-   * Ends the connection once its requests are answered, with a last line that tells a client whose next request
-   * crosses the close that this request had no effect.
+   * Ends the connection once its requests are answered. A last line tells the client that any request which it sent
+   * meanwhile had no effect.
    */
   close(): void {
     this.#isStopping = !this.#isClosing;

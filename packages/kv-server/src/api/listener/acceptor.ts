@@ -69,7 +69,7 @@ export class Acceptor {
 
   /** Whether all HTTP connections have been without a request for `quietMs`. */
   isDrained(quietMs: number): boolean {
-    // A client with a pool goes on to its next connection, however long that one has been idle.
+    // A client with a pool moves on to its next connection, however long that connection has been idle.
     const isRecent = this.#clock.monotonicNow() - this.#closedAt < quietMs;
     return [...this.#open].every((one) => one.isUpgraded || (!isRecent && one.isDrained(quietMs)));
   }

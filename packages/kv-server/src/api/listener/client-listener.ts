@@ -90,7 +90,10 @@ export interface ClientApis {
   drain?(): void;
   /** @internal After `drain`: whether those clients have their answers, except on streams, and have sent nothing for `quietMs`. */
   isDrained?(quietMs: number): boolean;
-  /** @internal After `drain`: whether a request from no later than `time` is unfinished. Watches and other endless ones do not count. */
+  /**
+   * @internal After `drain`: whether a request that arrived at or before `time` is unfinished. Watches and other
+   * endless requests do not count.
+   */
   isWorkingSince?(time: number): boolean;
   /** @internal A number that changes whenever a client sends or takes bytes. */
   readonly traffic?: number;

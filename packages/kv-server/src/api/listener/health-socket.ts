@@ -12,8 +12,8 @@ import { createHealthServer } from './health-server.ts';
 const MAX_PATH_BYTES = 103;
 
 /**
- * Serves health checks at a Unix socket, where a probe needs to know no port and no certificate. The image sets
- * the path for every server, so one that cannot be used is a warning, and the result is null.
+ * Serves health checks at a Unix socket, so that a probe needs no port and no certificate. The image sets the path
+ * for every server. An unusable path therefore causes only a warning, and the result is null.
  */
 export async function openHealthSocket(
   path: string,

@@ -53,7 +53,7 @@ export class HttpConnection implements TrackedConnection {
     return this.#response?.headersSent ?? this.#clock.monotonicNow() - this.#idleSince >= quietMs;
   }
 
-  /** Whether an HTTP request from no later than `time` is still being answered, and will end by itself. */
+  /** Whether a finite HTTP request that arrived at or before `time` is still being answered. */
   isWorkingSince(time: number): boolean {
     return this.#response !== null && !isEndless(this.#response) && (this.#lastRequestAt ?? Infinity) <= time;
   }

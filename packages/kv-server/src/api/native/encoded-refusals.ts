@@ -18,9 +18,9 @@ export class EncodedRefusals {
   }
 }
 
-/** A client of release 0.1.0 takes a code that it does not know for a broken connection, and retries until its timeout. */
+/** A client of release 0.1.0 mistakes an unknown code for a broken connection, and retries until its timeout. */
 function withReleasedCode(refusal: ErrorReply): ErrorReply & { readonly exactCode?: ErrorReply['code'] } {
-  // Not `permission_denied`, after which a put with `ttlMs` is tried again in another form.
+  // The code must not be `permission_denied`, because clients then retry a put with `ttlMs` in another form.
   if (refusal.code === 'refused') return { ...refusal, code: 'invalid_request', exactCode: 'refused' };
   return refusal.code === 'store_corrupt' ? { ...refusal, code: 'permission_denied' } : refusal;
 }

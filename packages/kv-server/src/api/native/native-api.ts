@@ -195,7 +195,7 @@ function protocolsOf({ headers }: IncomingMessage): string[] {
 
 function webSocketCallerOf(request: IncomingMessage): Caller {
   const caller = callerOf(request, 'websocket');
-  // A page cannot set the header, so one in its request is a password that the browser remembers.
+  // A page cannot set this header. If a page's request has it, it holds a password that the browser has remembered.
   const header = isOfAllowedOrigin(request) ? undefined : caller.authorization;
   return { ...caller, authorization: authorizationIn(protocolsOf(request)) ?? header };
 }

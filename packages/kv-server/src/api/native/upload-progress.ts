@@ -6,8 +6,8 @@ import type { WebSocket } from 'ws';
 const INTERVAL_MS = 100;
 
 /**
- * Calls `report` now and then while the bytes of an incomplete message arrive. The client cannot see them leave the
- * buffers of its kernel and of proxies, and would take the server's silence for a failure.
+ * Calls `report` periodically while the bytes of an incomplete message arrive. The client cannot see those bytes
+ * leave the buffers of its kernel and of proxies, and would mistake the server's silence for a failure.
  */
 export function watchUploads(webSocket: WebSocket, stream: Duplex, clock: Clock, report: () => void): void {
   let isComplete = false;

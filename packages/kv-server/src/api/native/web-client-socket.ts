@@ -65,8 +65,7 @@ export function webClientSocket(
         handlers.onAlive();
         reportProgress();
       });
-      // `ws` has closed the connection with the right code by then, 1009 for a frame that is too large among
-      // them.
+      // By now, `ws` has closed the connection with the right code, such as 1009 for a frame that is too large.
       webSocket.on('error', (error: Error) => handlers.onError(error));
       webSocket.on('close', () => handlers.onClose());
       stream.on('drain', () => handlers.onDrain());

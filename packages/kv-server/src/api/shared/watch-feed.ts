@@ -81,7 +81,7 @@ export class WatchFeed {
 
   /** Waits for changes for up to `waitMs`. Rejects with an {@link ApiError} if the watch cannot continue. */
   async read(waitMs: number = WAIT_MS): Promise<FeedPage> {
-    // The consumer's variables would keep the last page alive for as long as the next one takes.
+    // Release the last page. Otherwise the consumer's variables would keep it alive until the next page arrives.
     this.#changes.length = 0;
     const since = this.#since ?? 0;
     const body = owned(encodeWatch({ ...this.#request, since, waitMs }));

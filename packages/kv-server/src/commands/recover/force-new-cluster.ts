@@ -19,8 +19,8 @@ export interface ServerFounder extends Founder {
   /** Peer addresses of nodes that join with their `--cluster` list. They become unstarted members. */
   readonly awaited?: readonly string[] | undefined;
   /**
-   * The number above which new revisions, lease ids and session ids start, given about the highest one in the data;
-   * see `floorAt`. Null: the snapshot has its floor already.
+   * Returns the number above which new revisions, lease ids and session ids start; see `floorAt`. Its argument is
+   * an estimate of the highest number in the data. Null if the snapshot already has its floor.
    */
   readonly floorFor: ((highest: number) => number) | null;
   /** The revision up to which the data is known to be committed; null if all of it is. */

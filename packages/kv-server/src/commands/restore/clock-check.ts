@@ -1,7 +1,7 @@
 import { floorAt, SHORT_LIMIT } from '@seaworthy/replica/internal';
 
 const DAY_MS = 86_400_000;
-/** Data is seldom older when it is restored, and a clock that has the wrong year is further ahead. */
+/** Data that is restored is seldom older than this, whereas a clock with the wrong year is further ahead than this. */
 const MAX_AGE_DAYS = 90;
 
 /** Whether the time of day alone gives revisions more than 14 digits. */

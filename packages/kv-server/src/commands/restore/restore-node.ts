@@ -24,7 +24,10 @@ const MAX_FLOOR = 2 ** 53 - 2 ** 50;
 
 /** The folder in a data directory that holds a restore until it is complete. */
 export const UNFINISHED = 'restoring';
-/** What the storage accepts in an empty directory too: that of a volume, or the home of a service's user. */
+/**
+ * The names that the storage accepts in a directory that counts as empty, such as a new volume or the home of a
+ * service's user.
+ */
 const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found', '.cache']);
 
 /** Options that contradict each other, the file or the directory. */
@@ -35,9 +38,9 @@ export interface RestoredNode extends FirstNode {
   readonly cluster: string;
 }
 
-/** What a restore has moved. */
+/** Describes what was restored. */
 export interface Restored extends Pick<Source, 'summary' | 'details' | 'warnings'> {
-  /** The revision at which the cluster goes on, as the clients of the old cluster count. */
+  /** The revision at which the cluster continues, in the numbering of the old cluster's clients. */
   readonly floor: number;
 }
 

@@ -162,8 +162,8 @@ async function readArguments(argv: readonly string[]): Promise<RestoreOptions> {
 }
 
 /**
- * The nodes of the `--cluster` list. The variable may be meant for another cluster, so unlike the flag it is ignored
- * where it does not fit.
+ * The nodes of the `--cluster` list. The environment variable may be meant for another cluster, so it is ignored if
+ * it does not fit. A flag that does not fit is an error.
  */
 function readList(name: NodeId, flag: string | undefined): Pick<RestoredNode, 'names' | 'awaited'> {
   const { data: list } = members().safeParse(flag ?? process.env['SEAWORTHY_CLUSTER']);

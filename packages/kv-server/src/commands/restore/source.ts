@@ -27,7 +27,7 @@ export interface Source {
   readonly writtenAt: number;
   /** No revision, lease id or session id that it has given out is higher. */
   readonly highestNumber: number;
-  /** What its clients add to the store's revisions. */
+  /** The offset that the file's clients add to the store's revisions: 1 for etcd, otherwise 0. */
   readonly revisionOffset: number;
   /** Initializes empty storage as the only member of a new cluster. */
   readonly write: (storage: Storage, node: FirstNode) => Promise<Successor>;

@@ -32,8 +32,9 @@ export interface Successor {
 }
 
 /**
- * Where restored numbers go on: above `highest`, and at `least` or above. A `least` of 15 digits selects the scale of
- * microseconds, for a backup from before its store got long numbers.
+ * The number at which restored numbers continue. It is above `highest`, and at least `least`. A `least` of 15
+ * digits selects the scale of microseconds, which is needed for a backup that was taken before its store got long
+ * numbers.
  */
 export function successorOf(highest: number, least: number, wallMs: number): Successor {
   const byClock = floorAt(wallMs, Math.max(highest, least));

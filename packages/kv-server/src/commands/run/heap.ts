@@ -91,7 +91,10 @@ const PRESSURE_CHECK_MS = 20;
 const PRESSURE_SHARE = 0.6;
 /** With more free memory than this, the process cannot run out before the next infrequent check. */
 const AMPLE_BYTES = 1024 * MIB;
-/** Garbage may take this part of the memory that is left, but a collection must be worth its pause. */
+/**
+ * Garbage may take this share of the remaining memory. A minimum applies too, because a collection must be worth
+ * its pause.
+ */
 const GARBAGE_SHARE = 1 / 4;
 const MIN_GARBAGE_BYTES = 8 * MIB;
 /** Pages are returned whenever the resident memory has grown by this share of the limit, while memory is short. */

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import type { ObsoleteData } from '@seaworthy/replica/internal';
 import { NodeFileSystem } from '@seaworthy/storage-fs';
 
-/** The storage accepts names with this beginning in a directory without data. */
+/** The storage treats a directory as empty even if it has entries with this prefix. */
 const RETIRED = 'retired-';
 const PARTIAL = '.partial';
 const IDENTITY = 'identity';
@@ -46,7 +46,8 @@ export async function finishRetirement(path: string): Promise<void> {
   const lock = await fileSystem.lock(join(directory, 'lock'));
   try {
     for (const name of names) if (!stays(name) && name !== IDENTITY) await move(name);
-    // While the identity is here, the storage refuses the directory as incomplete instead of taking it for a new one.
+    // While the identity file is still here, the storage refuses the directory as incomplete, instead of mistaking
+    // it for a new directory.
     if (names.includes(IDENTITY)) await move(IDENTITY);
     await rename(target, target.slice(0, -PARTIAL.length));
     await fileSystem.syncDirectory(directory);

@@ -151,7 +151,7 @@ class Daemon {
     return await ended;
   }
 
-  /** No event tells of garbage, or of a file that `recover` has written. */
+  /** Poll, because no event announces garbage, or a file that `recover` has written. */
   #startChecks(): void {
     const checkGarbage = giveMemoryBack(() => usedBytes() - (this.#server?.storeBytes ?? 0));
     const checkYoungGeneration = shrinkYoungGeneration();
@@ -163,8 +163,8 @@ class Daemon {
   }
 
   /**
-   * V8 rejects compile caches, Node's own too, once one of its flags has changed. So the heap is tuned when the code of
-   * the start has run, or during a long recovery.
+   * Once one of V8's flags has changed, V8 rejects compile caches, including Node's own. So the heap is tuned only
+   * after the startup code has run, or during a long recovery.
    */
   async #tuneAfter(started: Promise<void>): Promise<void> {
     const ready = started.then(() => this.#server?.ready()).catch(() => undefined);
@@ -216,7 +216,7 @@ class Daemon {
       },
       onWarning: (warning) => this.#warn(warning),
       onRemoved: () => {
-        // A pod would only be started again.
+        // Do not exit in a pod, which Kubernetes would only start again.
         if (statefulSet === undefined) void this.#stop(REMOVED);
         else this.#logger.info(REMOVED);
       },
@@ -228,7 +228,7 @@ class Daemon {
     process.send?.({ serving: clientUrl });
   }
 
-  /** Carries out what an earlier run, or `recover`, has left to this start. */
+  /** Finishes the work that an earlier run, or `recover`, has left for this start. */
   async #prepareDirectory(): Promise<void> {
     const { dataDirectory } = this.#configuration;
     await assertServerDirectory(dataDirectory);
@@ -322,7 +322,10 @@ class Daemon {
     this.#end(EXIT.ok);
   }
 
-  /** Damage that is found during the start was not repaired by it, so only that of a running node asks for a restart. */
+  /**
+   * Only damage that a running node finds calls for a restart. If the start found the damage and could not repair
+   * it, another start would not help.
+   */
   #onFailure(error: Error): void {
     const voters = this.#server?.node?.status().voters.length ?? 0;
     const repairs = voters > 1 && this.#configuration.repair !== false;

@@ -14,15 +14,18 @@ import { listenAt } from '../../util/listen.ts';
 import { EXIT, ExitError } from '../exit-codes.ts';
 import { isClockPastLimit } from '../restore/clock-check.ts';
 
-/** What a node without data has in its directory. Without `identity` the rest counts as empty, so that goes first. */
+/**
+ * The files in the directory of a node without data. Without `identity`, the directory counts as empty, so
+ * `identity` is removed first.
+ */
 const BLANK_FILES = ['identity', 'note', 'wal', 'snapshots', 'lock', 'lock.guard'];
 
 type ServerOptions = KvServerOptions & Pick<Configuration, 'clusterId' | 'members' | 'restore'>;
 
 /**
- * Starts a server. With `--restore-from`, the backup takes the place of an empty new cluster, and of nothing else:
- * the bootstrap has then seen every founder without data, and has chosen this node. The others wait for it
- * meanwhile, as for any founder that does not respond, and then join.
+ * Starts a server. With `--restore-from`, the backup is restored only if this node would otherwise form an empty
+ * new cluster. At that point, the bootstrap has seen that no founder has data, and has chosen this node. The other
+ * nodes wait for it meanwhile, as they would for any founder that does not respond, and then join.
  */
 export async function startOrRestore(
   logger: Pick<Logger, 'info' | 'warn'>,
@@ -67,8 +70,9 @@ export async function startOrRestore(
 }
 
 /**
- * Removes what an interrupted restore has left, which the storage would refuse as foreign. `identity` leaves the folder
- * last: while it is there, the files beside the folder are the restore's, and no server has run on them.
+ * Removes the files of an interrupted restore, which the storage would refuse as foreign. A restore moves
+ * `identity` out of its staging folder last. So if `identity` is still there, the files beside the folder belong to
+ * the restore, and no server has run on them.
  */
 async function dropUnfinished(directory: string, folder: string): Promise<void> {
   const entries = existsSync(directory) ? readdirSync(directory) : [];
@@ -82,7 +86,10 @@ async function removeBlankFiles(directory: string): Promise<void> {
   for (const entry of BLANK_FILES) await rm(join(directory, entry), { recursive: true, force: true });
 }
 
-/** Resolves when the server belongs to a cluster; or with null, and stopped, if it would have formed one. */
+/**
+ * Resolves when the server belongs to a cluster. If the server would have formed a new cluster, stops it and
+ * resolves with null.
+ */
 async function startUnlessFirst(options: KvServerOptions): Promise<KvServer | null> {
   let onNewCluster = (): void => undefined;
   const isFirst = new Promise<boolean>((resolve) => (onNewCluster = () => resolve(true)));

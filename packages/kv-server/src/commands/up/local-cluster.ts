@@ -95,7 +95,7 @@ export class LocalCluster {
     this.#options.onStart(child);
   }
 
-  /** Stops a node that runs, and starts one that does not. */
+  /** Stops the node if it is running, and otherwise starts it. */
   async startOrStop(name: string): Promise<string> {
     const child = this.#children.get(name);
     if (child?.hasEnded !== false) {
@@ -129,7 +129,7 @@ export class LocalCluster {
     return `${name} is joining the cluster`;
   }
 
-  /** Takes a node out of the cluster; then it stops by itself. */
+  /** Removes a node from the cluster. The node then exits without being told to. */
   async remove(name: string): Promise<string> {
     const child = this.#children.get(name);
     if (child === undefined || this.names.length === 1)

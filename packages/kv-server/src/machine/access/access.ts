@@ -49,7 +49,7 @@ export type CapturedAccess = z.infer<typeof state>;
  * snapshot's header.
  */
 const MAX_NAMES = 10_000;
-/** Below this level, logins count as tokens, and the oldest of any user makes room. */
+/** Below this feature level, logins count as tokens, and a new login evicts the oldest login of any user. */
 const FAIR_LOGINS_LEVEL = 6;
 
 /** Role-based access control: users, roles and tokens. Until it is enabled, every request is allowed. */

@@ -16,7 +16,7 @@ import { SENDER_LEVEL, type Sender } from './sender.ts';
 /** The proposing server did not know yet that access control is on. It will authenticate a retry. */
 const UNCHECKED: Reply = refusal('busy', 'access control was turned on a moment ago; try again');
 
-/** The reply to a command of the entry at `index` that may not be carried out while access control is on; null if it may. */
+/** The refusal of a command in the entry at `index` that access control forbids; null if the command is allowed. */
 export function whyCommandRefused(
   state: JudgedState,
   index: number,
@@ -31,7 +31,7 @@ export function whyCommandRefused(
   }
 }
 
-/** The reply to a change of access that may not be made; null if it may. */
+/** The refusal of an access change that is not allowed; null if the change is allowed. */
 export function whyChangeRefused(
   state: JudgedState,
   logged: LoggedChange,

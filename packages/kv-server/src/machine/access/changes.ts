@@ -71,31 +71,34 @@ const change = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('delete-token'), id: name }),
   /** Opens a session that belongs to a user, so that other users cannot read its remembered answers. */
   z.strictObject({ do: z.literal('open-session'), user: name }),
-  /** From level 5 on. It is among these changes because only root may make it. */
+  /** From level 5 on. It counts as an access change because only root may make it. */
   z.strictObject({ do: z.literal('set-alarm'), alarm: alarmSchema, isActive: z.boolean() }),
 ]);
 
 export type AccessChange = z.infer<typeof change>;
 export type PermissionText = z.infer<typeof permission>;
 
-/** The first byte of an access command. Servers alone propose it: as a request it is an unknown operation. */
+/** The first byte of an access command. Only servers propose it. In a client's request, it is an unknown operation. */
 const ACCESS_OPERATION = 0xf3;
-/** The leader writes the time where other commands have it, too. */
+/** The leader writes the log time at the same offset as in other commands. */
 const TIME_OFFSET = 8;
 
 const FLAGS_OFFSET = 1;
 /** Set by `stampChecked`. */
 const FLAG_CHECKED = 128;
-/** The server takes no client certificates, so root needs a password or a token. It counts from level 5 on. */
+/**
+ * Set if the proposing server accepts no client certificates, so that root needs a password or a token. The flag
+ * has an effect from level 5 on.
+ */
 const FLAG_NO_CERTIFICATES = 1;
 
 /** A change as it is read from the log. */
 export interface LoggedChange {
   readonly change: AccessChange;
   readonly time: number;
-  /** Whether its server knew that access control is on. */
+  /** Whether the server that proposed the change knew that access control is on. */
   readonly isChecked: boolean;
-  /** Whether a root without password and token can log in at its server. */
+  /** Whether a root user without a password or token can log in at the server that proposed the change. */
   readonly takesCertificates: boolean;
 }
 

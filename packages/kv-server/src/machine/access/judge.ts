@@ -26,7 +26,7 @@ export interface JudgedState {
 export const WRONG_PASSWORD: ErrorReply = denial('unauthenticated', 'the user name or the password is wrong');
 export const WRONG_TOKEN: ErrorReply = denial('unauthenticated', 'the token is unknown, or has expired');
 
-/** Why a sender may not have a command carried out; null if it may. */
+/** Why the sender may not run a command; null if the sender may. */
 export function whyDenied(state: JudgedState, sender: Sender, command: CommandReader): ErrorReply | null {
   const rights = rightsOf(state, sender);
   if ('code' in rights) return rights;
@@ -48,11 +48,12 @@ export function whyChangeDenied(state: JudgedState, sender: Sender, change: Acce
   const { user, by, credential } = sender;
   if (rights.isRoot || (change.do === 'open-session' && change.user === user)) return null;
   if (change.do === 'add-token' && change.user === user && by === 'password') {
-    // Below level 4 a login cannot be told from another token.
+    // Below level 4, a login cannot be distinguished from other tokens.
     if (change.password !== undefined || state.level < 4) return null;
   }
   if (change.do === 'set-user' && isOwnPassword(user, change)) {
-    // The holder of a token or certificate could use the password after the revocation. A login was given for the password.
+    // The holder of a token or certificate could keep using the new password after the token or certificate is
+    // revoked. A login is different, because it was issued for the password.
     if (by === 'password' || (by === 'token' && state.access.tokens.get(credential)?.isLogin === true))
       return null;
     return denial(

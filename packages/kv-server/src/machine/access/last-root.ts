@@ -16,7 +16,7 @@ export const LOCKED_OUT: ErrorReply = {
   leaderUrl: null,
 };
 
-/** Whether access control would be on after a change at log time `now`, and the change leaves no root a password or a token. */
+/** Whether a change at log time `now` would leave access control on, while no root user has a password or a token. */
 export function locksOut(access: Access, change: AccessChange, now: number): boolean {
   if (!access.isOn) return change.do === 'enable' && rootCredentials(access, now).length === 0;
   if (!MAY_END.has(change.do)) return false;

@@ -24,7 +24,7 @@ export function missingFor(
   isStrict: boolean,
 ): Need | null {
   if (rights.isRoot) return null;
-  // The most frequent command does without the generators.
+  // A fast path for the most frequent command, which avoids the generators.
   if (command.op === 'put' && rights.hasKey('write', command.key)) return null;
   // A lease's keys are checked once, however often a transaction names the lease.
   const seen = new Set<string>();

@@ -34,7 +34,7 @@ export class Rights {
     this.#intervals = { read: of('read'), write: of('write') };
   }
 
-  /** Whether the right holds for every key of the range, those included that do not exist. */
+  /** Whether the right holds for every key of the range, including keys that do not exist. */
   has(right: Right, range: KeyRange): boolean {
     if (range.end === null) return this.hasKey(right, range.key);
     if (this.isRoot) return true;
@@ -53,7 +53,7 @@ export class Rights {
 
 function intervalOf({ key, end }: KeyRange): Interval {
   const from = keyToString(key);
-  // The next key behind a single one is the same with a zero byte at its end.
+  // The key that directly follows a key is that key with a zero byte appended.
   if (end === null) return { from, to: `${from}\0` };
   return { from, to: end.length === 0 ? null : keyToString(end) };
 }

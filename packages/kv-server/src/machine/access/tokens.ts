@@ -17,7 +17,7 @@ export class Tokens {
   /** The ids of each user's other tokens. */
   readonly #others = new Map<string, Set<string>>();
   #loginCount = 0;
-  /** No token but a login expires before this log time. */
+  /** No token other than a login expires before this log time. */
   #nextExpiry = Infinity;
 
   get all(): ReadonlyMap<string, Token> {
@@ -89,7 +89,10 @@ export class Tokens {
     return oldest;
   }
 
-  /** The oldest login of the user who has the most, once `requester` has one more. A tie goes against the requester. */
+  /**
+   * The oldest login of the user who has the most logins, counting one more for `requester`. In a tie, the
+   * requester's login is chosen.
+   */
   oldestLoginOfBusiestUser(requester: string): string | undefined {
     const own = this.#logins.get(requester) ?? [];
     let [busiest, most]: [string, readonly string[]] = [requester, own];

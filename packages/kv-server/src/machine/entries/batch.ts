@@ -1,6 +1,6 @@
 /**
- * The first byte of an entry that holds several commands, each as its length (4 bytes, little-endian) and its bytes. Servers
- * alone write it: as a request it is an unknown operation.
+ * The first byte of an entry that holds several commands, each as its length (4 bytes, little-endian) and its
+ * bytes. Only servers write it. In a client's request, it is an unknown operation.
  */
 const BATCH_OPERATION = 0xf1;
 export const LENGTH_BYTES = 4;
@@ -22,7 +22,7 @@ export function isBatch(entry: Uint8Array): boolean {
   return entry[0] === BATCH_OPERATION;
 }
 
-/** Where the commands of a batch begin and end, in turn; null where they do not fill it. */
+/** The start and end offsets of a batch's commands, alternating. Null if the commands do not fill the batch exactly. */
 export function boundsOf(batch: Uint8Array): number[] | null {
   const view = new DataView(batch.buffer, batch.byteOffset, batch.byteLength);
   const bounds: number[] = [];

@@ -1,10 +1,13 @@
 /** The feature level that knows checkpoints. */
 const CHECKPOINT_LEVEL = 5;
 
-/** The only byte of an entry at which every replica digests its state. It changes nothing; servers alone write it. */
+/**
+ * The only byte of an entry at which every replica hashes its state. The entry changes nothing, and only servers
+ * write it.
+ */
 const CHECKPOINT_OPERATION = 0xf7;
 
-/** Null at a level that does not know it. */
+/** Returns null at a feature level without checkpoints. */
 export function encodeCheckpoint(level: number): Uint8Array | null {
   return level >= CHECKPOINT_LEVEL ? Uint8Array.of(CHECKPOINT_OPERATION) : null;
 }

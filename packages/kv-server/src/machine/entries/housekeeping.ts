@@ -3,7 +3,10 @@ import { encodeCommand, peekOperation } from '@seaworthy/client/wire';
 import { isCheckpoint } from './checkpoint.ts';
 import { NEWEST_LEVEL } from './level.ts';
 
-/** A command that carries only the time that is stamped on it. Closing no session changes nothing, and can be read by all releases. */
+/**
+ * A command that carries only the time that is stamped on it. It closes session 0, which changes nothing, and all
+ * releases can read it.
+ */
 export function encodeTime(): Uint8Array {
   return encodeCommand({ op: 'close-session' });
 }

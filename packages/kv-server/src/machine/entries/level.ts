@@ -14,7 +14,10 @@ export const SUCCESSION_LEVEL = 5;
 /** The level from which `apply` enforces the limits of `transactions/limits.ts`. */
 export const WORK_LIMITS_LEVEL = 5;
 
-/** The first byte of an entry that raises the level; the second is the new one. Servers alone write it. */
+/**
+ * The first byte of an entry that raises the level. The second byte is the new level. Only servers write this
+ * entry.
+ */
 const LEVEL_OPERATION = 0xf2;
 
 export function encodeLevel(level: number): Uint8Array {

@@ -27,9 +27,12 @@ const settingsSchema = z.strictObject({
   historyBytes: whole(0).optional(),
   /** The limit for the bytes of all keys and values; 0 means no limit. */
   quotaBytes: whole(0).optional(),
-  /** Whether the quota also counts the overhead of keys and leases. From feature level 5 on, like what follows. */
+  /**
+   * Whether the quota also counts the overhead of keys and leases. This field and the following ones need feature
+   * level 5.
+   */
   quotaCountsOverhead: z.boolean().optional(),
-  /** Memory for the answers of all sessions; beyond it, sessions that keep many end. Absent: no limit. */
+  /** Memory for the answers of all sessions. Beyond it, sessions that keep many answers expire. Absent: no limit. */
   maxAnswerMemoryBytes: whole(1).optional(),
   /** Memory for keys and leases, of which the history borrows what they leave free. Absent: it borrows none. */
   historyPoolBytes: whole(0).optional(),
@@ -84,7 +87,7 @@ export const DEFAULT_SETTINGS: Settings & {
 };
 
 /**
- * The first byte of a settings command. Servers alone propose it: as a request it is an unknown operation.
+ * The first byte of a settings command. Only servers propose it. In a client's request, it is an unknown operation.
  * The rest of the command is JSON.
  */
 const SETTINGS_OPERATION = 0xf0;

@@ -5,12 +5,12 @@
  * see `floorAt` of `@seaworthy/replica`.
  */
 
-/** The warning of `restore` and `recover` where numbers go on above the clock. */
+/** The warning of `restore` and `recover` when the new numbers are ahead of the clock. */
 export const AHEAD_OF_CLOCK: string =
   'revisions go on ahead of the clock, because the clock of this machine is behind, the store has used more than 100,000 revisions a second, or revisions were skipped. ' +
   'Until the clock has caught up, another restore or recovery of these data may repeat revisions and fencing tokens';
 
-/** The first byte of the entry; one or two floats of 8 bytes follow, little-endian. Servers alone write it. */
+/** The first byte of the entry. One or two little-endian floats of 8 bytes follow. Only servers write this entry. */
 const SUCCESSION_OPERATION = 0xf5;
 const COMMITTED_AT = 9;
 const ENTRY_BYTES = 17;

@@ -15,8 +15,9 @@ interface Numbered {
 }
 
 /**
- * Items with deadlines, in an AVL tree by id whose nodes know the earliest deadline below them. So the due items with
- * the lowest ids are found without a look at the others, however many are due.
+ * Items with deadlines, in an AVL tree that is ordered by id. Each node stores the earliest deadline in its
+ * subtree. The due items with the lowest ids can therefore be found without visiting the others, however many are
+ * due.
  */
 export class Deadlines<Item extends Numbered> {
   #root: Tree<Item> = null;

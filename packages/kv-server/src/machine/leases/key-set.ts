@@ -4,7 +4,7 @@ import { weightOf } from '../keys/overhead.ts';
 /** The keys of a lease, as strings of one character per byte. */
 export class KeySet implements Iterable<string> {
   readonly #short = new Set<string>();
-  /** By their digests. Few leases have any. */
+  /** Long keys, indexed by their digests. Few leases have any. */
   #long: Map<string, string> | null = null;
   #weight = 0;
 

@@ -8,7 +8,7 @@ import { KeySet } from './key-set.ts';
 
 /** The most leases that one log entry expires. All releases must agree on it, so it never changes. */
 export const MAX_OVER = 1_000;
-/** From feature level 5 on, no further lease ends with that entry once this many keys have ended. */
+/** From feature level 5 on, an entry expires no more leases once it has deleted this many keys. */
 export const MAX_OVER_KEYS = 10_000;
 
 /** How many aliases of ended leases are kept, as old versions of keys still refer to those leases. */
@@ -86,7 +86,7 @@ export class Leases implements LeasedKeys {
     return this.#byId.get(id)?.alias ?? this.#endedAliases.get(id) ?? null;
   }
 
-  /** Begins a lease, or one that was captured, of a number that is free. */
+  /** Adds a new lease, or a lease from a snapshot. Its number must be free. */
   add(id: number, ttlMs: number, now: number | null, alias: Uint8Array | null = null): Lease {
     const lease: Lease = { id, ttlMs, alias, endsAt: null, isInherited: false, keys: new KeySet() };
     this.#byId.set(id, lease);
@@ -108,7 +108,7 @@ export class Leases implements LeasedKeys {
     }
   }
 
-  /** Lets a lease end at `endsAt`, be it later or earlier than before. */
+  /** Sets a lease's expiry to `endsAt`, which may be later or earlier than before. */
   renew(lease: Lease, endsAt: number | null): void {
     lease.endsAt = endsAt;
     this.#ends.set(lease, endsAt ?? Infinity);

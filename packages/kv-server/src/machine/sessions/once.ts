@@ -22,7 +22,8 @@ export function answerOrSession(
   const session = deduplicate(sessions, key, now, expired);
   if (!(session instanceof Session)) return session;
   const full = whyFull(session, settings);
-  // Not remembered: the refusal says that nothing was done, so the same number may still do it later.
+  // The session does not remember this refusal. Nothing was done, so a retry with the same sequence number may
+  // still succeed.
   return full === null ? session : refusal('busy', full);
 }
 

@@ -12,8 +12,8 @@ const SLAB_BYTES = 4_096;
 type ShortAnswer = Omit<Answer, 'result'> & { readonly result: string };
 
 /**
- * How sessions keep replies. Nearly all say no more than that a change was made, and are kept as its revision: an object for each
- * would live just long enough to be copied by the garbage collector.
+ * The form in which sessions keep replies. Nearly all replies say only that a change was made, and are kept as that
+ * change's revision. An object for each reply would live just long enough to be copied by the garbage collector.
  */
 export const REPLY_FORMAT: AnswerFormat<Reply, number | ShortAnswer | Reply> = {
   pack: (reply) => revisionOf(reply) ?? shortAnswerOf(reply) ?? reply,

@@ -30,7 +30,7 @@ export interface RestoredState {
   /** Index of the last command that was applied. */
   readonly lastIndex: number;
   readonly settings: Settings;
-  /** The one used least recently first. */
+  /** The least recently used session comes first. */
   readonly sessions: ReadonlyMap<number, Session<Reply>>;
   readonly leases: Leases;
   readonly marks: readonly HistoryCheckpoint[];
@@ -222,7 +222,8 @@ function readKey(state: Restoring, body: Buffer, hasLease: boolean): void {
 
 function readChange(state: Restoring, body: Buffer): void {
   const found = recordIn(body, true);
-  // Where the version wrapped, the record has a value and a lease, but every reader saw the key deleted.
+  // If the version wrapped around to 0, the record has a value and a lease, but every reader saw the key as
+  // deleted.
   const record =
     found.version === 0 ? { ...found, ...deletedAt(found.modRevision), keyAndValue: keyOf(found) } : found;
   beginHistory(state);

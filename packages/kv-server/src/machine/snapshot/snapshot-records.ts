@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 
 import type { RecordPage } from '../keys/record-page.ts';
 
-/** A snapshot that is not what the state machine wrote. */
+/** The error for a snapshot that is damaged, or that this state machine did not write. */
 export class SnapshotError extends Error {
   override readonly name = 'SnapshotError';
   readonly code = 'corrupt_snapshot';
@@ -47,7 +47,7 @@ export const NUMBER_BYTES = 8;
 /** Spare capacity for the record that fills a chunk; a longer record forces a copy of the chunk. */
 const LAST_RECORD_BYTES = 1_024;
 
-/** Puts records behind one another, in chunks. */
+/** Writes records one after another into chunks. */
 export class RecordWriter {
   readonly #chunkBytes: number;
   #chunk: Buffer;
@@ -56,7 +56,7 @@ export class RecordWriter {
   #at = 0;
   #checksum = 0;
 
-  /** Chunks have `chunkBytes`, and as many more as the last record takes. */
+  /** A chunk has `chunkBytes`, plus whatever its last record needs beyond that. */
   constructor(chunkBytes: number) {
     this.#chunkBytes = chunkBytes;
     this.#chunk = Buffer.allocUnsafeSlow(chunkBytes + LAST_RECORD_BYTES);

@@ -21,7 +21,7 @@ export interface Captured {
   /** The number of keys. */
   readonly keys: number;
   readonly records: CapturedRecords;
-  /** The one used least recently first. */
+  /** The least recently used session comes first. */
   readonly sessions: readonly Session<Reply>[];
   readonly level: number;
   /** Null if access control was never configured. */
@@ -53,11 +53,11 @@ export interface CapturedLease {
   readonly isInherited: boolean;
 }
 
-/** Little enough that writing down a chunk is over in about a millisecond. */
+/** Small enough that serializing a chunk takes about a millisecond. */
 const CHUNK_BYTES = 262_144;
 const NOTHING = new Uint8Array(0);
 
-/** Writes down a captured state, chunk by chunk. */
+/** Serializes a captured state, chunk by chunk. */
 export async function* writeSnapshot(
   captured: Captured,
   chunkBytes: number = CHUNK_BYTES,
@@ -68,7 +68,10 @@ export async function* writeSnapshot(
   yield writer.take();
 }
 
-/** Writes down a state without the end, and yields every chunk that is full. `keys` may be the locations of its records in another order. */
+/**
+ * Serializes a state without the end record, and yields every full chunk. `keys` may give the locations of the
+ * records in another order.
+ */
 export function* writeState(
   writer: RecordWriter,
   state: Captured,

@@ -5,7 +5,7 @@ import { itemBytes } from './ranges.ts';
 
 type Selection = Pick<WatchRequest, 'range' | 'previous' | 'only'>;
 
-/** The changes of a range, encoded, and the revision up to which these are all. */
+/** The encoded changes of a range, and the revision up to which they are complete. */
 export interface ChangePage {
   readonly result: Uint8Array;
   readonly isEmpty: boolean;
@@ -19,7 +19,10 @@ const MAX_COMPARED = 20_000;
 /** Native clients take no longer messages. One deletion may have the whole store as its previous values. */
 export const MAX_REVISION_BYTES = 48 * 1_048_576;
 
-/** Reads changes from `since` on, all of a revision or none. Null where those of `since` itself are too many bytes. */
+/**
+ * Reads changes from `since` on, and never splits a revision. Returns null if the changes of `since` itself have
+ * too many bytes.
+ */
 export function readChanges(
   store: KeyValueStore,
   request: Selection,
@@ -27,7 +30,7 @@ export function readChanges(
   maxFirstBytes = MAX_REVISION_BYTES,
 ): ChangePage | null {
   const page = pageOf(store, request, since, maxFirstBytes, encodeChange);
-  // Only here, so that a page is as long as it was just measured to be.
+  // The index is sorted only at this point, so that a page has the length that was just measured for it.
   store.journalIndex.sortSome();
   if (page === null) return null;
   const { pieces, through } = page;

@@ -6,7 +6,7 @@ import { locationsIn } from './ranges.ts';
 import { keysIn } from './scan-cost.ts';
 import { ANSWER_BYTES, MAX_EXCESS_BYTES, MAX_KEYS } from './transactions.ts';
 
-/** The first keys of a range stand for the others. */
+/** The cost of a range is estimated from this many of its first keys. */
 const SAMPLE_KEYS = 16;
 
 /**

@@ -16,7 +16,10 @@ export interface Budget {
   bytes: number;
   /** Later versions of keys that reads of the past go through. */
   versions: number;
-  /** Whether all replicas must answer alike, those of release 0.1.0 too: only keys that exist count then. */
+  /**
+   * Whether all replicas, including those of release 0.1.0, must give the same answer. If so, only keys that exist
+   * count against the budget.
+   */
   readonly isReplicated?: boolean;
 }
 
@@ -31,8 +34,9 @@ export function itemBytes({ key, value }: KeyItem): number {
 }
 
 /**
- * The numbers of the keys in a range that exist at `revision` or at any time after it, in order. All replicas know these keys, though
- * they forget those that were deleted earlier at different times. A single key is given even if it was.
+ * The numbers of the keys in a range that exist at `revision` or at any later time, in order. All replicas know
+ * these keys, whereas they forget keys that were deleted earlier at different times. If the range is a single key,
+ * that key is returned even if it was deleted earlier.
  */
 function numbersIn(
   { keys }: KeyValueStore,
@@ -66,13 +70,13 @@ const PAGE_BYTES = 16_384;
 
 type Get = Extract<Action, { do: 'get' }>;
 
-/** How many keys a scan has found, and where it would go on; null at the end of the range. */
+/** How many keys a scan has found, and the key at which it would continue; null at the end of the range. */
 export interface Scanned {
   readonly count: number;
   readonly next: Uint8Array | null;
 }
 
-/** Reads a range as far as the budget allows; where there is more, the outcome says where to go on. */
+/** Reads a range as far as the budget allows. If there are more keys, the outcome says where to continue. */
 export function readRange(
   store: KeyValueStore,
   action: Get,

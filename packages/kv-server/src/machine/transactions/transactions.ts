@@ -62,7 +62,7 @@ interface Decision {
 
 const NOTHING_INSIDE: Decision['inner'] = new Map();
 
-/** Carries out transactions: all of each at one revision, or nothing. */
+/** Runs transactions. Each takes effect completely at one revision, or not at all. */
 export class Transactions {
   readonly #store: KeyValueStore;
   readonly #leases: Leases;
@@ -308,8 +308,8 @@ export class Transactions {
       keys.push(key);
       if (item !== null) items.push(this.#countInReply(item));
     }
-    // To delete the keys and roll that back would double the pause. All releases must refuse alike, so a key that is
-    // changed twice still goes first.
+    // Refuse early, because deleting the keys and rolling that back would double the pause. All releases must
+    // refuse in the same way, so the error for a key that is changed twice still takes precedence.
     if (items.every(({ modRevision }) => modRevision <= this.#store.revision)) this.#checkAnswer();
     for (const key of keys) this.#changed(this.#store.delete(key), key);
     return { did: 'delete', deleted: keys.length, previous: items };
@@ -369,7 +369,8 @@ export class Transactions {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw noLease(id);
     const outcome = this.#describe(lease, id, true);
-    // A lease may have more keys than the setting allows now, and must still be revocable alone.
+    // A lease may have more keys than the setting now allows. A transaction that only revokes that lease must still
+    // succeed.
     const isExempt = this.#maxKeys !== undefined && this.#countedKeys === 0;
     if (isExempt) [this.#countedKeys, this.#countedWeight] = [lease.keys.size, lease.keys.weight];
     this.#leases.remove(lease);

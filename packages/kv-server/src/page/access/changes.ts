@@ -7,7 +7,7 @@ import { askToConfirm, type Confirmation, type Tone } from '../ui/index.ts';
 import { refreshIdentity, type Identity } from './identity.ts';
 import type { Accounts } from './lockout.ts';
 
-/** How much later the lists are read again for each of their rows. */
+/** The delay before the lists are read again, per row. */
 const MS_PER_ROW = 2;
 
 /** What the view shows. Only root may read the accounts. */
@@ -64,7 +64,7 @@ export async function change<Result>(make: () => Promise<Result>): Promise<Resul
   return await poller.pause(() => make().finally(() => cache.clear()));
 }
 
-/** Asks, makes the change, and says how it ended. */
+/** Asks for confirmation, makes the change, and reports the result. */
 export async function confirmChange(
   question: Confirmation,
   done: string,

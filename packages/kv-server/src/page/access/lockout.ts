@@ -26,8 +26,8 @@ export function administrators(users: readonly User[]): readonly User[] {
 }
 
 /**
- * Whether a change of one user leaves no root with a password; `after` is null for a deletion. This is stricter than
- * the server, which also counts tokens and certificates: a token may expire, and nobody may still have it.
+ * Whether a change of one user leaves no root user with a password. `after` is null for a deletion. This check is
+ * stricter than the server's, which also counts tokens and certificates, because a token may expire or be lost.
  */
 export function removesLastAdministrator(users: readonly User[], name: string, after: User | null): boolean {
   const others = users.filter((user) => user.name !== name);

@@ -9,7 +9,8 @@ const RESCUE = { ttlMs: 600_000, note: 'lets the page undo turning access contro
 
 /**
  * Turns access control on, and off again if the password is wrong. A server checks no password while access control
- * is off, so a token of the same user, which is deleted at the end, keeps the way back open.
+ * is off, so the password cannot be tried first. A temporary token of the same user makes sure that access control
+ * can be turned off again.
  */
 async function turnOn(user: string, password: string): Promise<void> {
   const { id, token } = await post<{ id: string; token: string }>('v1/tokens', { user, ...RESCUE });

@@ -44,7 +44,7 @@ export function clusterCard(hint?: string): VNode {
   const options = { title: 'Cluster', class: 'cluster-card', hint };
   if (frame === null) return card(options, emptyState('Connecting to the cluster…'));
   const faults = recording.faultsAt(at);
-  // A message that was sent under other faults would be drawn against cuts that it never met.
+  // Leave out messages that were sent under other faults. They would be drawn against cuts that they never met.
   const messages = justSent().filter((message) => recording.faultsAt(message.at) === faults);
   return card(
     options,

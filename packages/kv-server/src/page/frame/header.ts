@@ -59,7 +59,7 @@ export function header(views: readonly View[], current: View, addition: VNode | 
   );
 }
 
-/** Never "healthy" for want of news. */
+/** Never show "healthy" just because no news has arrived. */
 function health(): VNode {
   const { frame } = shown.value;
   if (lostForMs() !== null) return badge('bad', 'Not connected');

@@ -112,7 +112,7 @@ export function startPage(
     const entered = current();
     untracked(() => enter(entered));
   });
-  // A question must not outlive what it is about, as after the browser's Back.
+  // Close an open confirmation when its subject is gone, as after the browser's Back button.
   route.subscribe(cancelConfirmation);
   isFile.subscribe((isOpen) => {
     if (isOpen && current().hasTimeline !== true) navigate(overviewView.path);

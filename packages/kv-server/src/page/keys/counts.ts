@@ -4,7 +4,7 @@ import type { Bytes } from './bytes.ts';
 import { rangeOf } from './listing.ts';
 import type { Reader } from './store.ts';
 
-/** Counting walks through the keys, so a recount waits until it averages this many keys a millisecond. */
+/** Counting walks through the keys, so recounts are spaced out to average at most this many keys per millisecond. */
 const KEYS_PER_MS = 10;
 const MS_PER_REQUEST = 100;
 const MAX_KEPT = 1_000;

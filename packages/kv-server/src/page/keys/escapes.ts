@@ -1,8 +1,14 @@
 import { decode, encode, hexOf, STRAY_BYTE, type Bytes } from './bytes.ts';
 
-/** What has no glyph of its own, looks like a space, or turns the reading direction. An emoji may have its selector. */
+/**
+ * Characters that have no glyph, look like a space, or change the reading direction. An emoji may keep its
+ * variation selector.
+ */
 const UNSEEN = String.raw`(?! |(?<=\p{Emoji})(?<![#*0-9])\ufe0f)[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]`;
-/** What is escaped: in a value, line feeds and tabs show by themselves; in a name, outer spaces do not. */
+/**
+ * The characters to escape. Line feeds and tabs are visible in a value, so they are not escaped there. Spaces at
+ * the ends of a name are invisible, so they are escaped.
+ */
 const ESCAPED = {
   value: new RegExp(String.raw`((?:(?![\n\t])${UNSEEN}){1,256})`, 'gu'),
   name: new RegExp(`((?:${UNSEEN}|^ | $){1,256})`, 'gu'),

@@ -33,7 +33,7 @@ function show(key: Bytes, newest: Item | null): void {
   openKey.value = { key, newest, isOutdated: false, lastRevision };
 }
 
-/** Whether a new value would take away what the user works with. */
+/** Whether showing a new value would replace something that the user is working with. */
 function isInUse({ key, newest }: OpenKey): boolean {
   const isSelecting = document.getSelection()?.isCollapsed === false;
   const isLarge = (newest?.value.length ?? 0) > MAX_FOLLOWED_BYTES;

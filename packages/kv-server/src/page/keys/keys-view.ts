@@ -65,7 +65,7 @@ function watch(end: AbortSignal): void {
     computed(() => listFailure.value?.code === 'permission_denied'),
     end,
   );
-  /** Runs `start` anew whenever the user's rights or one of these parts of the route change. */
+  /** Runs `start` again whenever the user's rights or one of these parts of the route change. */
   const follow = (
     parts: readonly (keyof KeysRoute)[],
     start: (route: KeysRoute, end: AbortSignal) => void,

@@ -56,7 +56,7 @@ export function followList(request: ListRequest, end: AbortSignal): void {
       update: async (unfiltered, { revision }) => {
         const reader = within(unfiltered, readable);
         const listing = page?.revision === revision ? page : await readListing(reader, request);
-        // The rows are of use without their sizes.
+        // The rows are useful even without their sizes.
         await reading.read(reader, listing.rows, Date.now()).catch(() => undefined);
         end.throwIfAborted();
         const sizes = new Map<Bytes, number>();

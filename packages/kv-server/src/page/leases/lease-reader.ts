@@ -44,7 +44,10 @@ interface RangeResult {
   readonly more: boolean;
 }
 
-/** The leases or ranges in one transaction, and the leases that are searched for locks unasked. */
+/**
+ * The maximum number of leases or ranges in one transaction. It is also the number of leases that are searched for
+ * locks automatically.
+ */
 export const BATCH = 1_000;
 /** A transaction is refused if it lists the keys of a further lease after this many keys. */
 const BATCH_KEYS = 10_000;
@@ -65,7 +68,10 @@ export function forgetReads(): void {
 
 /** Reads leases and locks with the rights of one user. Costly reads are cached. */
 export class LeaseReader {
-  /** Otherwise the server would refuse to list some leases' keys, so they are looked for in the user's ranges. */
+  /**
+   * Whether the user may read all keys. If not, the server would refuse to list the keys of some leases, so they
+   * are searched for in the user's ranges.
+   */
   readonly seesAllKeys: boolean;
   readonly #readable: readonly Interval[];
   readonly #signal: AbortSignal | null;

@@ -36,7 +36,7 @@ export function queueOf(name: Bytes, keys: readonly StoredKey[]): Queue {
     .sort((a, b) => a.createRevision - b.createRevision);
   const oldest = entries[0]?.value ?? '';
   const permits = Number(/^permits=([1-9]\d*)$/.exec(oldest)?.[1]) || null;
-  // A semaphore admits nobody from the first key on that names another number.
+  // A semaphore admits no waiter at or after the first key that names a different number of permits.
   const firstWaiter = entries.findIndex(({ value }, place) => place >= (permits ?? 1) || value !== oldest);
   const held = firstWaiter < 0 ? entries.length : firstWaiter;
   return { name, permits, holders: entries.slice(0, held), waiters: entries.slice(held) };

@@ -58,7 +58,7 @@ async function revoke(lease: number, user: Identity, onChange: () => void): Prom
   try {
     const reader = new LeaseReader(user);
     const keys = (await reader.allKeys([lease])).get(lease) ?? [];
-    // A late question would take the place of the one that the user is about to answer.
+    // Drop a late confirmation, which would replace the one that the user is about to answer.
     if (turn !== begun || route.value !== place) return;
     const text = consequences(lease, keys);
     if (!(await askToConfirm({ title: `Revoke lease ${lease}?`, text, action: 'Revoke' }))) return;

@@ -62,8 +62,8 @@ export function change(what: string, method: string, path: string, body?: unknow
 }
 
 /**
- * A {@link change} of the member `id`, unless it has left. The API takes an id that no member has for a name, and so
- * would change the node that has since joined under that name.
+ * A {@link change} of the member `id`, unless that member has left. If no member has an id, the API treats it as a
+ * name, and would change the node that has since joined under that name.
  */
 export function changeMember(
   id: string,

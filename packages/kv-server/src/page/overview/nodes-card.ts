@@ -9,7 +9,10 @@ import { badge, card, table, type Column } from '../ui/index.ts';
 import { currentReport, requestRate, WINDOW_MS, writeMs, type Metric } from './numbers.ts';
 import { milliseconds, perSecond } from './units.ts';
 
-/** The figures of each node. A node that does not respond has none, as its last ones would pass for current. */
+/**
+ * The figures of each node. A node that does not respond shows no figures, because its last figures would be
+ * mistaken for current ones.
+ */
 export function nodesCard(frame: Frame, recording: Recording): VNode {
   const before = recording.frameAt(frame.at - WINDOW_MS) ?? frame;
   const reportOf = (node: string): State | null => currentReport(frame.nodes.get(node), frame.at);

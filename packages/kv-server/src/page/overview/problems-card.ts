@@ -9,7 +9,10 @@ import { problemsOf, type Problem } from './problems.ts';
 
 const WORDS = { bad: 'Critical', warn: 'Warning', info: 'Advice' } as const;
 
-/** What needs doing, with the remedies. With `isOutdated`, no problem is no news. */
+/**
+ * The problems that need attention, with their remedies. If `isOutdated` is set, an empty list does not mean that
+ * all is well.
+ */
 export function problemsCard(frame: Frame, isOutdated: boolean): VNode {
   const problems = problemsOf(frame);
   const lost: Problem = {

@@ -10,7 +10,7 @@ const MAX_COST = 14;
 const MIN_COST = 4;
 const HASH = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
 
-/** Why a password cannot be verified against `hash`; null if that is a bcrypt hash of bearable cost. */
+/** Why a password cannot be verified against `hash`; null if it is a bcrypt hash with an acceptable cost. */
 export function whyUnusable(hash: string): string | null {
   const cost = Number(HASH.exec(hash)?.[1] ?? 0);
   if (cost < MIN_COST) return 'the password hash is not a bcrypt hash';
@@ -33,7 +33,7 @@ export function fitsBcrypt(password: string, hash: string): Promise<boolean> {
   });
 }
 
-/** A bundle has the library's text written in, for a thread cannot import from a bundle. */
+/** In a bundle, the library's source is inlined here, because a thread cannot import from a bundle. */
 function librarySource(): string {
   if (typeof SEAWORTHY_BCRYPT_SOURCE === 'string') return SEAWORTHY_BCRYPT_SOURCE;
   const require = createRequire(import.meta.url);

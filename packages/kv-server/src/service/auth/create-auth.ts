@@ -5,7 +5,7 @@ import { Passwords } from './passwords.ts';
 import { Privileges, type PrivilegesOptions } from './privileges.ts';
 
 interface AuthHost extends Pick<PrivilegesOptions, 'whenUpToDate' | 'follows' | 'write'> {
-  /** Whether this server follows a leader, or is a new one that may not have applied its predecessor's entries. */
+  /** Whether this server is a follower, or a new leader that may not have applied its predecessor's entries yet. */
   readonly canCatchUp: () => boolean;
 }
 

@@ -33,7 +33,10 @@ class InterceptedService extends KvService {
   readonly #interception: Interception;
   /** By connection. */
   readonly #orders = new WeakMap<object, WriteOrder>();
-  /** The watches that have passed. One that is served by polls is shown only at its first. */
+  /**
+   * The watches that the interceptors have allowed. A watch that is served by polls is shown to them only at its
+   * first poll.
+   */
   readonly #begunWatches = new WeakSet<WatchCursor>();
   /** Requests that wait for their interceptors or for their turn. */
   #waiting = 0;

@@ -15,7 +15,10 @@ import type { ServerCall, ServerInterceptor } from './interceptor.ts';
 
 /** The time that the interceptors of a request have to pass it on. It is well within a client's default timeout. */
 export const DECISION_MS = 2000;
-/** A native client gives up a server that is silent for a second, and could then not trust a refusal by the next one. */
+/**
+ * A native client gives up on a server that is silent for a second. It could then not trust a refusal from the next
+ * server.
+ */
 const PROGRESS_MS = 250;
 const MAX_MESSAGE = 400;
 
@@ -128,7 +131,7 @@ export class Interception {
     const abandon = (why: ErrorReply): void => chain.abandon(() => stop(why));
     const chain = new InterceptorChain<Result>({
       proceed: () => {
-        // The interceptors have seen no user, so their decision does not hold for one.
+        // The interceptors saw no user, so their decision does not apply now that the request has a user.
         if (user === null && this.#privileges.guard.isOn) throw stop(TURNED_ON);
         this.#forget(abandon);
         return new Promise<Reply>((report) => request.proceed(report)).then(resultOf, (error: unknown) => {

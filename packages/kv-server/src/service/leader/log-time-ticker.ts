@@ -6,7 +6,7 @@ import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 const CHECKS_PER_SESSION = 4;
 const MIN_CHECK_MS = 1_000;
 const MAX_CHECK_MS = 3_600_000;
-/** The most that a lease expires late. */
+/** The maximum delay of a lease's expiry. */
 const LEASE_CHECK_MS = 100;
 /**
  * Time that is not yet in the log is lost with the leader; this bounds how much a failover extends a lease.

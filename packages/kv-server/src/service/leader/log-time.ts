@@ -14,7 +14,7 @@ export class LogTime {
     this.#clock = clock;
   }
 
-  /** Begins anew at `newest`, the newest time known to be in the log. */
+  /** Restarts the log time at `newest`, the newest time known to be in the log. */
   begin(newest: number, now: number = this.#clock.monotonicNow()): void {
     this.#base = newest;
     this.#since = now;

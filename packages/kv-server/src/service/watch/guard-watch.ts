@@ -12,7 +12,7 @@ export function guardWatch(
   onChanges: OnChanges,
 ): OpenWatch {
   let open: OpenWatch | null = null;
-  // A denial is final even if its cause passes: an answer after a withheld one would hide a gap.
+  // A denial is final even if the permission returns, because an answer after a withheld answer would hide the gap.
   let why: ErrorReply | null = null;
   open = begin((reply, hasMore) =>
     judge((denied) => {

@@ -120,7 +120,7 @@ export class HeaderDecoder {
     this.#tableBytes += bytes;
   }
 
-  /** Every change of the table, or of its size, begins with this. */
+  /** Called at the start of every change to the table or its size. */
   #evict(bytesToCome: number): void {
     this.#isTableChanged = true;
     while (this.#table.length > 0 && this.#tableBytes + bytesToCome > this.#tableLimit)

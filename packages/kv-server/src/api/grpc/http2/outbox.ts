@@ -12,7 +12,10 @@ import type { Http2Stream } from './stream.ts';
 /** High-water mark: no more DATA frames are queued while this many bytes wait for the socket. */
 const HIGH_WATER_BYTES = SLICE_BYTES;
 const WRITES_PER_TICK = 4;
-/** Streams take turns, so one counts as queued with no more than this, and leaves room for the long answers of others. */
+/**
+ * Streams take turns, so each counts as at most this many queued bytes. That leaves room for the long answers of
+ * other streams.
+ */
 export const STREAM_SHARE_BYTES: number = SLICE_BYTES / 2;
 /** The client acknowledges this PING when it has received all that was sent before. */
 const RECEIPT_PING = Buffer.from('received');
@@ -86,7 +89,7 @@ export class Outbox {
     return this.unreadBytes + this.#heldBytes - this.#stalled.toleratedBytes;
   }
 
-  /** A client that reads nothing at all holds up only itself, and keeps its streams. */
+  /** A client that reads nothing at all delays only itself, so its streams are not reset. */
   resetStalled(): void {
     if (this.#hasCapacity) this.#stalled.resetExcess();
   }
@@ -132,7 +135,10 @@ export class Outbox {
     if (this.#tableUpdate === 'unasked') this.#tableUpdate = 'due';
   }
 
-  /** Sends a stream's headers, and a frame of its data unless other streams wait. The rest takes turns with those. */
+  /**
+   * Sends a stream's headers and, unless other streams are waiting, one frame of its data. The rest of the data
+   * takes turns with the other streams.
+   */
   pump(stream: Http2Stream): void {
     const { id, head, tail } = stream;
     if (head !== null) {
@@ -210,7 +216,7 @@ export class Outbox {
       if (!this.#hasCapacity) return;
       this.#ready.delete(stream);
       this.#sendData(stream);
-      // Ends the stream, or puts it at the back.
+      // Ends the stream, or moves it to the back of the queue.
       stream.flush();
     }
   }

@@ -438,8 +438,8 @@ export class Http2Session implements StreamLink {
     this.#hasSettings = true;
     this.#cancelHandshake();
     const { initialWindow, setsHeaderTable } = readSettings(payload);
-    // First: the client applies its settings when it has the acknowledgement, and would refuse what uses them
-    // earlier.
+    // Acknowledge first. The client applies its settings when it gets the acknowledgement, and would refuse frames
+    // that rely on them earlier.
     this.#outbox.send(FRAME.settings, FLAG.ack, 0, Buffer.alloc(0));
     if (setsHeaderTable) this.#outbox.confirmHeaderTable();
     if (initialWindow !== null) this.#setInitialWindow(initialWindow);

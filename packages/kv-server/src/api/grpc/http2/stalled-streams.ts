@@ -6,7 +6,7 @@ import type { Http2Stream } from './stream.ts';
 export const MAX_BYTES: number = 16 * 1_048_576;
 /** One stream counts with no more than this, since a watch gets a revision of any size in one message. */
 const MAX_BYTES_EACH = 4 * 1_048_576;
-/** A stream is taken for unread if it is still stalled this long after its data has reached the client. */
+/** A stream counts as unread if it is still stalled this long after its data has reached the client. */
 export const UNREAD_MS = 2_000;
 const UNREAD = 'it was not read while other answers waited';
 
@@ -52,7 +52,10 @@ export class StalledStreams {
     return this.#bytes - this.excessBytes;
   }
 
-  /** The same for the receive window, where every byte counts: the requests of a stream make it send more. */
+  /**
+   * The stalled bytes that do not hold back the receive window. Here every byte counts, because a stream's requests
+   * make it send more.
+   */
   get toleratedBytes(): number {
     return Math.min(this.#bytes, MAX_BYTES);
   }
@@ -77,8 +80,8 @@ export class StalledStreams {
   }
 
   /**
-   * Resets the unread streams that exceed the limit. Thousands more may be queued, so for a while it then does not wait for those
-   * that were never read.
+   * Resets the unread streams that exceed the limit. Thousands more may be queued, so for a while afterwards,
+   * streams that were never read are reset without the usual wait.
    */
   resetExcess(): void {
     for (const [stream, since] of this.#since) {

@@ -1,12 +1,12 @@
 import { EtcdSnapshotError } from './etcd-snapshot-error.ts';
 
-/** Names shown for one finding; the rest is counted. */
+/** The number of names that are shown for one finding. The remaining names are only counted. */
 const MAX_NAMES = 20;
 const MAX_NAME_BYTES = 120;
 
 type Subjects = Map<string, { readonly names: string[]; count: number }>;
 
-/** What the operator must know about a snapshot, collected so that one run names all of it. */
+/** Collects what the operator must know about a snapshot, so that one run reports every problem. */
 export class Findings {
   readonly #warnings: Subjects = new Map();
   readonly #obstacles: Subjects = new Map();

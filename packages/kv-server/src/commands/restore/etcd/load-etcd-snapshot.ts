@@ -31,7 +31,10 @@ interface EtcdState {
   readonly access: Access;
 }
 
-/** Reads and checks a snapshot of etcd 3.4 to 3.6. Throws an `EtcdSnapshotError` that names all that does not fit. */
+/**
+ * Reads and checks a snapshot of etcd 3.4 to 3.6. Throws an `EtcdSnapshotError` that names everything that cannot
+ * be restored.
+ */
 export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions): Promise<Source> {
   const { keepsAccess, skip, skipsHashCheck = false, endsLeases = false } = options;
   const findings = new Findings();
@@ -68,7 +71,10 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
   };
 }
 
-/** Millions of keys take longer than a liveness probe waits for a server that restores at its start. */
+/**
+ * Yield to the event loop. A server may restore at its start, and reading millions of keys takes longer than its
+ * liveness probe waits.
+ */
 async function inSlices<Value>(work: Generator<void, Value, undefined>): Promise<Value> {
   return (await runInSlices(work, systemClock, systemClock))?.value as Value;
 }
@@ -85,9 +91,10 @@ function checkAlarms(database: BoltFile, findings: Findings): void {
 }
 
 /**
- * Revisions go on at a floor that follows from the clock, as after a succession, because etcd may have gone on after the snapshot.
- * The history stays, and the revisions between it and the floor are a gap: a watch that resumes within the
- * history gets every change, and one that was ahead of the snapshot gets `compacted`.
+ * Revisions continue at a floor that is derived from the clock, as after a succession, because etcd may have taken
+ * more writes after the snapshot. The history is kept, and the revisions between the history and the floor form a
+ * gap. A watch that resumes within the history gets every change. A watch that was ahead of the snapshot gets
+ * `compacted`.
  */
 async function writeNode(
   storage: Storage,

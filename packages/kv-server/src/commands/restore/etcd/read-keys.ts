@@ -17,11 +17,14 @@ export interface EtcdKeys {
   readonly store: KeyValueStore;
   /** The keys that are too large for any server, which the store lacks. */
   readonly oversized: readonly string[];
-  /** The keys whose lease etcd lacks. They have none in the store, so that a new lease of that id never owns them. */
+  /**
+   * The keys whose lease no longer exists in etcd. They get no lease in the store, so that a new lease with that id
+   * never owns them.
+   */
   readonly orphaned: readonly string[];
 }
 
-/** No read could return a key that, with its value, is larger. */
+/** The maximum size of a key with its value. No read could return a larger one. */
 export const MAX_RECORD_BYTES = 4_194_304;
 
 /**
@@ -40,8 +43,9 @@ export function* readKeys(
 }
 
 /**
- * Goes from the newest change to the oldest. The first `historyBytes` become the history; of the others, the
- * first of each key is its state before that history. Null if the store cannot hold that history.
+ * Goes from the newest change to the oldest. The newest `historyBytes` of changes become the history. Among the
+ * older changes, the newest of each key is that key's state before the history. Returns null if the store cannot
+ * hold that history.
  */
 function* read(
   database: BoltFile,

@@ -6,7 +6,7 @@ import { damaged } from './etcd-snapshot-error.ts';
 import type { Findings } from './findings.ts';
 import { decodeRecord, storedLease } from './records.ts';
 
-/** etcd grants no longer lease. */
+/** The longest TTL that etcd grants. */
 const MAX_SECONDS = 9_000_000_000;
 
 /**
