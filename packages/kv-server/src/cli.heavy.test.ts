@@ -75,7 +75,7 @@ async function get(url: string, key: string): Promise<unknown> {
 }
 
 describe('the command line', () => {
-  it('tells its version, its help and its configuration', async () => {
+  it('prints its version, its help and its configuration', async () => {
     const version = start(['--version']);
     expect(await version.exited()).toBe(0);
     expect(version.stdout).toBe(`${VERSION}\n`);
@@ -95,7 +95,7 @@ describe('the command line', () => {
     expect(usage.stdout).toContain('seaworthy-server up');
   });
 
-  it('ends with 64 on a wrong configuration, and names every mistake', async () => {
+  it('exits with 64 on an invalid configuration, and names every mistake', async () => {
     const wrong = start(['--nod-id', 'x', '--node-id', 'b', '--cluster', 'a=127.0.0.1:1'], {
       SEAWORTHY_KEEP: '1',
     });
@@ -112,7 +112,7 @@ describe('the command line', () => {
     expect(up.stderr).toMatch(/--what: unknown flag/);
   });
 
-  it('ends with 73 where the data directory cannot be', async () => {
+  it('exits with 73 if the data directory cannot be created', async () => {
     const file = join(directory, 'file');
     await writeFile(file, '');
     const program = node([], file);
@@ -122,7 +122,7 @@ describe('the command line', () => {
     expect(JSON.stringify(last)).not.toContain('stack');
   });
 
-  it('ends with 73 where the data directory may not be written to', async () => {
+  it('exits with 73 if the data directory is not writable', async () => {
     await chmod(home, 0o755);
     await chmod(directory, 0o555);
     // The superuser may write anywhere.
@@ -134,7 +134,7 @@ describe('the command line', () => {
     await chmod(directory, 0o755);
   });
 
-  it('ends with 73 where another process holds the data directory, which goes on', async () => {
+  it('exits with 73 if another process holds the data directory, and that process keeps running', async () => {
     const first = node();
     const url = await clientUrl(first);
     const second = node();
@@ -143,7 +143,7 @@ describe('the command line', () => {
     expect(await put(url, 'a', '1')).toBe(200);
   });
 
-  it('ends with 65 on data of another cluster, of another program, or corrupt', async () => {
+  it('exits with 65 on data that belongs to another cluster or program, or that is corrupt', async () => {
     const first = node();
     await put(await clientUrl(first), 'a', '1');
     await first.stop();
@@ -156,7 +156,7 @@ describe('the command line', () => {
     expect(await readFile(join(foreign, 'precious.txt'), 'utf8')).toBe('mine');
   });
 
-  it('ends with 65 on a corrupted snapshot, and says which', async () => {
+  it('exits with 65 on a corrupted snapshot, and names the snapshot', async () => {
     const flags = ['--snapshot-every-entries', '10', '--keep-entries', '0'];
     const first = node(flags);
     const url = await clientUrl(first);
@@ -179,7 +179,7 @@ describe('the command line', () => {
     expect(JSON.stringify(again.records.at(-1))).toMatch(/snapshot/);
   });
 
-  it('inspects a data directory, for people and for programs, and ends with 65 where something is wrong', async () => {
+  it('inspects a data directory, as text and as JSON, and exits with 65 if something is wrong', async () => {
     const data = join(directory, 'n1');
     const first = node();
     await put(await clientUrl(first), 'a', '1');
@@ -205,7 +205,7 @@ describe('the command line', () => {
     expect(await start(['inspect', data, '--yaml']).exited()).toBe(64);
   });
 
-  it('ends with 69 where an address is taken', async () => {
+  it('exits with 69 if an address is in use', async () => {
     const first = node();
     const { host } = new URL(await clientUrl(first));
     const peers = String((await first.logged('serving'))['peers']);
@@ -234,7 +234,7 @@ describe('a daemon', () => {
     expect(events.map(({ event }) => (event as { role?: string }).role)).toContain('leader');
   });
 
-  it.each(['SIGTERM', 'SIGINT'] as const)('stops in an orderly way on %s, with 0', async (signal) => {
+  it.each(['SIGTERM', 'SIGINT'] as const)('stops gracefully on %s, and exits with 0', async (signal) => {
     const program = node();
     await put(await clientUrl(program), 'a', signal);
     expect(await program.stop(signal)).toBe(0);
@@ -242,7 +242,7 @@ describe('a daemon', () => {
     expect(await get(await clientUrl(again), 'a')).toBe(signal);
   });
 
-  it('loses nothing that it answered when it is killed', async () => {
+  it('loses no acknowledged write when it is killed', async () => {
     const program = node();
     const url = await clientUrl(program);
     for (let count = 0; count < 50; count++) expect(await put(url, `k${count}`, String(count))).toBe(200);
@@ -251,7 +251,7 @@ describe('a daemon', () => {
     for (let count = 0; count < 50; count++) expect(await get(again, `k${count}`)).toBe(String(count));
   });
 
-  it('writes for people when asked', async () => {
+  it('writes its log as readable text when asked to', async () => {
     const program = node(['--log-format', 'pretty']);
     await program.printed(/"role":"leader"/);
     expect(program.stdout).toMatch(/^\d\d:\d\d:\d\d\.\d{3} INFO {2}n1 starting version=/);
@@ -302,7 +302,7 @@ describe('a daemon', () => {
     });
   });
 
-  it('answers about its health', async () => {
+  it('answers health checks', async () => {
     const program = node();
     const url = await clientUrl(program);
     await put(url, 'a', '1');

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 
 declare const SEAWORTHY_VERSION: string | undefined;
 
-/** The release of this package. A bundle has it written in, for there is no manifest beside a bundle. */
+/** The release of this package. A bundle has the version inlined, because there is no manifest beside a bundle. */
 export const VERSION: string =
   typeof SEAWORTHY_VERSION === 'string' ? SEAWORTHY_VERSION : versionOf('../package.json');
 
@@ -20,8 +20,9 @@ export const ETCD_VERSION = '3.6.6';
 const ETCD_LEVEL = 5;
 
 /**
- * The etcd versions to report at a feature level. While an older member holds the cluster back, they are those of that
- * release. Level 1 is that of a node that has applied nothing yet: a client that remembers the answer must not get the old one.
+ * The etcd versions to report at a feature level. While an older member holds the level back, they are the versions
+ * that its release reports. A node that has applied nothing yet is also at level 1. It reports the current version,
+ * because a client may remember the answer.
  */
 export function etcdVersionsAt(level: number): { readonly server: string; readonly cluster: string } {
   return level > 1 && level < ETCD_LEVEL

@@ -34,7 +34,7 @@ function scene({ maxDelayMs = 5, usualMs = 1 } = {}) {
 }
 
 describe('bulk work', () => {
-  it('is throttled while a light client is delayed, keeps an eighth, and gets all back', () => {
+  it('is throttled to an eighth of the time while a light client is delayed, and then returns to full speed', () => {
     const { clock, way, ask } = scene();
     ask(100, 20);
     expect(way.share).toBe(1 / 8);
@@ -42,7 +42,7 @@ describe('bulk work', () => {
     expect(way.share).toBe(1);
   });
 
-  it('goes on where one request in a hundred is late', () => {
+  it('is not throttled if one request in a hundred is late', () => {
     const { way, ask } = scene();
     for (let round = 0; round < 50; round++) {
       ask(1, 200);
@@ -52,17 +52,17 @@ describe('bulk work', () => {
   });
 
   it.each<[string, Parameters<typeof scene>[0], { request?: Request; concurrent?: number }]>([
-    ['that is turned off', { maxDelayMs: 0 }, {}],
+    ['the throttle is turned off', { maxDelayMs: 0 }, {}],
     ['all writes take long', { usualMs: 15 }, {}],
     ['the client has many requests open itself', {}, { concurrent: 100 }],
     ['the client writes much', {}, { request: { op: 'put', key, value: new Uint8Array(100_000) } }],
-  ])('goes on where %s', (_, options, how) => {
+  ])('is not throttled if %s', (_, options, how) => {
     const { way, ask } = scene(options);
     ask(100, 20, how);
     expect(way.share).toBe(1);
   });
 
-  it('goes on where writes are merely slower than reads', () => {
+  it('is not throttled if writes are merely slower than reads', () => {
     const { way, ask } = scene({ usualMs: 20 });
     ask(10, 1, { request: { op: 'get', key, serializable: false } });
     ask(100, 20);
@@ -76,7 +76,7 @@ describe('bulk work', () => {
     expect(way.share).toBeLessThan(1 / 4);
   });
 
-  it('rests after a write for as long as its share demands', () => {
+  it('pauses after a write for as long as its share of the time requires', () => {
     const { clock, way, ask } = scene();
     let ended = 0;
     way.afterWrite(clock.monotonicNow() - 10, () => ended++);
@@ -89,7 +89,7 @@ describe('bulk work', () => {
     expect(ended).toBe(2);
   });
 
-  it('is done in smaller pieces, and less of it is let in', () => {
+  it('runs in smaller steps, and fewer large requests are admitted, while it is throttled', () => {
     const { clock, way, ask } = scene();
     const [budget, memory] = [new TickBudget(way, 800), new RequestMemory(clock, 8 * MIB, way)];
     ask(100, 20);
@@ -110,7 +110,7 @@ it.each([
   expect(credit.isLight).toBe(isLight);
 });
 
-it('a light connection stays light after a slow answer, but not if it goes on without a pause', () => {
+it('a light connection stays light after a slow answer, but not if it stays busy without a pause', () => {
   const credit = new ClientCredit();
   credit.setOccupied(false, 0);
   const isLight = Array.from({ length: 20 }, (_, request) => {

@@ -47,7 +47,7 @@ it('evicts no upgraded connection for lack of memory', () => {
 });
 
 describe('connection slots', () => {
-  it('are given until there are none', () => {
+  it('are handed out until none is free', () => {
     const limiter = new ConnectionLimiter(clock, 2);
     const [a, b, c] = ['a', 'b', 'c'].map((name) => new FakeConnection(name)) as [
       FakeConnection,
@@ -60,7 +60,7 @@ describe('connection slots', () => {
     expect(limiter.taken).toBe(2);
   });
 
-  it('of connections without a request go to new ones, the oldest first', () => {
+  it('pass from connections that sent no request to new connections, the oldest first', () => {
     const limiter = new ConnectionLimiter(clock, 3);
     const polite = new FakeConnection('polite');
     limiter.take(polite);
@@ -76,7 +76,7 @@ describe('connection slots', () => {
     expect(evicted).toEqual(['first', 'second']);
   });
 
-  it('of connections that had their final response go first', () => {
+  it('are taken first from connections that have had their final response', () => {
     const limiter = new ConnectionLimiter(clock, 2);
     const leaving = new FakeConnection('leaving');
     limiter.take(new FakeConnection('silent'));
@@ -88,7 +88,7 @@ describe('connection slots', () => {
     expect(evicted).toEqual(['leaving']);
   });
 
-  it('of paused connections are not mistaken for unused', () => {
+  it('are not taken from a paused connection, which may have an unread request', () => {
     const limiter = new ConnectionLimiter(clock, 2);
     const [paused, silent] = [new FakeConnection('held up'), new FakeConnection('silent')];
     limiter.take(paused);
@@ -101,7 +101,7 @@ describe('connection slots', () => {
     expect(limiter.take(new FakeConnection('fourth'))).toBe(false);
   });
 
-  it('of long-idle connections go next, but never while an answer is due', () => {
+  it('are taken next from connections that have long been idle, but never while an answer is due', () => {
     const limiter = new ConnectionLimiter(clock, 3);
     const [waiting, idle, busy] = ['waiting', 'idle', 'busy'].map((name) => new FakeConnection(name)) as [
       FakeConnection,
@@ -122,7 +122,7 @@ describe('connection slots', () => {
     expect(limiter.take(new FakeConnection('later'))).toBe(false);
   });
 
-  it('are found among thousands that are in use', () => {
+  it('can be freed even if thousands of other connections are in use', () => {
     const limiter = new ConnectionLimiter(clock, 10_000);
     const connections = Array.from({ length: 10_000 }, (_, number) => new FakeConnection(String(number)));
     for (const tracked of connections) {
@@ -139,7 +139,7 @@ describe('connection slots', () => {
 });
 
 describe('descriptors', () => {
-  it('are kept for disk and peers before clients get any', () => {
+  it('are reserved for the disk and the peers before clients get any', () => {
     expect(connectionsWithin(1024)).toBe(768);
     expect(connectionsWithin(256)).toBe(128);
     expect(connectionsWithin(1)).toBe(1);

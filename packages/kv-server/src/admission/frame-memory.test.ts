@@ -54,7 +54,7 @@ class Client {
 }
 
 describe('requests over WebSocket', () => {
-  it('take memory until they are answered, each connection its share', async () => {
+  it("take memory until they are answered, up to each connection's share", async () => {
     const apis = await openApis({ maxRequestMemoryBytes: 8 * MIB });
     const client = await Client.connect(apis);
     apis.node.held = true;
@@ -70,7 +70,7 @@ describe('requests over WebSocket', () => {
     expect(apis.service.memory.taken).toBe(0);
   });
 
-  it('that are large do not arrive before there is memory for them, while small ones do', async () => {
+  it('are not read until there is memory for them if they are large, but are read at once if they are small', async () => {
     const apis = await openApis();
     const [large, small] = [await Client.connect(apis), await Client.connect(apis)];
     apis.service.memory.take(48 * MIB);
@@ -84,7 +84,7 @@ describe('requests over WebSocket', () => {
     expect(apis.service.memory.taken).toBe(0);
   });
 
-  it('are not made up of pings, of which the latest is answered', async () => {
+  it('do not include the bytes of pings, and the latest ping is answered', async () => {
     const apis = await openApis();
     const client = await Client.connect(apis);
     const pongs: string[] = [];
@@ -99,7 +99,7 @@ describe('requests over WebSocket', () => {
     expect(await client.reply(client.put(10))).toMatchObject({ ok: true });
   });
 
-  it('that come by the thousands are spread over ticks, in order', async () => {
+  it('are spread over several ticks, in order, if thousands arrive together', async () => {
     const apis = await openApis();
     const client = await Client.connect(apis);
     const request = { op: 'append', key: Buffer.from('a'), value: Buffer.from('x') } as const;
@@ -116,7 +116,7 @@ describe('requests over WebSocket', () => {
     expect(apis.machine.revision).toBe(revisions.length);
   });
 
-  it('that come in greater numbers than any client sends end the connection', async () => {
+  it('end the connection if there are more of them than any real client sends', async () => {
     const apis = await openApis();
     const client = await Client.connect(apis);
     client.socket.send(Buffer.concat([Uint8Array.of(FRAME_REQUESTS), new Uint8Array(8 * 65_537)]));

@@ -15,7 +15,7 @@ it.each([
   expect(fakeMemory(new VirtualClock(), use).headroom.sample.level.from).toBe(from);
 });
 
-it('samples the sooner the less memory is left', () => {
+it('samples more often as less memory is left', () => {
   const noticedAfterMs = (resident: number): number => {
     const clock = new VirtualClock();
     const { headroom, use } = fakeMemory(clock, { resident });

@@ -10,7 +10,7 @@ const quotaOf = (stateMemory: number, settings: Partial<Settings> = {}): number 
   (settingsWithin(stateMemory, { ...INITIAL_SETTINGS, ...settings }).quotaBytes ?? NaN) / MIB;
 
 describe('the budget of a node', () => {
-  it('gives valid settings for any memory, and never a smaller quota for more', () => {
+  it('gives valid settings for any amount of memory, and never a smaller quota for more memory', () => {
     let before = 1;
     for (let bytes = MIB; bytes <= 2 ** 48; bytes = Math.ceil(bytes * 1.07)) {
       const { quotaBytes = 0 } = parseSettings(settingsWithin(stateMemoryOf(bytes, {}), INITIAL_SETTINGS));
@@ -19,7 +19,7 @@ describe('the budget of a node', () => {
     }
   });
 
-  it('is what the manual says', () => {
+  it('matches the figures in the manual', () => {
     const page = ManualPage.read('operating/sizing.md').text;
     const rows = [...page.matchAll(/^\| +([\d,]+) MiB \| +([\d,]+) MiB \| +([\d,]+) MiB \|$/gm)];
     expect(rows).toHaveLength(6);
@@ -38,7 +38,7 @@ describe('the budget of a node', () => {
     expect(stateMemoryOf(2048 * MIB, { maxRequestMemoryBytes: 164 * MIB })).toBe(stateOf(2048) - 100 * MIB);
   });
 
-  it('shrinks the buffers only where memory is small', () => {
+  it('shrinks the buffers only if memory is scarce', () => {
     expect(buffersFor(512 * MIB)).toEqual({
       maxRequestMemoryBytes: 32 * MIB,
       maxLogMemoryBytes: 16 * MIB,
@@ -52,7 +52,7 @@ describe('the budget of a node', () => {
     expect([settings.quotaBytes, settings.quotaCountsOverhead]).toEqual([quotaBytes, undefined]);
   });
 
-  it('says what does not fit', () => {
+  it('reports the settings that do not fit into the memory', () => {
     const why = (mebibytes: number, settings: Partial<Settings>): string | null =>
       whyNotFitting(stateOf(mebibytes), { ...INITIAL_SETTINGS, ...settings });
     const fitting = quotaOf(stateOf(512)) * MIB;

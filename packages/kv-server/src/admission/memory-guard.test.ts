@@ -53,7 +53,7 @@ it('ends the unfinished answers that keep overwritten values, once memory is exh
   expect(ended).toEqual(['old']);
 });
 
-it('serves long answers of a store that fills the memory by itself, and refuses them beside other use', () => {
+it('serves long answers if the store alone fills the memory, and refuses them if other use contributes', () => {
   const { state, guard } = setUp({ resident: 500, used: 430 });
   const outcomes = [400, 200].map((store) => {
     state.heldBytes = store * MIB;
@@ -70,7 +70,7 @@ it.each([
   [50, [true, true, true]],
   [380, [true, true, false]],
   [480, [true, false, false]],
-])('with %i MiB resident, takes 8,000, 17,000 and 100,000 watches or not', (resident, expected) => {
+])('with %i MiB resident, the guard admits 8,000, 17,000 and 100,000 watches only if they fit', (resident, expected) => {
   const { guard } = setUp({ resident });
   expect([8_000, 17_000, 100_000].map((count) => guard.admitsAnother('watch', count))).toEqual(expected);
 });
@@ -83,7 +83,7 @@ it('releases what work has reserved when it fails', async () => {
   expect(await next).toBe('done');
 });
 
-it('begins as much work as memory allows, and once it has run out only the last few that wait, one by one', async () => {
+it('starts as much work as memory allows; without memory, only the last few waiting tasks run, one at a time', async () => {
   const { clock, use, guard } = setUp({ resident: 200, used: 100 });
   let [running, most] = [0, 0];
   const work = async (): Promise<string> => {
@@ -125,7 +125,7 @@ it.each([
   ['connection', 4_096],
   ['feed', 1_024],
   ['watch', 8_192],
-] as const)('without free memory, takes a %s until there are %i', (kind, count) => {
+] as const)('without free memory, the guard admits another %s only until there are %i', (kind, count) => {
   const { guard } = setUp({ resident: 500, used: 450 });
   expect([guard.admitsAnother(kind, count - 1), guard.admitsAnother(kind, count)]).toEqual([true, false]);
 });
@@ -135,6 +135,6 @@ it.each([
   [2_000, 384, true],
   [2_600, 384, false],
   [2_800, 280, false],
-])('with %i TLS connections in %i MiB, takes another: %s', (count, resident, expected) => {
+])('with %i TLS connections in %i MiB, the guard admits another: %s', (count, resident, expected) => {
   expect(setUp({ resident }).guard.admitsAnother('tlsConnection', count)).toBe(expected);
 });

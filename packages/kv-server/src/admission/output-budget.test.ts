@@ -205,7 +205,7 @@ it('has no limit while little memory is in use, as when all watches wait for the
   expect([admitsAt(60), admitsAt(200)]).toEqual([true, false]);
 });
 
-it('serves a client that has just asked and read all, while slow readers keep the budget full', async () => {
+it('serves a client that has just sent a request and has read all its answers, while slow readers keep the budget full', async () => {
   const { clock, connections } = await setUp(3);
   const [slow, silent, asking] = connections;
   slow.account.hold(60 * MIB);

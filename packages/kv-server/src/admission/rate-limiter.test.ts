@@ -25,12 +25,12 @@ function through(
 }
 
 describe('a rate limit', () => {
-  it('holds for each caller', () => {
+  it('applies to each caller separately', () => {
     expect(through({ requestsEach: 100 }, { greedy: 50, modest: 1 })).toEqual({ greedy: 100, modest: 100 });
     expect(through({ bytesEach: 10_000 }, { greedy: 50 }, 1_000)).toEqual({ greedy: 10 });
   });
 
-  it('for all leaves the modest what they want, and the greedy even parts of the rest', () => {
+  it('for all callers gives modest callers what they ask for, and splits the rest evenly among greedy callers', () => {
     const rates = through({ requests: 1_000 }, { a: 50, b: 20, modest: 1 });
     expect(rates['modest']).toBe(100);
     expect((rates['a'] ?? 0) + (rates['b'] ?? 0)).toBeGreaterThan(850);
@@ -38,7 +38,7 @@ describe('a rate limit', () => {
     expect(rates['b']).toBeGreaterThan(300);
   });
 
-  it('allows a burst, then says after what time to come again, and keeps to it', () => {
+  it('allows a burst, then says when to retry, and admits the request at that time', () => {
     const clock = new VirtualClock();
     const limiter = new RateLimiter(clock, { requestsEach: 10, burstMs: 500 });
     clock.advance(10_000);

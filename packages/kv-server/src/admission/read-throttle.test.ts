@@ -102,7 +102,7 @@ it('handles one request of a connection at a time', () => {
   expect(handled).toHaveLength(3);
 });
 
-it('reads no more while many requests wait, however often Node reads on', () => {
+it('stops reading while many requests wait, however often Node resumes the socket', () => {
   const { socket, handled, ask, answer } = setUpPipeline();
   for (let asked = 0; asked < 64; asked++) ask();
   expect(socket.isRead).toBe(true);
@@ -116,7 +116,7 @@ it('reads no more while many requests wait, however often Node reads on', () => 
   expect(socket.listenerCount('resume')).toBe(0);
 });
 
-it('handles nothing more of a connection that is gone', () => {
+it('handles no further request of a connection that has closed', () => {
   const { socket, handled, ask, answer } = setUpPipeline();
   ask();
   ask();

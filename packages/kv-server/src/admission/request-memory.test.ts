@@ -8,7 +8,7 @@ const MIB = 1_048_576;
 const never = (): void => expect.unreachable('nothing is to be revoked');
 
 describe('memory for requests', () => {
-  it('is refused when it is all taken, and large requests leave some to small ones', () => {
+  it('is refused when all of it is taken, and large requests leave some for small requests', () => {
     const memory = new RequestMemory(new VirtualClock(), 4 * MIB);
     expect([memory.take(3 * MIB), memory.take(MIB), memory.take(1000)]).toEqual([true, false, true]);
     memory.give(3 * MIB);
@@ -16,12 +16,12 @@ describe('memory for requests', () => {
     expect(memory.taken).toBe(2 * MIB + 1000);
   });
 
-  it('is given to a request that is larger than all of it, alone', () => {
+  it('admits a request that exceeds the whole budget, but no other request beside it', () => {
     const memory = new RequestMemory(new VirtualClock(), MIB);
     expect([memory.take(2 * MIB), memory.take(1)]).toEqual([true, false]);
   });
 
-  it('is taken from what arrives too slowly once others need it', () => {
+  it('is taken away from a request that arrives too slowly, once other requests need it', () => {
     const clock = new VirtualClock();
     const memory = new RequestMemory(clock, 4 * MIB);
     const revoked: string[] = [];
@@ -35,7 +35,7 @@ describe('memory for requests', () => {
     expect(memory.taken).toBe(MIB);
   });
 
-  it('is not taken from what has arrived and waits for its answer', () => {
+  it('is not taken away from a request that has arrived and waits for its answer', () => {
     const clock = new VirtualClock();
     const memory = new RequestMemory(clock, 4 * MIB);
     memory.receive(3 * MIB, never)?.arrived();
@@ -79,7 +79,7 @@ it('a tick budget admits its amount per tick, and the rest later in order', () =
   expect(passed).toHaveLength(6);
 });
 
-it('leaves small requests their memory where a large one grows in small steps', () => {
+it('keeps memory for small requests when a large request grows in small steps', () => {
   const memory = new RequestMemory(new VirtualClock(), 4 * MIB);
   memory.take(1);
   const reservation = memory.receive(1_000, () => undefined);

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { Semaphore } from './semaphore.ts';
 
-it('queries are carried out in their order, as the client takes the answers, and end with it', () => {
+it('a semaphore runs queries in order as the client takes the answers, and cancels them when the client is gone', () => {
   let unsent = 0;
   const backpressure = new Semaphore(() => unsent < 3);
   const done: string[] = [];

@@ -67,7 +67,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('takes flags over environment over file over defaults, and reports the source of each value', () => {
+  it("prefers flags to the environment, the environment to the file, and the file to defaults, and reports each value's source", () => {
     const given = {
       argv: ['--config', 'c.json', '--heartbeat-ms', '11'],
       env: {
@@ -111,11 +111,11 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('leaves the variables of the other programs alone', () => {
+  it('ignores the environment variables of the other commands', () => {
     expect(good({ env: { SEAWORTHY_ENDPOINTS: 'one:7400' } }).nodeId).toBe('host-1');
   });
 
-  it('names the file by the environment too', () => {
+  it('also takes the name of the file from the environment', () => {
     expect(good({ env: { SEAWORTHY_CONFIG: 'c' }, files: { c: '{"node-id":"n9"}' } }).nodeId).toBe('n9');
   });
 
@@ -134,7 +134,7 @@ describe('readConfiguration', () => {
     );
   });
 
-  it('reads how a node finds a cluster that is there, or the others by a name', () => {
+  it('reads the options for joining an existing cluster and for discovery by DNS name', () => {
     expect(good({ argv: ['--join', 'a:7500, [::1]:7501,', '--join-as=learner'] })).toMatchObject({
       join: [
         { host: 'a', port: 7500 },
@@ -162,7 +162,7 @@ describe('readConfiguration', () => {
     expect(good({ argv: [...argv, '--advertise-peers=b:1'] }).advertisePeers).toEqual({ host: 'b', port: 1 });
   });
 
-  it('lowers the default sizes where the frame has no room for them', () => {
+  it('lowers the default sizes if the frame has no room for them', () => {
     expect(good().limits).toMatchObject({ keyBytes: 65_536, valueBytes: 1_572_864 });
     expect(good({ argv: ['--max-frame-bytes=2200000'] }).limits).toMatchObject({
       keyBytes: 4096,
@@ -336,7 +336,7 @@ describe('readConfiguration', () => {
     expect(mistakes(given)).toEqual([expect.stringMatching(expected)]);
   });
 
-  it('tells all mistakes at once', () => {
+  it('reports all mistakes at once', () => {
     const found = mistakes({
       argv: ['--what', '--heartbeat-ms=0', '--cluster=a=h:1', '--node-id=b'],
       env: { SEAWORTHY_ODD: '1', SEAWORTHY_LOG_FORMAT: 'xml' },
@@ -350,7 +350,7 @@ describe('readConfiguration', () => {
     ]);
   });
 
-  it('takes lists and files as people write them', () => {
+  it('accepts the usual variations in how lists and files are written', () => {
     const list = ' a=http://h:1/ , b = h:2,';
     const { members, join, sync } = good({
       argv: ['--node-id=a', '--config=c', '--cluster', list, '--join', 'https://h:3, h:4,'],
@@ -389,7 +389,7 @@ describe('readConfiguration', () => {
     expect(result.ok && result.warnings[0]).toMatch(/SEAWORTHY_NODEID: .*did you mean SEAWORTHY_NODE_ID\?$/);
   });
 
-  it('warns of a variable that is no option, as orchestrators set some of their own', () => {
+  it('only warns about a variable that is not an option, because orchestrators set variables of their own', () => {
     const result = read({ env: { SEAWORTHY_SERVICE_HOST: '127.0.0.1' } });
     expect(result.ok && result.warnings).toEqual([
       'environment variable SEAWORTHY_SERVICE_HOST: unknown option; see --help',
@@ -437,7 +437,7 @@ describe('the allowed origins', () => {
 describe('the memory of a server', () => {
   const small = ['--memory-bytes', String(512 * 2 ** 20)];
 
-  it('is named in a warning where it is too little for the process itself', () => {
+  it('causes a warning if it is too little for the process itself', () => {
     expect(read({ argv: ['--memory-bytes', '2000000'] })).toMatchObject({
       warnings: [expect.stringContaining('raise --memory-bytes')],
     });
@@ -450,7 +450,7 @@ describe('the memory of a server', () => {
     });
   });
 
-  it('is a reason to warn of a quota that cannot fit, which still holds', () => {
+  it('causes a warning if the quota cannot fit into it, and that quota still applies', () => {
     expect(read({ argv: small })).toMatchObject({ warnings: [] });
     expect(read({ argv: [...small, '--max-store-bytes=400000000'] })).toMatchObject({
       configuration: { settings: { quotaBytes: 400_000_000 } },

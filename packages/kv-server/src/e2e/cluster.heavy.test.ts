@@ -192,7 +192,7 @@ describe('the nodes of a cluster of three', () => {
   });
 });
 
-/** Changes a byte of this text in a node's log, wherever it stands. */
+/** Changes a byte of this text in a node's log, wherever the text appears. */
 async function spoil(node: string, text: string): Promise<void> {
   const segment = join(directory, node, 'wal', '0000000000000001.wal');
   const bytes = await readFile(segment);

@@ -16,7 +16,7 @@ import {
 let processCluster: ProcessCluster;
 let copy: string;
 let newest: string;
-/** A cluster that each test leaves as it found it, but for the last one. */
+/** A shared cluster. Every test except the last one leaves it as it found it. */
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;

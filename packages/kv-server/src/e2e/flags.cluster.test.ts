@@ -21,7 +21,7 @@ describe('a node that is started with the wrong --cluster', () => {
     await writer.write();
     await n3.stop();
     await writer.write();
-    // Without the list, and the others up, then away.
+    // Start the node without the list, first while the others run, and then while they are down.
     n3.start();
     await writer.write();
     await writer.confirm(...nodes);
@@ -30,7 +30,7 @@ describe('a node that is started with the wrong --cluster', () => {
     await n3.program.logged('serving');
     const alone = await n3.status();
     expect(alone?.voters).toEqual(['n1', 'n2', 'n3']);
-    // Corrected.
+    // Start all nodes with the correct list again.
     await n3.stop();
     await startAll(nodes, ...list);
     await writer.write();

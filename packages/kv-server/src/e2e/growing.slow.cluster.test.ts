@@ -26,11 +26,11 @@ describe('a growing cluster', () => {
     n1.start();
     const writer = new Writer(...nodes);
     await writer.write();
-    // The new ones first, the old one goes on.
+    // Start only the new nodes with the longer list, while the old node keeps running.
     await startAll([n2, n3], ...list);
     for (const node of [n2, n3]) expect(await node.refusal()).toContain(`--join ${n1.peers}`);
     await writer.write();
-    // All three of them anew.
+    // Restart all three nodes with the longer list.
     await n1.stop();
     await startAll(nodes, ...list);
     const refusal = await n1.refusal();
@@ -68,7 +68,7 @@ describe('a growing cluster', () => {
     expect(unstarted.map(({ peerAddress }) => peerAddress)).toEqual([n2.peers, n3.peers, n4.peers]);
     const { status } = await change(n1, 'DELETE', `/v1/members/${unstarted[2]?.id}`);
     expect(status).toBe(200);
-    // By each of the ways that a node is started.
+    // Use each of the ways in which a node can be started.
     n2.start(...cluster(n1, n2));
     n3.start('--wait-to-be-added');
     for (const node of [n2, n3]) await node.ready();
@@ -135,7 +135,7 @@ describe('a growing cluster', () => {
     const writer = new Writer(n1);
     await writer.write();
     writer.startLoad();
-    // It is a member as soon as it was taken in, and killed at several moments on its way to a vote.
+    // The new node is a member as soon as it is admitted. Kill it at several points before it becomes a voter.
     for (const moment of [/asks|serving/, /"type":"started"/, /"configuration"/]) {
       n2.start('--join', n1.peers);
       await n2.program.printed(moment);

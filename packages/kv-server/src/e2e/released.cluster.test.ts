@@ -8,8 +8,8 @@ import { Writer } from '../testing/background-writer.ts';
 import { cluster, ProcessCluster, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 /**
- * What release 0fd5ceb stored, by paths: n1 led and took old-0 to old-9, was killed, n2 and n3 took the rest, led by n3. No log
- * tells who the members are.
+ * The files that build 0fd5ceb stored, by path. n1 was the leader, accepted old-0 to old-9, and was killed. n2 and
+ * n3 accepted the rest, with n3 as the leader. No log records who the members are.
  */
 const DATA = new URL('released-0fd5ceb.test.json.gz', import.meta.url);
 const KEYS = 20;
@@ -55,13 +55,13 @@ describe('data that was written by build 0fd5ceb', () => {
     const list = cluster(...nodes);
     n2.start();
     expect(await n2.refusal()).toMatch(/contains data of a cluster with n3 .*list all members in --cluster/);
-    // This one last voted for itself, as a node alone does, and the others are away.
+    // n1 last voted for itself, as a single node does, and the other nodes are down.
     n1.start();
     await new Writer(n1).write();
     for (const node of [n2, n3]) node.start(...list);
     expect(await n1.refusal()).toMatch(/n\d leads another cluster that has n1 as a member/);
     await writer.write();
-    // It went on alone, and cannot be mixed up with the others any more.
+    // n1 has continued as a cluster of one, and can no longer be merged with the others.
     n1.start(...list);
     expect(await n1.refusal()).toMatch(
       /cannot add n2, n3.* If they already form a cluster, .* start with an empty one/,

@@ -40,7 +40,8 @@ describe('a member that is removed', () => {
     await writer.confirm(first, second);
     leader.start(...list);
     expect(await leader.refusal()).toMatch(/was removed from its cluster.*empty directory and --join/);
-    // Either of the two may lead now; without the other, it refuses for a while, before it leads no more.
+    // Either remaining node may be the leader now. Once the other is killed, the leader refuses the removal for a
+    // while, until it steps down.
     const { leader: transferee, followers: others } = await findLeader(first, second);
     const [away] = others as [Machine];
     await away.kill();
@@ -49,7 +50,7 @@ describe('a member that is removed', () => {
     expect(await membersOf(transferee)).toHaveLength(2);
     away.start(...list);
     await writer.write();
-    // As the message says.
+    // Follow the advice in the error message.
     await leader.empty();
     leader.start('--join', first.peers);
     await untilVoters(first, 'n1', 'n2', 'n3');

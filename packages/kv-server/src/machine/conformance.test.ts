@@ -98,7 +98,7 @@ describe('KvStateMachine', () => {
     await each.run(harness());
   });
 
-  it('is asked for everything that it can do', () => {
+  it('is tested with commands that exercise all of its features', () => {
     const machine = new KvStateMachine();
     const indices = Array.from({ length: 2_000 }, (_, place) => place + 1);
     const codes = new Set<string>();

@@ -80,7 +80,7 @@ describe('the version of a key', () => {
     return replica;
   }
 
-  it('goes on beyond 32 bits, in answers and snapshots too', async () => {
+  it('continues beyond 32 bits, in answers and snapshots too', async () => {
     const replica = replicaAt(2 ** 32 - 1);
     replica.do(put('k'));
     replica.do(put('k'));
@@ -88,7 +88,7 @@ describe('the version of a key', () => {
     expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: 2 ** 32 + 1 } } });
   });
 
-  it('ends with a refusal, after which the key can be deleted', () => {
+  it('causes a refusal at its maximum, after which the key can still be deleted', () => {
     const replica = replicaAt(MAX_VERSION);
     const answer = encodeAnswer(replica.machine.get(KEY));
     expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: MAX_VERSION } } });

@@ -42,7 +42,7 @@ it('a lease keeps its keys when its revocation is rolled back', () => {
   expect(store.bytesWithOverhead).toBe(before);
 });
 
-it('finds the next leases to end without a look at all that are due', () => {
+it('the store finds the next leases to end without visiting all that are due', () => {
   const leases = new Leases();
   const seen = new Set<number>();
   for (let id = 5_000; id > 0; id--) {

@@ -90,7 +90,7 @@ describe('the data model', () => {
     });
   });
 
-  it('leaves the revision alone when nothing changes', () => {
+  it('does not raise the revision when nothing changes', () => {
     const replica = new Replica();
     replica.run(put('a', '1'));
     expect(replica.run(remove('b'))).toMatchObject({ ok: true, answer: { succeeded: false, revision: 1 } });
@@ -117,14 +117,14 @@ describe('the data model', () => {
     expect(valueOf(replica, 'a')).toBe('2');
   });
 
-  it('tells keys apart that are no text', () => {
+  it('distinguishes keys that are not UTF-8', () => {
     const replica = new Replica();
     replica.run({ op: 'put', key: Uint8Array.of(0xff, 0), value: text('x') });
     replica.run({ op: 'put', key: Uint8Array.of(0xfe, 0), value: text('y') });
     expect(string(replica.machine.get(Uint8Array.of(0xff, 0)).current?.value)).toBe('x');
   });
 
-  it('refuses a value that is too large, also one that an append would make so', () => {
+  it('refuses a value that is too large, including the result of an append', () => {
     const replica = new Replica();
     replica.machine.apply([replica.entry(encodeSettings({ ...INITIAL_SETTINGS, valueBytes: 4 }))]);
     expect(codeOf(replica.run(put('a', '12345')))).toBe('value_too_large');
@@ -135,7 +135,7 @@ describe('the data model', () => {
     expect(replica.machine.revision).toBe(2);
   });
 
-  it('does not keep the frame that a value came in alive', () => {
+  it('does not keep alive the frame in which a value arrived', () => {
     const replica = new Replica();
     const command = encodeCommand(put('a', 'small'));
     const frame = new Uint8Array(1_000_000);
@@ -145,7 +145,7 @@ describe('the data model', () => {
     expect(replica.machine.get(text('a')).current?.value.buffer).not.toBe(frame.buffer);
   });
 
-  it('gives a value of its own to an answer that a session may keep', () => {
+  it('copies the value in an answer that a session may keep', () => {
     const replica = new Replica();
     replica.run(put('a', 'small'));
     const reply = replica.run(cas('a', 'other', 'x'));
@@ -154,7 +154,7 @@ describe('the data model', () => {
     expect(kept?.buffer.byteLength).toBeLessThan(100);
   });
 
-  it('answers what it cannot read with a refusal, and never applies an entry twice', () => {
+  it('refuses a command that it cannot read, and never applies an entry twice', () => {
     const replica = new Replica();
     expect(codeOf(replica.apply(Uint8Array.of(1, 2, 3))[0] as Reply)).toBe('invalid_request');
     const entry = replica.entry(encodeCommand(put('a', '1')));
@@ -163,14 +163,14 @@ describe('the data model', () => {
   });
 });
 
-describe('sessions', () => {
+describe('the session table', () => {
   const mark = (session: number, sequence: number, floor = 1): IdempotencyKey => ({
     session,
     sequence,
     floor,
   });
 
-  it('answers a repeated command as the first time', () => {
+  it('gives a repeated command the same answer as the first time', () => {
     const replica = new Replica();
     const session = replica.openSession();
     const first = replica.run(append('a', 'x'), mark(session, 1));
@@ -200,7 +200,7 @@ describe('sessions', () => {
     expect(replica.run(request, mark(session, 1))).toEqual(first);
   });
 
-  it('takes a pipeline out of order, each command once', () => {
+  it('accepts pipelined commands out of order, and applies each once', () => {
     const replica = new Replica();
     const session = replica.openSession();
     for (const sequence of [3, 1, 2, 1, 3, 2])
@@ -208,7 +208,7 @@ describe('sessions', () => {
     expect(valueOf(replica, 'a')).toBe('312');
   });
 
-  it('forgets below the floor, and does not do such a command again', () => {
+  it('forgets the answers below the floor, and does not apply those commands again', () => {
     const replica = new Replica();
     const session = replica.openSession();
     replica.run(append('a', '1'), mark(session, 1));
@@ -220,7 +220,7 @@ describe('sessions', () => {
     expect(valueOf(replica, 'a')).toBe('123');
   });
 
-  it('refuses marks that make no sense', () => {
+  it('refuses invalid sequence numbers and floors', () => {
     const replica = new Replica();
     const session = replica.openSession();
     expect(codeOf(replica.run(put('a', '1'), mark(session, 0)))).toBe('invalid_request');
@@ -229,7 +229,7 @@ describe('sessions', () => {
     expect(replica.machine.revision).toBe(0);
   });
 
-  it('ends a session by the time in the log alone', () => {
+  it('expires a session only by log time', () => {
     const replica = new Replica();
     const early = replica.openSession(1000);
     const late = replica.openSession(2000);
@@ -245,7 +245,7 @@ describe('sessions', () => {
     expect(replica.machine.sessions).toBe(1);
   });
 
-  it('closes a session, as often as asked', () => {
+  it('allows a session to be closed more than once', () => {
     const replica = new Replica();
     const session = replica.openSession();
     expect(codeOf(replica.run({ op: 'close-session' }, mark(session, 0, 0)))).toBe('ok');

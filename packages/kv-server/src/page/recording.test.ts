@@ -37,7 +37,7 @@ describe('a recording', () => {
     ]);
   });
 
-  it('does not take a partitioned node for the leader', () => {
+  it('does not mistake a partitioned node for the leader', () => {
     const recording = new Recording();
     for (const line of [
       lineOf('n1', 1, 'n1', 1),
@@ -74,7 +74,7 @@ describe('a recording', () => {
     );
   });
 
-  it('is equal to the one that is made of its lines', () => {
+  it('can be rebuilt from its own feed lines', () => {
     const recording = new Recording();
     const role = { type: 'role', role: 'candidate', term: 2, leader: null } as const;
     const vote = { number: 2, at: 1_102, to: 'n1', type: 'vote-request', term: 2, of: 1 } as const;

@@ -51,7 +51,7 @@ function memoryOf({
 const fit = (cluster: Cluster): Settings => memoryOf(cluster).fit(cluster.settings ?? INITIAL_SETTINGS);
 
 describe('the limits of a cluster', () => {
-  it('follow the smallest member, down and up', () => {
+  it('follow the smallest member, both down and up', () => {
     expect(fit({ others: [small], current: within(large) })).toEqual(within(small));
     expect(fit({ others: [large], current: within(large), own: small })).toEqual(within(small));
     expect(fit({ others: [large], current: within(small) })).toEqual(within(large));
@@ -64,7 +64,7 @@ describe('the limits of a cluster', () => {
     expect(fit({ others, current: { ...INITIAL_SETTINGS, quotaBytes: 0 } })).toEqual(within(large));
   });
 
-  it('ignore a member that tells no number', () => {
+  it('ignore a member that does not report its memory', () => {
     expect(fit({ others: ['many', '', '-1'], current: within(small) })).toEqual(within(large));
   });
 
@@ -93,7 +93,7 @@ describe('a member that is too small for the data', () => {
     expect(memoryOf(three).whyTooSmall(small)).toBeNull();
   });
 
-  it('is not one of about the present size, even if the store is full', () => {
+  it('is never a member with about as much memory as the current ones, even if the store is full', () => {
     const full = memoryOf({ own: small, others: [small, small], current: within(small), usedMebibytes: 83 });
     expect(full.whyTooSmall(small - 9 * MIB)).toBeNull();
     expect(full.problems).toEqual([]);

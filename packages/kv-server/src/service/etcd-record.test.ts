@@ -93,7 +93,7 @@ function apply(machine: KvStateMachine, log: readonly Uint8Array[], from: number
 
 const replica = (secret: number): KvStateMachine => new KvStateMachine([secret, secret], { spareBytes: 0 });
 
-describe('replicas that crash anywhere', () => {
+describe('replicas that crash at any point', () => {
   it('13766, 14685, 17780, 18667: come back with the revisions, answers and history of those that did not', async () => {
     for (let seed = 1; seed <= 12; seed++) {
       const log = someLog(seed);
@@ -142,7 +142,7 @@ describe('replicas that are sent a snapshot', () => {
     expect(late.hash()).toBe(steady.hash());
   });
 
-  it('20271: finish the snapshot of their own that was under way, as it was meant', async () => {
+  it('20271: correctly finish writing their own snapshot that was in progress', async () => {
     const log = someLog(1);
     const [ahead, behind, copy] = [replica(1), new KvStateMachine([2, 2], { chunkBytes: 64 }), replica(3)];
     apply(ahead, log, 0, 120);
@@ -218,7 +218,7 @@ function describeChange({ item }: KeyChange): string {
 }
 
 describe('watches', () => {
-  it('15220: no progress is told before what happened until then', () => {
+  it('15220: get no progress notification before the events up to its revision', () => {
     const { clock, service, run } = setUp();
     const watcher = new Watcher(service, 1);
     for (let round = 1; round <= 50; round++) {
@@ -231,7 +231,7 @@ describe('watches', () => {
     expect(watcher.marks).toEqual([...watcher.marks].sort((a, b) => a - b));
   });
 
-  it('15271, 20221: on a member that is behind wait for it, and hear nothing from before', () => {
+  it('15271, 20221: wait for a member that is behind, and receive no earlier events', () => {
     const { service, run } = setUp();
     for (const _ of [1, 2, 3]) run(put('a', 'x'));
     const watcher = new Watcher(service, 6);
@@ -241,7 +241,7 @@ describe('watches', () => {
     expect(watcher.events).toEqual(['6 a']);
   });
 
-  it('17247: hear of every change of a transaction once', () => {
+  it('17247: receive every change of a transaction once', () => {
     const { service, run } = setUp();
     run(put('a', '1'), put('b', '1'));
     const watcher = new Watcher(service, 1);
@@ -254,7 +254,7 @@ describe('watches', () => {
     expect(watcher.events).toEqual(['1 a', '1 b', '2 a deleted', '2 b', '2 c', '2 d']);
   });
 
-  it('17529: lose nothing while there is more than can be told at once', () => {
+  it('17529: lose no event when there are more than fit into one answer', () => {
     const { clock, service, run } = setUp();
     const large = 'x'.repeat(100_000);
     const watcher = new Watcher(service, 1);
@@ -268,7 +268,7 @@ describe('watches', () => {
     expect(new Set(watcher.events).size).toBe(61);
   });
 
-  it('18089, 19179: hear of a deletion at the very revision that is compacted, or that it is lost', () => {
+  it('18089, 19179: either receive a deletion at the compacted revision, or are told that it is lost', () => {
     const { service, run } = setUp();
     run(put('a', '1'));
     run(remove('a'));

@@ -24,7 +24,7 @@ describe('a closed handover gate', () => {
     expect(steps).toEqual(['answered', 'drained', 'first', 'second']);
   });
 
-  it('opens by itself if the handover fails', async () => {
+  it('reopens automatically if the handover fails', async () => {
     const clock = new VirtualClock();
     const gate = new HandoverGate(clock);
     await gate.close(OLD);

@@ -70,7 +70,7 @@ describe('KvService', () => {
     expect(node.proposals).toBe(1);
   });
 
-  describe('more writes than can be done in time', () => {
+  describe('writes that cannot be completed in time', () => {
     /** `count` writes of a connection that has many in flight; what they were refused with. */
     const flood = ({ service }: ReturnType<typeof setUp>, count: number): string[] => {
       const refused: string[] = [];
@@ -85,7 +85,7 @@ describe('KvService', () => {
       return refused;
     };
 
-    it('are refused at once, by how long writes take', () => {
+    it('are refused at once, based on how long recent writes took', () => {
       const all = setUp();
       all.node.held = true;
       expect(flood(all, 20_000)).toHaveLength(20_000 - 16_384);
@@ -127,7 +127,7 @@ describe('KvService', () => {
       expect(order).toMatchObject([{ ok: true, answer: { current: { version: 5_001 } } }]);
     });
 
-    it('are refused where nothing is done at all, and so is a body before it is read', () => {
+    it('are refused if the cluster makes no progress at all, even before their body is read', () => {
       const { service, node, clock, start } = setUp();
       node.held = true;
       expect(start(put('a', '1'))).toEqual([]);
@@ -180,7 +180,7 @@ describe('KvService', () => {
     });
   });
 
-  describe('requests that came together', () => {
+  describe('requests that arrive together', () => {
     const from = (commands: readonly Uint8Array[]) => {
       const all = setUp();
       const replies: (Reply | null)[] = commands.map(() => null);
@@ -219,7 +219,7 @@ describe('KvService', () => {
       expect([order, service.inFlight]).toEqual([[0, 1, 2], 0]);
     });
 
-    it('are refused alike where their entry is', () => {
+    it('are all refused if their entry is refused', () => {
       const { hand, clock, node, replies, service } = from(
         ['a', 'b'].map((key) => encodeCommand(put(key, '1'))),
       );
@@ -230,7 +230,7 @@ describe('KvService', () => {
       expect(service.refusals.get('not_leader')).toBe(2);
     });
 
-    it('open a session by an entry of its own, between what came before and after', () => {
+    it('open a session in a separate entry, between the earlier and the later requests', () => {
       const { hand, clock, node, replies } = from([
         encodeCommand(put('a', '1')),
         encodeCommand({ op: 'open-session' }),
@@ -243,7 +243,7 @@ describe('KvService', () => {
       expect(replies.map((reply) => reply?.ok === true && reply.answer.revision)).toEqual([1, 1, 2, 3]);
     });
 
-    it('do not wait for one that is malformed, and fill more than one entry where they are many', () => {
+    it('do not wait for a malformed request, and use several entries if there are many', () => {
       const { hand, clock, node, replies } = from([
         Uint8Array.of(17),
         ...Array.from({ length: 1_500 }, (_, at) => encodeCommand(put(`${at}`, '1'))),
@@ -265,7 +265,7 @@ describe('KvService', () => {
     expect(run(get('a'))).toMatchObject({ ok: false, refusal: { code: 'not_leader' } });
   });
 
-  it('names the leader and where its clients go', () => {
+  it('names the leader and its client URL', () => {
     const { run, node } = setUp();
     node.error = notLeader('n2');
     expect(run(put('a', '1'))).toMatchObject({
@@ -281,7 +281,7 @@ describe('KvService', () => {
     ['stopped', 'shutting_down'],
     ['invalid_argument', 'internal'],
     ['corrupt_state', 'internal'],
-  ])('says %s as %s', (code, expected) => {
+  ])('reports %s as %s', (code, expected) => {
     const { run, node } = setUp();
     node.error = new RaftError(code, 'why');
     expect(run(put('a', '1'))).toMatchObject({ refusal: { code: expected } });
@@ -325,7 +325,7 @@ describe('KvService', () => {
     expect(service.refusals.get('value_too_large')).toBe(1);
   });
 
-  it('asks whether a request is allowed, with everything that it holds', () => {
+  it('passes the whole request to the authorization check', () => {
     const { run, node } = setUp({
       authorise: ({ request }) => (request.op === 'get' ? null : refusal('invalid_request', 'read only')),
     });
@@ -334,7 +334,7 @@ describe('KvService', () => {
     expect(node.proposals).toBe(0);
   });
 
-  it('is busy before it has a node, and when too much waits', () => {
+  it('answers busy before it has a node, and when too many requests are waiting', () => {
     const clock = new VirtualClock();
     const service = new KvService({
       stateMachine: new KvStateMachine(),
@@ -355,7 +355,7 @@ describe('KvService', () => {
     expect(waiting).toMatchObject([[{ ok: true }], [{ ok: true }]]);
   });
 
-  it('drains: refuses what is new, finishes what is under way', async () => {
+  it('refuses new requests while it drains, and finishes those in flight', async () => {
     const { start, node, service } = setUp();
     node.held = true;
     const first = start(put('a', '1'));
@@ -369,7 +369,7 @@ describe('KvService', () => {
   });
 });
 
-describe('a node that follows', () => {
+describe('a follower', () => {
   const follow = ({ node, clock }: ReturnType<typeof setUp>, leader: string | null = 'n2'): void => {
     node.emit({
       type: 'role',
@@ -441,7 +441,7 @@ describe('a node that follows', () => {
     expect(all.run(put('a', '1'))).toMatchObject({ ok: true });
   });
 
-  it('proposes no settings, also where it was about to', () => {
+  it('proposes no settings, even if it was about to as leader', () => {
     const all = setUp();
     const { node, clock, machine } = all;
     const own = { ...INITIAL_SETTINGS, valueBytes: 77 };
@@ -462,7 +462,7 @@ describe('a node that follows', () => {
 });
 
 describe('log time', () => {
-  it('is what passed on the monotonic clock, on top of what is in the log', () => {
+  it('is the time in the log plus the time that has passed on the monotonic clock', () => {
     const { clock, machine, run } = setUp();
     clock.advance(1500);
     run(put('a', '1'));
@@ -480,7 +480,7 @@ describe('log time', () => {
     expect(machine.logTime).toBe(1010);
   });
 
-  it('goes on from a newer time in the log that is applied later', () => {
+  it('continues from a newer time in the log that is applied later', () => {
     const { clock, machine, node, run } = setUp();
     const newer = encodeCommand(put('z', '9'));
     stampTime(newer, 99_000);
@@ -493,7 +493,7 @@ describe('log time', () => {
     expect(machine.logTime).toBe(99_005);
   });
 
-  it('goes on while a session lasts, though no write of this node brings it along', () => {
+  it('advances while a session exists, even if no write of this node carries it', () => {
     const { clock, machine, node, run } = setUp();
     run({ op: 'open-session' });
     const { proposals } = node;
@@ -511,7 +511,7 @@ describe('log time', () => {
     expect(node.proposals, 'without a session').toBe(after);
   });
 
-  it('goes on while a lease is over, also where the leader was busy at first', () => {
+  it('advances while an expired lease exists, even if the leader was busy at first', () => {
     const { clock, machine, node, run } = setUp();
     const grant: Action = { do: 'grant', lease: 7, ttlMs: 1_000 };
     run({ op: 'txn', body: encodeTransaction({ if: [], then: [grant], else: [] }) });

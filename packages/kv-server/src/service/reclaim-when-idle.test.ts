@@ -6,7 +6,7 @@ import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../testing/fake-node.ts';
 import { reclaimWhenIdle } from './reclaim-when-idle.ts';
 
-it('tries each second after a write for as long as there is waste, and otherwise never', () => {
+it('after a write, the server reclaims memory every second while there is garbage, and otherwise never', () => {
   const [clock, machine] = [new VirtualClock(), new KvStateMachine()];
   const node = new FakeNode(machine, clock);
   const reclaim = vi.spyOn(machine.store, 'reclaim');

@@ -102,7 +102,7 @@ describe('SortedIndexBuilder', () => {
     expect(restored.hash()).toBe(leader.hash());
   });
 
-  it('lets a transaction through to be refused without a leader', () => {
+  it('lets a transaction through without a leader, so that it is refused', () => {
     const { clock, node, ask } = setUp();
     node.role = 'follower';
     node.emit({ type: 'role', role: 'follower', leader: null, term: node.status().term });
@@ -150,7 +150,7 @@ describe('work on many keys', () => {
     expect(replies.filter((reply) => reply.ok && reply.answer.succeeded)).toHaveLength(30);
   });
 
-  it('goes into the log bit by bit, is refused early, and lets other writes pass', () => {
+  it('enters the log gradually, is refused early, and lets other writes pass', () => {
     const { clock, node, service, ask } = setUp();
     ask('txn');
     clock.runDeferred();
@@ -184,7 +184,7 @@ describe('work on many keys', () => {
     expect([caller.credit.isLight, service.bulkThrottle.share]).toEqual([true, 1]);
   });
 
-  it('is counted beforehand', () => {
+  it('is estimated before it runs', () => {
     const { order } = setUp().leader.store.keys;
     const bounds = ['', 'key 1', 'key 1000', 'key 1001', 'key 5', 'z'].map((text) => Buffer.from(text));
     for (const from of bounds)

@@ -280,7 +280,8 @@ export class WriteBatcher<Read> {
     };
     gate.enter(() => {
       stamp();
-      // Checked this late because the answers of the batches before this one count. The outcome must not come within this call.
+      // This is checked late, because the answers of the earlier batches count too. The outcome must not be
+      // delivered within this call.
       if (memoryGuard.admitsCopies(batch.copiedBytes)) this.node?.propose(entry, onOutcome, stamp);
       else clock.defer(() => onOutcome({ ok: false, error: new RaftError('busy', NO_MEMORY_FOR_COPIES) }));
     });

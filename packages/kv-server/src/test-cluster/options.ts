@@ -2,7 +2,7 @@ import { SeaworthyError, type ClientOptions } from '@seaworthy/client';
 
 import type { KvServerOptions } from '../server/server-options.ts';
 
-/** The options of `connect`, but for the addresses, which the cluster supplies. */
+/** The options of `connect`, except for the addresses, which the cluster supplies. */
 export type TestClientOptions = Omit<ClientOptions, 'endpoints' | 'discover' | 'tls'>;
 
 /** The options of a server that concern its identity, its disk or its network. */

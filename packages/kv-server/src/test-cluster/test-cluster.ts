@@ -78,8 +78,8 @@ export class TestCluster {
   }
 
   /**
-   * Stops the leader as a crash would, and returns its name. Resolves once the others have elected a new one, or at once
-   * if they are no majority.
+   * Stops the leader as a crash would, and returns its name. Resolves once the other nodes have elected a new
+   * leader, or at once if they are not a majority.
    */
   stopLeader(): Promise<string> {
     return this.#enqueue(async () => {
@@ -202,7 +202,7 @@ export class TestCluster {
     return 2 * this.#running().length > this.#nodes.length;
   }
 
-  /** The running node that all running nodes take for the leader. */
+  /** The running node that all running nodes regard as the leader. */
   #leader(): MemoryNode | undefined {
     const running = this.#running();
     return running.find(({ name }) => running.every(({ server }) => server?.service.leader === name));

@@ -37,6 +37,6 @@ it('a closed test cluster leaves no timer, and its process ends', async () => {
     setTimeout(() => console.log(process.getActiveResourcesInfo().filter((it) => it === 'Timeout').length), 600);`;
   const child = new TestProcess(process.execPath, [...NODE_FLAGS, '--input-type=module', '-e', program]);
   expect(await child.exited(), child.output).toBe(0);
-  // The one is the timer that prints.
+  // The only timer left is the one that prints the result.
   expect(child.stdout).toBe('1\n');
 });

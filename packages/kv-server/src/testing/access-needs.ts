@@ -22,7 +22,7 @@ export const get = {
 const compare = { range: key('a'), aspect: 'version', relation: 'equal', operand: 9 } as const;
 export const watch = { range: key('a'), since: 1, waitMs: 0, previous: false, only: 'all' } as const;
 
-/** Each with the rights that it needs on the key `a`, on the lease 7 with it, and no others. */
+/** Requests, each with exactly the rights that it needs on the key `a`, which has the lease 7. */
 export const NEEDS: readonly [name: string, request: Request, rights: readonly ('read' | 'write')[]][] = [
   ['get', { op: 'get', key: text('a'), serializable: false }, ['read']],
   ['serializable get', { op: 'get', key: text('a'), serializable: true }, ['read']],

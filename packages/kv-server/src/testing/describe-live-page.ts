@@ -46,7 +46,7 @@ export class LivePageFixture {
     return this.cluster.start(name, { ...PAGE_TIMING, listenClients, ...this.#options });
   }
 
-  /** Loads the page anew, at a fragment such as `#/keys`. */
+  /** Reloads the page, at a fragment such as `#/keys`. */
   async open(fragment = '', url = this.url): Promise<void> {
     await this.page.goto('about:blank');
     await this.page.goto(`${url}/${fragment}`);

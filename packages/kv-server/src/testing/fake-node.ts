@@ -86,7 +86,7 @@ export class FakeNode implements KvNode {
     for (const listener of this.#listeners) listener(event);
   }
 
-  /** Lets go of everything that was held. */
+  /** Releases all proposals and reads that were held. */
   release(): void {
     this.held = false;
     for (const run of this.#waiting.splice(0)) run();

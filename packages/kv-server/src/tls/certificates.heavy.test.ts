@@ -112,7 +112,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(await renewed).toBe(next.key);
   });
 
-  it('stay for clients if the new tls.crt lacks its intermediate authority', async () => {
+  it('stay in use for clients if the new tls.crt lacks its intermediate authority', async () => {
     const { certificates, change } = await open('clients', files);
     await change({ cert: pem(node) });
     expect(certificates.trouble).toMatch(/old ones stay.*intermediate authorities behind it/);
@@ -261,7 +261,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(warnings).toEqual([expect.stringMatching(/no authority .* has issued a list/)]);
   });
 
-  it('take a list in DER from the authority that `certs` makes, and an empty ca.crt for none', async () => {
+  it('accept a revocation list in DER from the authority that `certs` makes, and treat an empty ca.crt as absent', async () => {
     const validity = { from: Date.now(), to: Date.now() + DAY_MS };
     const authority = createAuthority('ours', validity);
     const [server, client] = [['127.0.0.1'], []].map((hosts) =>

@@ -79,7 +79,7 @@ describe('a server with TLS', () => {
     expect(JSON.parse(line.toString())).toMatchObject({ value: '1' });
   });
 
-  it('turns clients without a certificate away, where it is told to', async () => {
+  it('refuses clients without a certificate if it is configured to', async () => {
     const tls = { read: () => forServer('n1'), requireCertificate: true };
     const server = await cluster.start('n1', { tls });
     await server.ready();
@@ -163,7 +163,7 @@ describe('a server with TLS', () => {
     expect([server.clientUrl, codes]).toEqual(['https://db.example.com:7400', ['advertised_url']]);
   });
 
-  it('gets no connection in clear from a client with TLS, whatever the members advertise', async () => {
+  it('gets no unencrypted connection from a client with TLS, whatever the members advertise', async () => {
     let plain = 0;
     const spy = createServer((socket) => void (plain++, socket.destroy()));
     await once(spy.listen(0, '127.0.0.1'), 'listening');
@@ -191,7 +191,7 @@ describe('a server with TLS', () => {
     spy.close();
   });
 
-  it('uses no other cipher suites than it is told', async () => {
+  it('uses only the configured cipher suites', async () => {
     const tls = { read: () => ({ ...forServer('n1'), ciphers: 'TLS_AES_256_GCM_SHA384' }) };
     const server = await cluster.start('n1', { tls });
     await server.ready();

@@ -42,13 +42,13 @@ it('follows a cgroup below that of the container, and reads escaped names', () =
   expect(limitOf('0::/elsewhere/service\n', V2, '/box', files)).toBe(512);
 });
 
-it('takes no reservation for a limit', () => {
+it('does not mistake a reservation for a limit', () => {
   const files = { 'memory/memory.limit_in_bytes': '512\n', 'memory/memory.soft_limit_in_bytes': '128\n' };
   expect(limitOf('4:memory:/\n', V1, '/', files)).toBe(512);
   expect(limitOf('0::/\n', V2, '/', { 'memory.max': '512\n', 'memory.low': '128\n' })).toBe(512);
 });
 
-it('knows no limit where no cgroup is mounted', () => {
+it('reports no limit if no cgroup is mounted', () => {
   expect(new Cgroups(() => '', 4_096).readLimit()).toBeUndefined();
 });
 

@@ -1,4 +1,5 @@
-// Node.js reads only the cgroup of the process itself, and takes a soft limit of version 1, which is a reservation, for a limit.
+// Node.js reads only the process's own cgroup. It also mistakes a soft limit of cgroups version 1, which is only a
+// reservation, for a limit.
 import { totalmem } from 'node:os';
 import { posix } from 'node:path';
 

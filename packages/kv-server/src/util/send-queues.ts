@@ -25,7 +25,7 @@ const QUEUE = /^ *\d+: \S+ \S+ \S+ (?!0{8})(\w{8}):\S+(?: +\S+){4} +(\d+)/gm;
 const BUFFER_BYTES = 2_048;
 const BUFFERS = 128;
 
-/** Reads in the thread pool, so the event loop goes on meanwhile. On other systems than Linux, all queues are 0. */
+/** Reads in the thread pool, so the event loop is not blocked. On systems other than Linux, all queues are 0. */
 export function readSendQueues(done: (queues: SendQueues) => void, tables: readonly string[] = TABLES): void {
   const byInode = new Map<number, number>();
   let sockets = 0;
@@ -70,7 +70,7 @@ export function resetConnection(socket: Socket): void {
   try {
     tcp.resetAndDestroy();
   } catch {
-    // The socket is no TCP socket, and is closed below.
+    // The socket is not a TCP socket, and is closed below.
   }
   socket.destroy();
 }

@@ -9,7 +9,7 @@ interface Chunk {
   readonly encoding: BufferEncoding;
 }
 
-/** The encoding that a stream gives with a buffer. */
+/** The encoding that a stream passes along with a buffer. */
 const NO_ENCODING = 'buffer' as BufferEncoding;
 /** The size of the largest slabs. A view of more memory is a part of a long answer, which is counted as a whole. */
 const SLAB_BYTES = 65_536;

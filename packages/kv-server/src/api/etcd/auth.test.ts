@@ -21,7 +21,7 @@ async function post(path: string, body: object, authorization = ''): Promise<Rec
   return (await response.json()) as Record<string, string>;
 }
 
-it('does not take a hashed password for an empty one', async () => {
+it('does not mistake a hashed password for an empty password', async () => {
   for (const call of ['add', 'changepw'])
     expect(await post(`/v3/auth/user/${call}`, { name: 'a', hashedPassword: 'JDJh' })).toMatchObject({
       code: 3,
@@ -44,7 +44,7 @@ it('logs in with the password of a bcrypt hash, and refuses a hash that is too c
   expect(await post('/v3/auth/authenticate', { name: 'root', password: 'first' })).toMatchObject({ code: 3 });
 });
 
-it('does not take a permission without keys for one with all keys', async () => {
+it('does not mistake a permission without keys for a permission on all keys', async () => {
   const answer = await post('/v1/roles', { name: 'r', permissions: [{ access: 'read' }] });
   expect(JSON.stringify(answer)).toContain('a permission needs');
 });

@@ -27,7 +27,7 @@ async function setUp() {
 }
 
 it.each(WRITES)(
-  '%s enters the log a few at a time, since each replica copies the value',
+  'many copies of %s enter the log only a few at a time, since each replica copies the value',
   async (_, name, draft) => {
     const { node, service, call, respond } = await setUp();
     const propose = vi.spyOn(node, 'propose').mockImplementation(() => undefined);

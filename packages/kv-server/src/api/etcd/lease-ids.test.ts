@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { decodeLeaseId, encodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 
 describe('ids of leases', () => {
-  it('are kept where the store has the same', () => {
+  it('are used unchanged if they are valid lease numbers of the store', () => {
     for (const id of [1, 7_587_862_094, Number.MAX_SAFE_INTEGER]) expect(numberOfLease(id)).toBe(id);
   });
 
-  it('of 63 bits have always had these numbers', () => {
+  it('of 63 bits map to the same lease numbers as in earlier releases', () => {
     expect([2n ** 53n, 7_587_875_555_127_001_862n, 2n ** 63n - 1n].map(numberOfLease)).toMatchInlineSnapshot(`
       [
         5249942598493592,
@@ -28,13 +28,13 @@ describe('ids of leases', () => {
     expect(isLeaseId(id)).toBe(false);
   });
 
-  it.each([2n ** 63n - 1n, -(2n ** 63n), -5])('can be read again: %s', (id) => {
+  it.each([2n ** 63n - 1n, -(2n ** 63n), -5])('can be decoded from their alias: %s', (id) => {
     expect(isLeaseId(id)).toBe(true);
     expect(decodeLeaseId(numberOfLease(id), encodeLeaseId(id))).toBe(BigInt(id));
   });
 
   it.each([null, Uint8Array.of(1), new Uint8Array(64), encodeLeaseId(5n), encodeLeaseId(2n ** 60n)])(
-    'are the number of the lease where the alias does not lead to it',
+    "fall back to the lease's number if the alias does not hash to that number",
     (alias) => expect(decodeLeaseId(2 ** 52, alias)).toBe(2 ** 52),
   );
 });

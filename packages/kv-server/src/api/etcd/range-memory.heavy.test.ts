@@ -30,7 +30,7 @@ it('a node without free memory answers a range of long values, and refuses one o
   expect(await (await post('txn', { success })).text()).toContain('the transaction was carried out, but');
 });
 
-it('a node without free memory stops giving long pages, and goes on with short ones', async () => {
+it('a node without free memory stops returning long pages, and continues with short pages', async () => {
   const settings = { ...INITIAL_SETTINGS, quotaBytes: 12 * 2 ** 20 };
   const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
   onTestFinished(() => server.end());

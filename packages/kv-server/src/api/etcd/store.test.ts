@@ -40,7 +40,7 @@ function setUp(...replies: readonly Reply[]) {
 
 const put = { op: 'put', key: Buffer.from('a'), value: Buffer.from('1') } as const;
 
-it('tries again where a server is busy for a moment only', async () => {
+it('retries a call if the server is busy only briefly', async () => {
   const { store, settle } = setUp(BUSY, BUSY);
   expect(await settle(store.execute(put, call))).toMatchObject({ revision: 5 });
   const longer = setUp(BUSY, BUSY, BUSY);

@@ -69,7 +69,7 @@ it.each([
   },
 );
 
-it('shares a page that exceeds the cache among its watches, and then lets go of it', async () => {
+it('shares a page that exceeds the cache among its watches, and then releases it', async () => {
   const { bytes, encoded } = await keptBy(2, 1, 5, MIB - 1_000);
   expect(encoded).toBe(1);
   expect(bytes).toBeLessThan(2 * MIB);

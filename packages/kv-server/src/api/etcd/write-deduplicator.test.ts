@@ -52,7 +52,7 @@ function setUp() {
 }
 
 describe('a write with an unknown outcome', () => {
-  it('is repeated, and done once', async () => {
+  it('is retried, and takes effect once', async () => {
     const { node, add, settle, number } = setUp();
     await settle(add());
     node.fates = ['done', 'lost', 'done'];
@@ -60,7 +60,7 @@ describe('a write with an unknown outcome', () => {
     expect(number()).toBe('2');
   });
 
-  it('is not repeated as long as there is no session: it might be done twice', async () => {
+  it('is not retried while there is no session, because it might take effect twice', async () => {
     const { node, add, settle, number } = setUp();
     // The first fate applies to the command that opens the session.
     node.fates = ['lost', 'done'];
@@ -68,7 +68,7 @@ describe('a write with an unknown outcome', () => {
     expect(number()).toBe('1');
   });
 
-  it('is given up when an election takes too long', async () => {
+  it('fails when an election takes too long', async () => {
     const { clock, node, add, settle, number } = setUp();
     await settle(add());
     node.fates = ['lost'];
@@ -84,7 +84,7 @@ describe('a write with an unknown outcome', () => {
     expect(number()).toBe('1');
   });
 
-  it('is done without a session when the store has forgotten it', async () => {
+  it('runs without a session if the store no longer has the session', async () => {
     const { machine, node, add, settle, number } = setUp();
     await settle(add());
     machine.succeed(machine.revision, true);

@@ -139,7 +139,7 @@ afterEach(async () => {
   expect(internal.splice(0)).toEqual([]);
 });
 
-it('ends connections at once until the data is there, so that clients use another server', async () => {
+it('the server closes connections at once until it has recovered its data, so that clients use another server', async () => {
   vi.spyOn(apis.service, 'hasRecovered', 'get').mockReturnValue(false);
   const socket = connect(port, '127.0.0.1').resume();
   socket.write(PREFACE);
@@ -224,7 +224,7 @@ describe('calls', () => {
     expect(longAnswers).toBeLessThan(30);
   });
 
-  it('go on next to each other, in both directions', async () => {
+  it('stream concurrently in both directions', async () => {
     const body = Buffer.concat(
       Array.from({ length: 300 }, (_, number) => framed(text.encode({ text: Buffer.from(`${number}`) }))),
     );
@@ -232,12 +232,12 @@ describe('calls', () => {
     expect(all.every(({ data, status }) => status === '0' && data.equals(body))).toBe(true);
   });
 
-  it('get answers of many windows', async () => {
+  it('receive answers that are many times larger than the flow control window', async () => {
     const { data } = await call(client, '/test/Large', framed(Buffer.alloc(0)));
     expect(text.decode(data.subarray(5)).text.length).toBe(LARGE);
   });
 
-  it('pass a stream of the same connection that is not read, which goes on later', async () => {
+  it('overtake an unread stream of the same connection, which continues later', async () => {
     const unread = client.request({
       ':method': 'POST',
       ':path': '/test/Pages',
@@ -303,7 +303,7 @@ describe('calls', () => {
     expect(await once(asked.resume(), 'response')).toMatchObject({ 0: expected });
   });
 
-  it('have trailers that every client takes, however long the path is that they quote', async () => {
+  it('have trailers that every client accepts, however long the quoted path is', async () => {
     const { status, message } = await call(client, `/test/${'%'.repeat(20_000)}`, framed(Buffer.alloc(0)));
     expect([status, message.length]).toEqual(['12', 515]);
   });
@@ -327,7 +327,7 @@ describe('calls', () => {
     expect((await call(client, '/test/Echo', body)).status).toBe('8');
   });
 
-  it('end alone if their answer cannot be encoded', async () => {
+  it('fail without affecting other calls if their answer cannot be encoded', async () => {
     for (const path of ['/test/Unwritable', '/test/Unwritables'])
       expect((await call(client, path, framed(Buffer.alloc(0)))).status).toBe('13');
     expect(internal.splice(0)).toHaveLength(2);
@@ -338,7 +338,7 @@ describe('calls', () => {
     expect((await call(client, '/test/Refuse', framed(Buffer.alloc(0)))).message).toBe('nö, 100 %');
   });
 
-  it('end in time', async () => {
+  it('fail when their deadline passes', async () => {
     const { status } = await call(client, '/test/Wait', framed(Buffer.alloc(0)), { 'grpc-timeout': '20m' });
     expect(status).toBe('4');
   });

@@ -39,7 +39,7 @@ it('takes no memory for a message behind the one that ended its call', () => {
   expect(memory.taken).toBe(0);
 });
 
-it('gives the same messages in their order however they are cut, and all memory back', async () => {
+it('yields the same messages in order however the bytes are split, and releases all memory', async () => {
   const messages = fc.array(fc.tuple(fc.nat(3_000), fc.boolean()), { maxLength: 6 });
   await fc.assert(
     fc.asyncProperty(messages, fc.oneof(fc.nat(6), fc.nat(5_000)), async (drawn, step) => {
@@ -67,7 +67,7 @@ it('unzips one large message per tick', async () => {
   expect(heard.map(({ length }) => length)).toEqual([1, 2, 3].map(() => MAX_MESSAGE_BYTES));
 });
 
-it('unzips a message of several members, whose trailer tells only of the last', async () => {
+it('unzips a message of several gzip members, whose trailer gives the size of only the last member', async () => {
   const { reader, heard, finish } = setUp();
   reader.add(framed(Buffer.concat([gzipSync('first, '), gzipSync('2')]), 1));
   await finish();

@@ -48,7 +48,7 @@ const value = fc.record({
 });
 
 describe('messages', () => {
-  it('come back as they were, as protobuf and as JSON', () => {
+  it('are unchanged by a round trip through protobuf or JSON', () => {
     fc.assert(
       fc.property(value, (draft) => {
         const read = type.decode(type.encode(draft));

@@ -41,7 +41,7 @@ it.each<[string, IncomingHttpHeaders, object?]>([
   ['a browser over TLS', { host, ...CHROME }, { encrypted: true }],
   ['a browser behind a proxy with TLS', { host, ...CHROME, 'sec-fetch-site': 'none' }],
   ['its WebSocket', { host, ...CHROME, origin: `https://${host}` }],
-])('takes %s under any name', (_, headers, socket) => {
+])('accepts %s under any host name', (_, headers, socket) => {
   expect(isRefused(headers, socket)).toBe(false);
 });
 
@@ -54,11 +54,11 @@ it.each([
   'kv.example.com:80',
   'a.example.net',
   'dotted.example',
-])('takes a browser under %s', (name) => {
+])('accepts a browser under %s', (name) => {
   expect(isRefused({ host: name, ...CHROME })).toBe(false);
 });
 
-it("refuses a browser's form from another origin where programs may name any", () => {
+it("refuses a browser's form from another origin on a path where programs may send any origin", () => {
   const form = { host: 'localhost', origin, 'content-type': 'text/plain' };
   expect([isRefused({ ...form, ...CHROME }, CONTAINER, 'POST'), isRefused(form, CONTAINER, 'POST')]).toEqual([
     true,

@@ -60,7 +60,7 @@ describe('a follower asked over HTTP', () => {
     expect([response.status, response.headers.get('location')]).toEqual([status, null]);
   });
 
-  it('opens sessions by way of the leader, too, and does a write of theirs once', async () => {
+  it('opens sessions through the leader too, and applies a write in such a session once', async () => {
     const { append, router, machine } = setUp();
     const host = 'localhost:7400';
     const opened = await router.app.request('/v1/sessions', { method: 'POST', headers: { host } });

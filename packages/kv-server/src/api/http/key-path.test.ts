@@ -22,14 +22,14 @@ describe('a key with slashes in a path', () => {
     expect((await call('GET', path)).body).toMatchObject({ code: 'key_not_found' });
   });
 
-  it.each(['a/append', 'a/b/cas', 'a/b/increment'])('is not the operation %s', async (path) => {
+  it.each(['a/append', 'a/b/cas', 'a/b/increment'])('may not end in the name of an operation, as %s does', async (path) => {
     const { status, body } = await setUp().call('PUT', `/v1/kv/${path}`, { value: 'x' });
     expect(status).toBe(405);
     expect(body['error']).toMatch(/allows POST, not PUT.*%2F/);
   });
 
   it.each(['a\\b', 'a/b/../c', 'a/%2e/b', 'a/.?x', 'm/../x', './x', 'm/%2E%2e/x', '../leases/1', 'm/..'])(
-    'is not %s, which would name another key',
+    'is refused as %s, which would name another key after the URL is parsed',
     async (key) => {
       const url = `/v1/kv/${key}`;
       const response = await setUp().app.request(url, { method: 'DELETE' }, { incoming: { url } });
@@ -45,7 +45,7 @@ describe('a key with slashes in a path', () => {
     },
   );
 
-  it('is redirected as it is', async () => {
+  it('is unchanged in a redirect', async () => {
     const { call, node } = setUp();
     node.error = notLeader('n2');
     const { headers } = await call('PUT', '/v1/kv//a/b?ttl=5', { value: 'x' });

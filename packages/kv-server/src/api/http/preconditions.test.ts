@@ -22,7 +22,7 @@ const WRITES = [
 ] as const;
 
 describe('If-Match and If-None-Match', () => {
-  it('let a write happen exactly if they hold', async () => {
+  it('allow a write if and only if they hold', async () => {
     const { call, machine, upgraded } = setUp();
     await upgraded();
     const list = fc.option(fc.constantFrom(...LISTS));
@@ -87,7 +87,7 @@ describe('If-Match and If-None-Match', () => {
     expect(await write()).toMatchObject({ status: 200, body: { revision: 2 } });
   });
 
-  it('that need a newer cluster are refused in an older one, but for creating a key', async () => {
+  it('are refused if they need a newer cluster, except when they create a key', async () => {
     const { call, machine } = setUp();
     machine.apply = () => [];
     expect(await call('PUT', '/v1/kv/a', { value: '2' }, { 'if-match': '"1"' })).toMatchObject({

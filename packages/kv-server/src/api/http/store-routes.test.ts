@@ -37,7 +37,7 @@ describe('ranges over HTTP', () => {
     });
   });
 
-  it.each(['', '&reverse=true'])('go on with the next page at the same revision%s', async (order) => {
+  it.each(['', '&reverse=true'])('continue with the next page at the same revision%s', async (order) => {
     const { call, get } = await withKeys('a', 'b%FF%26', 'b%25+%3D', 'c', 'd');
     const seen: string[] = [];
     let next: unknown = `/v1/kv?limit=2&keysOnly=true${order}`;
@@ -174,7 +174,7 @@ describe('a transaction over HTTP', () => {
     expect(await get('/v1/kv/n')).toMatchObject({ value: '7' });
   });
 
-  it('takes and gives bytes in base64, and long values', async () => {
+  it('accepts and returns bytes in base64, and long values', async () => {
     const { post } = await withKeys();
     const value = Buffer.alloc(60_000, 250).toString('base64');
     const put = {
@@ -194,7 +194,7 @@ describe('a transaction over HTTP', () => {
     });
   });
 
-  it('that only reads needs no entry of the log', async () => {
+  it('that only reads adds no entry to the log', async () => {
     const { post, node } = await withKeys('a');
     const before = node.proposals;
     expect((await post('/v1/txn', { then: [{ get: 'a' }, { lease: 3 }] })).status).toBe(200);
@@ -287,7 +287,7 @@ describe('a transaction over HTTP', () => {
 });
 
 describe('leases over HTTP', () => {
-  it('begin, are renewed, and end with their keys', async () => {
+  it('can be granted and renewed, and their keys are deleted when they end', async () => {
     const { call, post, get, machine } = await withKeys();
     expect(await post('/v1/leases', { ttlMs: 60_000 })).toMatchObject({
       status: 201,
@@ -318,7 +318,7 @@ describe('leases over HTTP', () => {
   });
 });
 
-it('adds to numbers', async () => {
+it('the HTTP API increments numbers', async () => {
   const { call, post } = await withKeys('text');
   expect((await post('/v1/kv/n/increment', {})).body).toEqual({ succeeded: true, revision: 2, value: 1 });
   expect((await post('/v1/kv/n/increment', { by: -5 })).body).toMatchObject({ value: -4 });

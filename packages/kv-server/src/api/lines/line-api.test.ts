@@ -193,7 +193,7 @@ describe('a line', () => {
     expect(answers).toMatchObject(expected.map(([, answer]) => answer));
   });
 
-  it('is answered in its order, and sees what those before it did', async () => {
+  it('is answered in order, and sees the effects of earlier lines', async () => {
     const { client, node } = await open();
     const before = node.proposals;
     const requests = Array.from({ length: 600 }, (_, at) =>
@@ -223,7 +223,7 @@ describe('a line', () => {
     ]);
   });
 
-  it('goes on with the next page of keys that are no text', async () => {
+  it('can request the next page of a list whose keys are not UTF-8', async () => {
     const { client } = await open();
     const list = { op: 'list', limit: 1, keyEncoding: 'base64', prefix: '' };
     const put = { op: 'put', keyEncoding: 'base64', value: '' };
@@ -246,7 +246,7 @@ describe('a line', () => {
     ['a long key', `{"op":"get","key":"${'k'.repeat(33)}"}`, { code: 'key_too_long' }],
     ['a reversed range', '{"op":"list","from":"b","to":"a"}', { code: 'invalid_request' }],
     ['an unknown watch', '{"op":"unwatch","watch":5}', { succeeded: false }],
-  ])('with %s is answered, and the next one, too', async (_, line, expected) => {
+  ])('with %s is answered, and so is the next line', async (_, line, expected) => {
     const { client } = await open();
     const peer = client().send(line, '', ' \r', '{"op":"count"}\r');
     await until('2 answers', () => peer.answers.length === 2);
@@ -272,7 +272,7 @@ describe('a connection', () => {
   it.each<[string, string, string]>([
     ['no JSON object', 'POST / HTTP/1.1', 'invalid_request'],
     ['a longer line than any may be', `{"op":"${'x'.repeat(5_000_000)}`, 'frame_too_large'],
-  ])('ends behind %s', async (_, line, code) => {
+  ])('is closed after %s', async (_, line, code) => {
     const { client, machine } = await open();
     const put = { op: 'put', key: 'a', value: '' };
     const answers = await client().send(put, line, put, put).end();
@@ -280,7 +280,7 @@ describe('a connection', () => {
     expect(machine.revision).toBe(1);
   });
 
-  it('that is half closed has all its answers', async () => {
+  it('that the client has half-closed still gets all its answers', async () => {
     const { client, node } = await open();
     const peer = client().send({ op: 'put', key: 'a', value: '1' });
     node.held = true;
@@ -298,7 +298,7 @@ describe('a connection', () => {
     expect(api.turnedAway).toBe(1);
   });
 
-  it('of a client that reads nothing is given up', async () => {
+  it('is closed if its client reads nothing', async () => {
     const { client, limiter } = await open({ clock: testClock(1_000) });
     const peer = client();
     await peer.ask({ op: 'put', key: 'a', value: 'x'.repeat(1_000_000) });
@@ -307,7 +307,7 @@ describe('a connection', () => {
     await until('all connections to be released', () => limiter.taken === 0);
   });
 
-  it('ends with the server, and writes pass a follower', async () => {
+  it('ends when the server stops, and its writes are forwarded by a follower', async () => {
     const { client, api, node, service } = await open();
     node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
     const peer = client();
@@ -325,7 +325,7 @@ describe('a connection', () => {
     ]);
   });
 
-  it('is held to the rates of all clients', async () => {
+  it('is subject to the rate limits for all clients', async () => {
     const { client } = await open({ rates: { requestsEach: 0.0001, burstMs: 1 } });
     const [, refused] = await client().ask({ op: 'count' }, { op: 'count', id: 2 });
     expect(refused).toMatchObject({ id: 2, code: 'busy', retryAfterMs: expect.any(Number) as number });
@@ -359,7 +359,7 @@ describe('a watch', () => {
     ]);
   });
 
-  it('goes on where only the sending side was closed, and is refused where there are too many', async () => {
+  it('continues if the client closes only its sending side, and is refused if there are too many watches', async () => {
     const { client } = await open();
     const all = client();
     expect(await all.ask(...Array.from({ length: 5 }, () => ({ op: 'watch' })))).toMatchObject([

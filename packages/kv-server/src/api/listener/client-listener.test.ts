@@ -148,7 +148,7 @@ describe('a body that is not worth reading', () => {
     expect(await new Peer(apis).begin('PUT', '/v1/kv/a', expecting).answer()).toMatch(/^HTTP\/1\.1 307 /);
   });
 
-  it('and is short leaves the connection to the next request', async () => {
+  it('does not close the connection if the body is short', async () => {
     const apis = await openApis();
     const peer = new Peer(apis).begin('PUT', '/v2/kv/a', { ...RAW, 'content-length': 5 }, 'hello');
     expect(await peer.answer()).toMatch(/^HTTP\/1\.1 404 /);
@@ -170,7 +170,7 @@ describe('a body', () => {
     expect(apis.machine.get(Buffer.from('a')).current?.value).toHaveLength(MIB);
   });
 
-  it('that ends early gives its memory back, and is no fault of the server', async () => {
+  it('that ends early releases its memory, and is not reported as a server error', async () => {
     const apis = await openApis();
     const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...RAW, 'content-length': MIB }, 'x');
     await until('the memory to be reserved', () => apis.service.memory.taken === MIB);

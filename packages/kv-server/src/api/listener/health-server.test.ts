@@ -32,7 +32,7 @@ it('answers health checks and metrics, nothing else, and closes with the server'
   await expect(ask('/livez')).rejects.toThrow();
 });
 
-it('leaves no port open where its own is taken', async () => {
+it('leaves no port open if the health port is already in use', async () => {
   const [port = 0, clients = 0] = await freePorts(2);
   const options = {
     nodeId: 'n1',

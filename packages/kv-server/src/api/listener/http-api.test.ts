@@ -6,7 +6,7 @@ import { notLeader } from '../../testing/fake-node.ts';
 import { RAW, setUp } from '../../testing/http-api.ts';
 
 describe('keys over HTTP', () => {
-  it('writes only what is not there yet if asked to, and ignores no condition', async () => {
+  it('writes only a missing key if asked to, and never ignores a condition', async () => {
     const { call } = setUp();
     const onlyNew = { 'if-none-match': '*' };
     expect(await call('PUT', '/v1/kv/lock', { value: 'mine' }, onlyNew)).toMatchObject({ status: 200 });
@@ -85,7 +85,7 @@ describe('keys over HTTP', () => {
     });
   });
 
-  it('takes and gives raw bytes', async () => {
+  it('accepts and returns raw bytes', async () => {
     const { call } = setUp();
     const value = Uint8Array.of(0, 255, 10);
     await call('PUT', '/v1/kv/%FF%2Fk', value, { 'content-type': RAW });
@@ -131,14 +131,14 @@ describe('keys over HTTP', () => {
     expect((await call('PUT', '/v1/kv/a', { value, encoding: 'base64' })).status).toBe(400);
   });
 
-  it('does not repeat much of what it refuses', async () => {
+  it('quotes only a short part of a refused request in its error', async () => {
     const { call } = setUp();
     const body = Object.fromEntries(Array.from({ length: 60 }, (_, number) => [`n${number}`, '']));
     for (const answer of [await call('GET', `/${'x'.repeat(20_000)}`), await call('PUT', '/v1/kv/a', body)])
       expect((answer.body['error'] as string).length).toBeLessThan(600);
   });
 
-  it('keeps keys apart that differ in percent-encoding alone', async () => {
+  it('distinguishes keys that differ only in their percent-encoding', async () => {
     const { call } = setUp();
     await call('PUT', '/v1/kv/a%252Fb', { value: 'percent' });
     await call('PUT', '/v1/kv/a%2Fb', { value: 'slash' });
@@ -146,7 +146,7 @@ describe('keys over HTTP', () => {
     expect((await call('GET', '/v1/kv/a%2Fb')).body['value']).toBe('slash');
   });
 
-  it('does a write of a session once', async () => {
+  it('applies a write in a session once', async () => {
     const { call } = setUp();
     const opened = await call('POST', '/v1/sessions');
     expect(opened.status).toBe(201);
@@ -247,7 +247,7 @@ describe('mistakes over HTTP', () => {
   });
 });
 
-describe('what Raft refuses, over HTTP', () => {
+describe('refusals of Raft over HTTP', () => {
   it('sends clients to the leader with their query', async () => {
     const { call, node } = setUp();
     node.error = notLeader('n2');
@@ -305,7 +305,7 @@ describe('operations over HTTP', () => {
     expect(internal).toMatchObject([{ message: 'secret' }]);
   });
 
-  it('describes itself', async () => {
+  it('serves its OpenAPI description', async () => {
     const { body } = await setUp().call('GET', '/openapi.json');
     expect(Object.keys(body['paths'] as object).sort()).toEqual([
       '/livez',
@@ -351,7 +351,7 @@ describe('operations over HTTP', () => {
     });
   });
 
-  it('has the limits that the wire names by default', () => {
+  it('has a default frame limit with room for a key and two values', () => {
     expect(DEFAULT_LIMITS.frameBytes).toBeGreaterThan(
       2 * DEFAULT_LIMITS.valueBytes + DEFAULT_LIMITS.keyBytes,
     );

@@ -25,7 +25,7 @@ describe('the first bytes of a connection', () => {
   it.each([
     ['PRI * HTTP/2.0\r\n', true],
     ['PUT / HTTP/1.1\r\n', false],
-  ])('tell what it speaks, and can be read again: %j', async (text, expected) => {
+  ])('reveal its protocol, and can be read again: %j', async (text, expected) => {
     const { client, server } = await pair();
     const told = new Promise<boolean>((resolve) => sniffProtocol(server, new VirtualClock(), resolve));
     client.write(text);
@@ -49,7 +49,7 @@ describe('the first bytes of a connection', () => {
     expect(Buffer.concat((await request.toArray()) as Buffer[]).equals(body)).toBe(true);
   });
 
-  it('may never come: then it is HTTP/1.1, unless the other side is gone', async () => {
+  it('may never arrive, in which case the connection counts as HTTP/1.1 unless the client has closed it', async () => {
     const clock = new VirtualClock();
     const told: boolean[] = [];
     const [silent, gone] = [await pair(), await pair()];

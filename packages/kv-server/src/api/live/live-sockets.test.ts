@@ -65,7 +65,7 @@ describe('live pages over WebSockets', () => {
     viewer.terminate();
   });
 
-  it('are not for pages of other origins', async () => {
+  it('are refused for pages of other origins', async () => {
     const viewer = new WebSocket(url, { origin: 'http://example.com' });
     const [error] = (await once(viewer, 'error')) as [Error];
     expect(error.message).toContain('403');

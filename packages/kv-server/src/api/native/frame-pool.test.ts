@@ -6,7 +6,7 @@ import { FramePool } from './frame-pool.ts';
 
 describe('memory for frames', () => {
   it.each([1, 256, 257, 65_536, 1_048_576])(
-    'of %i bytes is used again, but not before it is given back',
+    'of %i bytes is reused, but not before it is returned to the pool',
     (length) => {
       const pool = new FramePool();
       const first = pool.take(length);
@@ -27,7 +27,7 @@ describe('memory for frames', () => {
     expect(takeMany().filter(({ buffer }) => known.has(buffer)).length).toBe(64);
   });
 
-  it('shows nothing of what another client was sent', () => {
+  it('never leaks bytes that were sent to another client', () => {
     const plain = { succeeded: true, revision: 3, current: null, session: 0 };
     const current = { value: Uint8Array.of(1, 2), createRevision: 1, modRevision: 2, version: 2 };
     const replies: OutgoingReply[] = [

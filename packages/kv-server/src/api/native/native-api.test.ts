@@ -169,7 +169,7 @@ describe('the native API', () => {
     expect(peer.frames.length).toBeGreaterThan(4);
   });
 
-  it('refuses what it cannot read by its id, and goes on', async () => {
+  it('refuses an unreadable request under its id, and keeps serving', async () => {
     const { listener } = await serve();
     const peer = await new Peer(listener).welcomed();
     const unknown = encodeCommand(put('a', '1'));
@@ -192,7 +192,7 @@ describe('the native API', () => {
     expect(peer.replies.get(5)).toMatchObject({ ok: true });
   });
 
-  it('refuses more requests than may wait', async () => {
+  it('refuses requests beyond the in-flight limit', async () => {
     const { listener, node } = await serve({ ...LIMITS, inFlight: 2 });
     const peer = await new Peer(listener).welcomed();
     node.held = true;

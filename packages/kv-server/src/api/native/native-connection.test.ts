@@ -98,7 +98,7 @@ function connect(): { clock: VirtualClock; socket: LazySocket } {
   return { clock, socket };
 }
 
-it('gives a client up that has left more than 64 MiB unread', () => {
+it('disconnects a client that has left more than 64 MiB unread', () => {
   const answer = { succeeded: true, revision: 1, current: null, session: 0 };
   const putWith = (unreadBytes: number) => (): void => {
     const { clock, socket } = connect();

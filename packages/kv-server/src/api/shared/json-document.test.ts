@@ -88,7 +88,7 @@ describe('a large document', () => {
     expect(worked).toBeLessThan(2_000_000);
   });
 
-  it('that is no UTF-8 is refused', async () => {
+  it('that is not UTF-8 is refused', async () => {
     const json = Buffer.from(`{"value":"\xff${'x'.repeat(LONG)}"}`, 'latin1');
     await expect(readDocument(json, now)).rejects.toThrow('UTF-8');
   });

@@ -23,7 +23,7 @@ it('is what JSON.stringify writes, however long the parts are', async () => {
   );
 });
 
-it('writes bytes that are no text in base64, and all of them if asked to', async () => {
+it('writes bytes that are not UTF-8 in base64, and all bytes if asked to', async () => {
   for (const bytes of [Buffer.from([255, 1]), Buffer.alloc(200_000, 254)]) {
     const written = { value: bytes.toString('base64'), encoding: 'base64' };
     expect(await jsonResponse(valueMembers(bytes, 'utf8'), now).json()).toEqual(written);

@@ -48,7 +48,7 @@ it('makes certificates for nodes and clients, which one authority signs', () => 
   expect(Math.round(days)).toBe(398);
 });
 
-it('renews with the authority that is there', () => {
+it('renews certificates with the existing authority', () => {
   certs([directory, 'n1']);
   const [authority, before] = [read('ca.crt'), read('n1', 'tls.crt')];
   expect(certs([directory, 'n1', '--days', '9999'])).toBe(EXIT.configuration);

@@ -96,7 +96,7 @@ function positionsOf({ entries }: StoredLog): string {
 }
 
 describe('the choice of the best copy', () => {
-  it('falls on the log that ends in the latest term, then on the longest, in whichever order they are named', async () => {
+  it('prefers the log that ends in the latest term, then the longest log, in whichever order they are given', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1, 1, 1]);
     await node(disk, 'n2', [1, 1, 3]);
@@ -105,7 +105,7 @@ describe('the choice of the best copy', () => {
     expect((await inspectSurvivors(['/n3', '/n1', '/n2', '/n3'], disk)).best).toBe('/n3');
   });
 
-  it('falls on a damaged one last, and tells when more can be read there', async () => {
+  it('prefers undamaged copies, and reports if a damaged copy has more readable entries', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1]);
     await node(disk, 'n2', [1, 1, 1, 1, 1]);
@@ -124,7 +124,7 @@ describe('the choice of the best copy', () => {
   it.each([
     ['another identity', { identity: 'f'.repeat(32) }],
     ['none, as the first release began it', { identity: '' }],
-  ])('is refused among clusters that were born apart: %s', async (_, more) => {
+  ])('is refused for clusters that were created separately: %s', async (_, more) => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await node(disk, 'n2', [1], more);
@@ -134,7 +134,7 @@ describe('the choice of the best copy', () => {
     );
   });
 
-  it('says that a majority needs none of this, and what each number of voters can have lost', async () => {
+  it('says that a majority needs no recovery, and which writes may be lost with fewer voters', async () => {
     const disk = new SimulatedFileSystem();
     for (const name of ['n1', 'n2']) await node(disk, name, [1]);
     const two = await inspectSurvivors(['/n1', '/n2'], disk);
@@ -166,7 +166,7 @@ describe('a recovery', () => {
     );
   });
 
-  it('leaves a node alone that is the only voter, so that it can be run twice', async () => {
+  it('does not change a node that is already the only voter, so that it can be run twice', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await recoverBest(['/n1'], disk, new SeededRandom(7), CLOCK);
@@ -177,7 +177,7 @@ describe('a recovery', () => {
     expect(await contentsOf(disk, 'n1')).toEqual(before);
   });
 
-  it('is harmless wherever the power goes, and is finished by the same command', async () => {
+  it('survives a power failure at any point, and is finished by repeating the command', async () => {
     const sound = new SimulatedFileSystem();
     await node(sound, 'n1', [1, 1, 2]);
     await node(sound, 'n2', [1, 1]);
@@ -215,7 +215,7 @@ describe('a recovery', () => {
     expect(Math.min(seen.untouched, seen.between, seen.done)).toBeGreaterThan(2);
   });
 
-  it('keeps what stands before damage, and what can be read right behind it', async () => {
+  it('keeps the entries before the damage, and the readable entries directly after it', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1, 1, 1, 1]);
     const other = disk.copy();
@@ -234,7 +234,7 @@ describe('a recovery', () => {
     expect(log.lost).toBe(undefined);
   });
 
-  it('goes on from a snapshot that was received just before the node stopped', async () => {
+  it('continues from a snapshot that was received just before the node stopped', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1]);
     const storage = await open(disk, 'n1');
@@ -252,7 +252,7 @@ describe('a recovery', () => {
     expect(positionsOf(log)).toBe('10:3 11:3*');
   });
 
-  it('writes a new note in the place of a damaged one, but not of one of a later release', async () => {
+  it('replaces a damaged note, but not a note that a later release wrote', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await node(disk, 'n2', [1, 1]);

@@ -74,7 +74,7 @@ describe('a recovery on a machine whose clock is behind the data', () => {
   it.each([
     { where: 'log', puts: 1 },
     { where: 'snapshot', puts: 30 },
-  ])('warns where the $where holds the numbers of an earlier recovery', async ({ puts }) => {
+  ])('warns if the $where holds the numbers of an earlier recovery', async ({ puts }) => {
     await cluster.setMembers('n1');
     const recoverOnce = () => run(join(directory, 'n1'), '--yes', '--disable-access');
     const first = await start('n1');
@@ -95,7 +95,7 @@ describe('a recovery on a machine whose clock is behind the data', () => {
 });
 
 describe('a cluster that lost two of its three nodes for good', () => {
-  it('goes on with what the third has, refuses the old members, and takes them in when they come back empty', async () => {
+  it("continues with the third node's data, refuses the old members, and admits them when they return empty", async () => {
     const servers = await cluster.startThree(OPTIONS);
     const [first, , third] = servers as [KvServer, KvServer, KvServer];
     for (let count = 0; count < 50; count++) await put(first, `k${count}`, `value ${count}`);
@@ -166,7 +166,7 @@ describe('a cluster whose root cannot log in', () => {
   });
 });
 
-describe('a recovery that was cut short between its two writes', () => {
+describe('a recovery that was interrupted between its two writes', () => {
   it('leaves a node that refuses to start, and says how to finish', async () => {
     const servers = await cluster.startThree(OPTIONS);
     await put(servers[0] as KvServer, 'a', '1');
@@ -198,7 +198,7 @@ describe('a directory as the first release left it, without a note', () => {
   });
 });
 
-describe('what cannot be recovered', () => {
+describe('directories that cannot be recovered', () => {
   it.each([
     ['nothing', [], EXIT.configuration, 'expected a data directory'],
     ['an unknown flag', ['--force', 'n1'], EXIT.configuration, 'unknown flag --force'],
@@ -229,7 +229,7 @@ describe('what cannot be recovered', () => {
     expect(unborn.errors).toContain('n1 never had any data');
   });
 
-  it('directories of clusters that were born apart are refused', async () => {
+  it('directories of clusters that were created separately are refused', async () => {
     for (const name of ['n1', 'n2']) {
       await cluster.setMembers(name);
       const server = await start(name);

@@ -59,7 +59,7 @@ async function run(...argv: readonly string[]): Promise<{ code: number; formatte
   return { code, formatted };
 }
 
-it('makes a new cluster of a backup, with everything that was there at its revision', async () => {
+it("a restore creates a new cluster with everything that existed at the backup's revision", async () => {
   const old = await start('old');
   const { lease } = await call(old, 'POST', 'leases', { ttlMs: 60_000 });
   await call(old, 'PUT', 'kv/a', { value: '1' });
@@ -118,7 +118,7 @@ it('makes a new cluster of a backup, with everything that was there at its revis
   expect(identity).not.toBe((await call(old, 'GET', 'members'))['identity']);
 });
 
-it('goes on with one server if a backup was restored on all, and they meet only after their starts', async () => {
+it('only one server continues if a backup was restored on all of them and they meet only after they have started', async () => {
   const file = join(directory, 'backup');
   const about = { cluster: 'seaworthy', createdAt: 0, revision: 0, keys: 0, release: '' };
   const writer = await BackupWriter.create(file, about, null);
@@ -137,7 +137,7 @@ it('goes on with one server if a backup was restored on all, and they meet only 
   expect(Object.fromEntries(failures)).toEqual({ n2: refusal, n3: refusal });
 });
 
-it('writes nothing of a backup that is not whole', async () => {
+it('a restore writes nothing if the backup is incomplete or damaged', async () => {
   const file = join(directory, 'backup');
   const writer = await BackupWriter.create(
     file,

@@ -13,7 +13,7 @@ import {
 
 const MIB = 1_048_576;
 
-it('collects garbage once it is quiet after a rush, and not again', () => {
+it('the server collects garbage once when it becomes idle after a burst', () => {
   const clock = new VirtualClock();
   const collected: number[] = [];
   let used = 50 * MIB;
@@ -65,7 +65,7 @@ it('shrinks a large young generation once it is idle, unless the pause would be 
   expect([collections(29, 20, 5), collections(2, 20, 0.2), collections(29, 200, 0.2)]).toEqual([0, 0, 0]);
 });
 
-it('collects garbage the sooner the less memory is left, and not while nothing grows', () => {
+it('the server collects garbage sooner as less memory is left, and not at all while nothing grows', () => {
   const clock = new VirtualClock();
   let [resident, used, collections] = [0, 0, 0];
   const collect = (): void => {
@@ -123,7 +123,7 @@ it('collects under pressure once a second while requests are refused, although m
   expect(collections).toBeLessThanOrEqual(4);
 });
 
-it('looks at its memory the more rarely the further it is from pressure', () => {
+it('the server checks its memory less often when it is far from its limit', () => {
   const checksInTenSeconds = (residentMib: number, limitMib: number, isBusy = true): number => {
     const clock = new VirtualClock();
     let checks = 0;

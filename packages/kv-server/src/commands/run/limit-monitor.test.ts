@@ -39,7 +39,7 @@ it('applies a raised and a lowered limit at once, and logs each change', () => {
   expect(headroom.usableBytes).toBeLessThan(usableBytes);
 });
 
-it('leaves --memory-bytes alone', () => {
+it('ignores a changed limit if --memory-bytes is set', () => {
   const { lines, memoryAt } = setUp([`--memory-bytes=${512 * MIB}`]);
   expect([memoryAt(400), memoryAt(700), lines]).toEqual([512, 512, []]);
 });

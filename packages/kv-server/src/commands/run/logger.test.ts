@@ -19,7 +19,7 @@ function output(format: 'json' | 'pretty' = 'json') {
 }
 
 describe('a log', () => {
-  it('goes on when the disk is full, and reports the dropped lines later', () => {
+  it('keeps working when the disk is full, and reports the dropped lines later', () => {
     const { disk, logger } = output();
     logger.info('first');
     disk.room = 20;

@@ -24,8 +24,8 @@ async function swapNote(path: string, next: string): Promise<string | null> {
   return note === null ? null : Buffer.from(note).toString();
 }
 
-describe('retired data', () => {
-  it('stay a whole data directory, inside one that counts as new', async () => {
+describe('the files of a retired data directory', () => {
+  it('remain a complete data directory, inside a directory that counts as empty', async () => {
     await swapNote(directory, 'old');
     const folder = await retireData(directory, { reason: 'removed', identity: 'a', member: 'kv-3' });
     expect(await swapNote(directory, 'new')).toBeNull();

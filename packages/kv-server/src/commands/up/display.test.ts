@@ -24,7 +24,7 @@ describe('Display', () => {
 });
 
 describe('formatTable', () => {
-  it('shows each node and how far its log is', () => {
+  it('shows each node and the position of its log', () => {
     expect(formatTable(rows(9), 100)).toEqual([
       'node  role      term  leader  last  commit  applied  snapshot  keys  clients',
       'n1    leader       2  n1         9       9        9         0     1  http://127.0.0.1:7400',
@@ -38,7 +38,7 @@ describe('formatTable', () => {
     expect(formatTable(rows(9), 9)).toEqual(['node', 'n1', 'n2', 'n3    exi']);
   });
 
-  it('shows how far a node has come that does not vote yet', () => {
+  it('shows the progress of a node that does not vote yet', () => {
     const peer = { id: 'n4', match: 50, state: 'replicate', recentlyActive: true } as const;
     const roleOfLast = (...table: Row[]): string | undefined => formatTable(table, 40).at(-1)?.slice(6, 22);
     const leader = running('n1', 200, { peers: [peer] });
@@ -48,7 +48,7 @@ describe('formatTable', () => {
     expect(roleOfLast(running('n1', 200), running('n4', 50))).toMatch(/^no member /);
   });
 
-  it('believes the leader of the latest term', () => {
+  it('shows the leader of the latest term as the leader', () => {
     const left = running('n2', 3, { role: 'leader', term: 1, voters: ['n2'] });
     expect(formatTable([left, running('n1', 9)], 40)[2]).toContain('leader ');
   });

@@ -15,7 +15,7 @@ const view: View = {
 const textsOf = (size: Size, shown = view): string[] => layOut(shown, size).map(({ text }) => text.trimEnd());
 
 describe('layOut', () => {
-  it('shows the nodes, what happens, what came of the last key, and the keys', () => {
+  it('shows the nodes, the events, the result of the last key press, and the key hints', () => {
     expect(textsOf({ columns: 50, rows: 16 })).toEqual([
       '  node  role      term  leader  last  commit',
       '  n1    leader       2  n1         9       9',
@@ -36,7 +36,7 @@ describe('layOut', () => {
     ]);
   });
 
-  it('shows what happened last where there is little room', () => {
+  it('shows the latest events if there is little room', () => {
     expect(textsOf({ columns: 24, rows: 9 })).toEqual([
       '  node  role      term',
       '  n1    leader       2',
@@ -50,7 +50,7 @@ describe('layOut', () => {
     ]);
   });
 
-  it('fits into every window, with the chosen node in sight wherever two lines are', () => {
+  it('fits into every window, and shows the selected node if the window has at least two lines', () => {
     const rows = Array.from({ length: 15 }, (_, at) => running(`n${at + 1}`, 1_000_000 * at));
     const long = {
       ...view,
@@ -69,7 +69,7 @@ describe('layOut', () => {
         }
   });
 
-  it('fills the window with a text', () => {
+  it('cuts or pads a text to the size of the window', () => {
     expect(layOutText(['one', 'two'], { columns: 2, rows: 3 }).map(({ text }) => text)).toEqual([
       'on',
       'tw',

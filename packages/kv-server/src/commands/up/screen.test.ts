@@ -75,7 +75,7 @@ describe('Screen', () => {
     expect(terminal.lines[1]).toBe('> n1    leader');
   });
 
-  it('does what keys ask for, to the chosen node, and tells what came of it', async () => {
+  it("applies a key's action to the selected node, and shows the result", async () => {
     const done: string[] = [];
     const { terminal } = open(async (action, node) => {
       done.push(`${action} ${node}`);
@@ -94,7 +94,7 @@ describe('Screen', () => {
     expect(done).toEqual(['kill n2', 'remove n3']);
   });
 
-  it('explains its keys until the next one', () => {
+  it('shows its help until the next key is pressed', () => {
     const { terminal } = open();
     const usual = terminal.drawn;
     terminal.press('?');
@@ -103,7 +103,7 @@ describe('Screen', () => {
     expect(terminal.drawn).toBe(usual);
   });
 
-  it('shows the log of a node, or what happens on all', () => {
+  it('shows the log of one node, or the events of all nodes', () => {
     const { terminal } = open();
     terminal.press('o3');
     expect(terminal.lines.join()).toContain('-- log of n3 --');
@@ -111,7 +111,7 @@ describe('Screen', () => {
     expect(terminal.lines.join()).toContain('-- events --');
   });
 
-  it('gives the terminal back, once', () => {
+  it('restores the terminal exactly once', () => {
     const { terminal, screen } = open();
     expect(terminal.isRaw).toBe(true);
     screen.close();
@@ -125,7 +125,7 @@ describe('Screen', () => {
 });
 
 describe('readKeys', () => {
-  it('leaves out what means nothing', () => {
+  it('ignores keys that have no action', () => {
     expect(readKeys('zÄ\u001b[15~\u001b')).toEqual([]);
     expect(readKeys('\u001bOA\u001b[B')).toEqual([
       { type: 'move', by: -1 },
@@ -133,7 +133,7 @@ describe('readKeys', () => {
     ]);
   });
 
-  it('takes a pasted text for a mistake, but never misses Ctrl-C', () => {
+  it('ignores pasted text, but never misses Ctrl-C', () => {
     expect(readKeys('seaworthy put key value')).toEqual([]);
     expect(readKeys('seaworthy put key value\u0003')).toEqual([{ type: 'action', action: 'quit' }]);
   });

@@ -30,7 +30,7 @@ describe('a topology', () => {
       expect(parseTopology(text)).toBe(null);
   });
 
-  it('gives names again that are free', () => {
+  it('reuses the names of removed nodes', () => {
     expect(freeName(topology)).toBe('n4');
     const without = withoutNode(topology, 'n2');
     expect(freeName(without)).toBe('n2');

@@ -230,7 +230,8 @@ describe('a registration', () => {
     const older = await kv.register('me', 'older', LONG);
     const newer = await kv.register('me', 'newer', LONG);
     await until('the older one to yield', () => !older.registered);
-    // Two returns of another key take longer than the backoff after which the older one could fight.
+    // Wait for another registration to come back twice. That takes longer than the backoff after which the older
+    // registration could try to take its key back.
     await using _other = await kv.register('other', 'back', LONG);
     for (let round = 0; round < 2; round++) {
       await kv.delete('other');

@@ -42,7 +42,7 @@ it('--restore-from starts a new cluster, and never replaces an existing one', as
   expect(await n2.status()).toBeNull();
 
   await writeBackup(file);
-  // What a restore leaves that was killed while it moved its files into place.
+  // Simulate a restore that was killed while it moved its files into place.
   await mkdir(join(n1.directory, 'restoring', 'wal'), { recursive: true });
   await writeFile(join(n1.directory, 'restoring', 'identity'), '');
   await mkdir(join(n1.directory, 'snapshots'));

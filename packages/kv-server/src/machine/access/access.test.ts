@@ -22,7 +22,7 @@ function having(count: number, rest: Partial<Token> = {}): Access {
   });
 }
 
-it('has room for a token once the others have expired, but replays level 3 as it was answered', () => {
+it('a new token fits once the others have expired, except when a log of level 3 is replayed', () => {
   const access = having(10_000);
   expect(() => access.apply(add('new'), 499, 4)).toThrow('maximum');
   expect(() => access.apply(add('new'), 500, 3)).toThrow('maximum');

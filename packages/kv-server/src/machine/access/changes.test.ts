@@ -5,7 +5,7 @@ import { encodeLevel, NEWEST_LEVEL } from '../entries/level.ts';
 import { KvStateMachine } from '../kv-state-machine.ts';
 import { encodeAccess } from './changes.ts';
 
-it('goes on behind an entry with an impossible name, and stops at one that it does not know', () => {
+it('a replica continues after an entry with an invalid name, and stops at an entry that it does not know', () => {
   const machine = new KvStateMachine();
   const apply = (data: Uint8Array) =>
     machine.apply([{ index: logIndex(machine.lastIndex + 1), term: term(1), kind: 'command', data }]).flat();

@@ -66,7 +66,7 @@ function setUp(level = 5) {
   return { machine, applyAll, apply, as, change, ask };
 }
 
-describe('a write is judged when it is applied', () => {
+describe('the authorization of a write when it is applied', () => {
   it.each<[Sender, AccessChange, string]>([
     [BY_TOKEN, { do: 'delete-token', id: 'token' }, 'unauthenticated'],
     [BY_LOGIN, { do: 'set-user', name: 'ann', password: 'new' }, 'unauthenticated'],
@@ -75,14 +75,14 @@ describe('a write is judged when it is applied', () => {
     [BY_TOKEN, { do: 'set-user', name: 'ann', roles: [] }, 'permission_denied'],
     [BY_TOKEN, { do: 'set-role', name: 'a', permissions: [] }, 'permission_denied'],
     [BY_TOKEN, { do: 'delete-role', name: 'a' }, 'permission_denied'],
-  ])('%j after %j', (sender, taken, code) => {
+  ])('refuses the sender %j after the change %j', (sender, taken, code) => {
     const { machine, ask, change } = setUp();
     expect(ask(sender, put('a'))).toBe('ok');
     change(taken);
     expect([ask(sender, put('a')), machine.revision]).toEqual([code, 1]);
   });
 
-  it('by the owner of its session', () => {
+  it("refuses a sender who does not own the write's session", () => {
     const { machine, as, ask } = setUp();
     const session = machine.lastIndex + 1;
     as(ADMIN, encodeAccess({ do: 'open-session', user: 'admin' }));
@@ -95,7 +95,7 @@ describe('a write is judged when it is applied', () => {
     );
   });
 
-  it('by the keys that its lease has by then, which the refusal does not name', () => {
+  it('checks the keys that the lease has at that time, and does not name them in the refusal', () => {
     const { machine, as, ask } = setUp();
     ask(ADMIN, txn({ do: 'grant', lease: 7, ttlMs: 1_000 }, putOn('secret', 7)));
     const actions = [
@@ -111,7 +111,7 @@ describe('a write is judged when it is applied', () => {
     expect(machine.keys).toBe(1);
   });
 
-  it('with one look at each key of a lease, however often it is named', () => {
+  it('checks each key of a lease once, however often the write names the lease', () => {
     const { ask } = setUp();
     const puts = (prefix: string) => Array.from({ length: 50 }, (_, at) => putOn(`${prefix}${at}`, 7));
     ask(ADMIN, txn({ do: 'grant', lease: 7, ttlMs: 1_000 }, ...puts('a')));
@@ -120,7 +120,7 @@ describe('a write is judged when it is applied', () => {
     expect(looks).toHaveBeenCalledTimes(100);
   });
 
-  it('for each sender of a batch', () => {
+  it('checks each sender of a batch separately', () => {
     const { applyAll } = setUp();
     const write = checked(encodeCommand(put('b')));
     const senders = [ADMIN, BY_TOKEN, null].map(encodeSender);
@@ -128,7 +128,7 @@ describe('a write is judged when it is applied', () => {
     expect(replies.map(codeOf)).toEqual(['ok', 'permission_denied', 'ok']);
   });
 
-  it('only by a replica that can read its sender', () => {
+  it('stops a replica that cannot read the sender', () => {
     const write = checked(encodeCommand(put('b')));
     expect(() => setUp(4).as(BY_TOKEN, write)).toThrow('cannot be read');
     const malformed = encodeSender(BY_TOKEN).subarray(0, -1);
@@ -136,7 +136,7 @@ describe('a write is judged when it is applied', () => {
   });
 });
 
-describe('a change of access is judged when it is applied', () => {
+describe('the authorization of an access change when it is applied', () => {
   const own: AccessChange = { do: 'set-user', name: 'ann', password: 'new' };
 
   it.each<[Sender, AccessChange, string]>([
@@ -151,17 +151,17 @@ describe('a change of access is judged when it is applied', () => {
     [BY_LOGIN, token('t', 'ann', { password: 'of ann' }), 'permission_denied'],
     [{ ...ADMIN, credential: 'an earlier one' }, { do: 'disable' }, 'unauthenticated'],
     [ADMIN, own, 'ok'],
-  ])('%j asks for %j', (sender, wanted, code) => {
+  ])('decides correctly when %j asks for %j', (sender, wanted, code) => {
     expect(codeOf(setUp().as(sender, encodeAccess(wanted)))).toBe(code);
   });
 
-  it('and refused if its server did not know that access control is on, from level 5 on', () => {
+  it('refuses, from level 5 on, a change whose server did not know that access control is on', () => {
     const unchecked = encodeAccess({ do: 'set-user', name: 'stranger', roles: ['root'] });
     expect([5, 4].map((level) => codeOf(setUp(level).apply(unchecked)))).toEqual(['busy', 'ok']);
   });
 });
 
-describe('the last root', () => {
+describe('the last root user', () => {
   const dropPassword: AccessChange = { do: 'set-user', name: 'admin', password: null };
   const otherRoot: AccessChange = { do: 'set-user', name: 'other', roles: ['root'] };
 
@@ -170,12 +170,12 @@ describe('the last root', () => {
     { do: 'delete-user', name: 'admin' },
     { do: 'set-user', name: 'admin', roles: ['a'] },
     { do: 'set-user-role', name: 'admin', role: 'root', has: false },
-  ])('cannot %j until another one can log in', (last) => {
+  ])('cannot %j until another root user can log in', (last) => {
     const { change } = setUp();
     expect(change(otherRoot, last, token('t', 'other'), last)).toEqual(['ok', 'root_required', 'ok', 'ok']);
   });
 
-  it('keeps its last token, and a login is none', () => {
+  it('keeps its last token, and a login does not count as a token', () => {
     const { change } = setUp();
     const login = token('l', 'admin', { password: 'of admin' });
     expect(change(login, dropPassword)).toEqual(['ok', 'root_required']);
@@ -187,7 +187,7 @@ describe('the last root', () => {
     expect(setUp().change({ do: 'disable' }, dropPassword, { do: 'enable' }).at(-1)).toBe('root_required');
   });
 
-  it('needs none where it can show a certificate, nor at level 4', () => {
+  it('needs no credential if it can present a certificate, or at level 4', () => {
     expect(codeOf(setUp().apply(checked(encodeAccess(dropPassword, true))))).toBe('ok');
     expect(setUp(4).change(dropPassword)).toEqual(['ok']);
   });

@@ -29,7 +29,7 @@ describe('a batch', () => {
     expect(isBatch(put('a', 'b'))).toBe(false);
   });
 
-  it('is nothing where its commands do not fill it', () => {
+  it('is rejected if its commands do not fill it exactly', () => {
     const batch = encodeBatch([text('ab'), text('cd')]);
     for (let length = 0; length < batch.length; length++) {
       const whole = length === 1 || length === 7;
@@ -38,7 +38,7 @@ describe('a batch', () => {
     expect(boundsOf(Buffer.concat([batch, Uint8Array.of(0)]))).toBe(null);
   });
 
-  it('does what its commands do one by one', () => {
+  it('has the same effect as its commands one by one', () => {
     const requests: readonly Request[] = [
       { op: 'put', key: text('a'), value: text('1') },
       { op: 'append', key: text('a'), value: text('2') },
@@ -56,7 +56,7 @@ describe('a batch', () => {
     expect(Buffer.from(together.get(text('a')).current?.value ?? [])).toEqual(Buffer.from('4'));
   });
 
-  it('is refused where it is malformed, and where it would open a session: two would have one name', () => {
+  it('is refused if it is malformed, or if it opens a session, because two sessions could get the same id', () => {
     const machine = new KvStateMachine();
     const [malformed = []] = machine.apply([entry(1, encodeBatch([put('a', '1')]).subarray(0, 20))]);
     expect(malformed.map(codeOf)).toEqual(['invalid_request']);

@@ -3,11 +3,11 @@ import { expect, it } from 'vitest';
 import { put, Replica } from '../../testing/replica.ts';
 import { encodeCheckpoint } from './checkpoint.ts';
 
-it('is not written at a level that a released node may run', () => {
+it('a checkpoint is not written below feature level 5', () => {
   expect([1, 2, 3, 4].map(encodeCheckpoint)).toEqual([null, null, null, null]);
 });
 
-it('lets the state be captured at its index, and changes no revision', () => {
+it('a checkpoint lets the state be captured at its index, and changes no revision', () => {
   const replica = new Replica(5);
   replica.do(put('a', '1'));
   const { machine } = replica;

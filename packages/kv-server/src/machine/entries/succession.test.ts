@@ -73,7 +73,7 @@ function original(): KvStateMachine {
 }
 
 describe('a succession', () => {
-  it('gives out no number that the original, a sibling or an ancestor has', async () => {
+  it('issues no number that the original cluster, a sibling or an ancestor has issued', async () => {
     const backup = original();
     const first = await successorOf(backup, MONDAY);
     const second = await successorOf(backup, MONDAY + A_SECOND);
@@ -89,7 +89,7 @@ describe('a succession', () => {
     }
   });
 
-  it('goes forward where the clock is behind the data', async () => {
+  it("continues above the data's numbers if the clock is behind them", async () => {
     const successor = await successorOf(await successorOf(original(), MONDAY), 0);
     expect(Math.min(...numbersOf(successor))).toBeGreaterThan(MONDAY + BLIND_MARGIN);
   });
@@ -140,7 +140,7 @@ describe('a succession', () => {
     expect(successor.revision).toBe(MONDAY + A_SECOND + 1);
   });
 
-  it('takes the data of the first release', async () => {
+  it('accepts the data of the first release', async () => {
     const machine = new KvStateMachine();
     apply(machine, encodeCommand({ op: 'put', key: KEY, value: KEY }));
     const successor = await successorOf(machine, MONDAY);

@@ -110,7 +110,7 @@ function copyOf(store: KeyValueStore): KeyValueStore {
 }
 
 describe('the history of a store', () => {
-  it('is what was there at every revision that is not forgotten', () => {
+  it('returns the keys as they were at every revision that is not compacted', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 250, size: 'max' }), (steps) => {
         let store = new KeyValueStore([3, 4], 0, new RecordPages(0));
@@ -184,7 +184,7 @@ describe('the history of a store', () => {
     );
   });
 
-  it('takes no more memory than it may, whatever changes', () => {
+  it('stays within its memory limit under any changes', () => {
     const store = new KeyValueStore([0, 0], 0, new RecordPages(0));
     store.keepHistory();
     const value = Buffer.alloc(600);

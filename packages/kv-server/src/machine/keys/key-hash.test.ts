@@ -5,7 +5,7 @@ import { keyHash } from './key-hash.ts';
 const upTo = (length: number): Uint8Array => Uint8Array.from({ length }, (_, place) => place);
 
 describe('keyHash', () => {
-  it('is HalfSipHash-1-3, as by the vectors of the Linux kernel', () => {
+  it("matches the Linux kernel's test vectors for HalfSipHash-1-3", () => {
     const vectors = [
       [0x5814c896, 0xe7e864ca, 0xbc4b0e30, 0x01539939, 0x7e059ea6, 0x88e3d89b, 0xa0080b65, 0x9d38d9d6],
       [0x577999b1, 0xc839caed, 0xe4fa32cf, 0x959246ee, 0x6b28096c, 0x66dd9cd6, 0x16658a7c, 0xd0257b04],

@@ -6,7 +6,7 @@ import { KeyIndex } from './key-index.ts';
 
 const SECRET: HashSecret = [1, 2];
 
-/** Keys that meet in one table, where they have to give way to each other. */
+/** Keys that fall into the same table, where they collide. */
 const CROWDED = Array.from({ length: 60_000 }, (_, number) => Buffer.from(`key ${number}`)).filter(
   (key) => keyHash(key, key.length, SECRET) >>> 24 === 7,
 );
@@ -27,7 +27,7 @@ function locationIn(index: KeyIndex, key: Uint8Array): number | undefined {
 }
 
 describe('KeyIndex', () => {
-  it('finds what a map finds, however keys crowd, come and go', () => {
+  it('agrees with a Map while colliding keys are added and removed', () => {
     expect(CROWDED.length).toBeGreaterThan(150);
     const steps = fc.array(
       fc.record({
@@ -81,7 +81,7 @@ describe('KeyIndex', () => {
     expect([locationIn(index, one), locationIn(index, other)]).toEqual([undefined, 1]);
   });
 
-  it('takes no more memory for keys that come and go', () => {
+  it('does not grow when keys are repeatedly added and removed', () => {
     const keys = CROWDED.slice(0, 40);
     const index = indexOf(keys);
     const numbers = keys.map((key, place) => index.add(hashOf(key), place));
@@ -95,7 +95,7 @@ describe('KeyIndex', () => {
     expect(index.heldBytes).toBe(heldBytes);
   });
 
-  it('does not take one key for another', () => {
+  it('does not mistake one key for another', () => {
     const index = indexOf(CROWDED);
     const hash = hashOf(CROWDED[0] as Buffer);
     expect(index.add(hash, 0)).toBe(0);

@@ -77,7 +77,7 @@ function change(model: Model, revision: number, name: string, value: string): vo
 }
 
 describe('KeyValueStore', () => {
-  it('holds what a map would, and captures keep what was there', () => {
+  it('agrees with a Map, and a capture keeps the state from when it was taken', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300, size: 'max' }), fc.nat({ max: 200 }), (steps, fill) => {
         const store = new KeyValueStore([3, 4], 0, new RecordPages(0));
@@ -115,7 +115,7 @@ describe('KeyValueStore', () => {
     );
   });
 
-  it('takes memory for what is there, not for what was', () => {
+  it('takes memory for its current contents, not for overwritten values', () => {
     const store = new KeyValueStore([0, 0], 0, new RecordPages(0));
     const random = new SeededRandom(1);
     const name = (number: number): Uint8Array => Buffer.from(`key ${number}`);
@@ -132,7 +132,7 @@ describe('KeyValueStore', () => {
     expect(store.heldBytes).toBeLessThan(500_000);
   });
 
-  it('takes little memory for little', () => {
+  it('takes little memory while it holds little data', () => {
     const store = new KeyValueStore([0, 0]);
     store.put(Buffer.from('kv'), 1);
     expect(store.heldBytes).toBeLessThan(40_000);

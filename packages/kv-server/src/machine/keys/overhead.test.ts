@@ -50,7 +50,7 @@ function run(machine: KvStateMachine, ...then: Action[]): string {
 describe('a quota that counts overhead', () => {
   const settings = { quotaBytes: 2 * (KEY_OVERHEAD_BYTES + 1), quotaCountsOverhead: true };
 
-  it('refuses tiny keys, and takes them again after a deletion', () => {
+  it('refuses tiny keys once it is full, and accepts them again after a deletion', () => {
     const machine = machineWith(settings);
     const actions = [put('a'), put('b'), put('c'), put('a'), remove('a'), put('c'), put('a')];
     expect(actions.map((action) => run(machine, action)).join(' ')).toBe(
@@ -59,7 +59,7 @@ describe('a quota that counts overhead', () => {
     expect(machine.store.isFull).toBe(true);
   });
 
-  it('counts keys and values alone below feature level 5', () => {
+  it('counts only keys and values below feature level 5', () => {
     const machine = machineWith(settings, 4);
     expect(run(machine, put('a'), put('b'), put('c'), grant(1))).toBe('ok');
     expect(machine.store.quotaUsedBytes).toBe(3);
@@ -105,7 +105,7 @@ describe('the memory for answers', () => {
     return { machine, sessions: [open(), open(), open()] };
   }
 
-  it('ends the oldest session that keeps much, on a restored replica too', async () => {
+  it('ends the oldest session that keeps many answers, on a restored replica too', async () => {
     const { machine, sessions } = setUp();
     const [modest, old, young] = sessions;
     mismatch(machine, modest, 1);

@@ -51,7 +51,7 @@ describe('the memory of pages', () => {
     expect(texts()).toEqual(before);
   });
 
-  it('stays as it is for a capture that has not been read yet', () => {
+  it('is not reused while a capture has yet to read it', () => {
     const store = filled();
     const { revision } = store;
     const captured = store.capture();

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { sortInPieces } from './sort-in-pieces.ts';
 
-it('sorts, and pauses often', () => {
+it('sortInPieces sorts correctly, and yields often', () => {
   fc.assert(
     fc.property(fc.integer({ min: 0, max: 20_000 }), fc.integer({ min: 1 }), (length, seed) => {
       const items = Float64Array.from({ length }, (_, at) => (at * seed) % 100_003);

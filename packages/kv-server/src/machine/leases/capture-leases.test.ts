@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { Leases } from './leases.ts';
 
-it('keeps the leases as they were, whatever happens before they are read', () => {
+it('a capture keeps the leases as they were, whatever changes before it is read', () => {
   const leases = new Leases();
   const first = leases.add(1, 10, 0);
   leases.inherit(5);

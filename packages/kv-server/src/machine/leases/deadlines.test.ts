@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { Deadlines } from './deadlines.ts';
 
-it('finds what a full scan would, however deadlines come, move and go', () => {
+it('the tree of deadlines agrees with a full scan while deadlines are added, changed and removed', () => {
   const random = new SeededRandom(1);
   const [deadlines, model] = [new Deadlines<{ id: number }>(), new Map<{ id: number }, number>()];
   const items = Array.from({ length: 60 }, (_, id) => ({ id }));

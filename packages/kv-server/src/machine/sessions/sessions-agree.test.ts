@@ -52,8 +52,8 @@ async function copyOf(machine: KvStateMachine): Promise<KvStateMachine> {
 }
 
 /**
- * What became of the log on a replica that applied it entry by entry, on one that took it in batches, and on those that
- * began with a snapshot of every possible moment: that all of them agree, and what they agree on.
+ * Applies the log on several replicas: entry by entry, in batches, and starting from a snapshot of every possible
+ * moment. Checks that all of them agree, and returns their result.
  */
 async function agreed({ entries }: Log): Promise<{ replies: readonly Reply[]; machine: KvStateMachine }> {
   const machine = new KvStateMachine();
@@ -73,7 +73,7 @@ async function agreed({ entries }: Log): Promise<{ replies: readonly Reply[]; ma
 }
 
 describe('thesis §6.3: a command that a client sent twice', () => {
-  it('because its leader died with the answer is done once, by every replica, and answered as the first time', async () => {
+  it('is applied once by every replica and gets its first answer, if the leader died before it answered', async () => {
     const log = new Log()
       .add(1, 1_000, { op: 'open-session' })
       .add(1, 1_001, append('a'), mark(1, 1))
@@ -88,7 +88,7 @@ describe('thesis §6.3: a command that a client sent twice', () => {
     expect(replies[4]).toEqual(replies[1]);
   });
 
-  it('comes late, after ones that were sent behind it, and is still done once', async () => {
+  it('is applied once even if it arrives after commands that were sent later', async () => {
     const log = new Log()
       .add(1, 1_000, { op: 'open-session' })
       .add(1, 1_001, append('2'), mark(1, 2))
@@ -101,7 +101,7 @@ describe('thesis §6.3: a command that a client sent twice', () => {
 });
 
 describe('thesis §6.3: the end of a session', () => {
-  it('is agreed by all, to the entry, and a command of it is not done again afterwards', async () => {
+  it('happens at the same entry on all replicas, and no command of the session is applied again afterwards', async () => {
     const log = new Log()
       .add(1, 1_000, { op: 'open-session' })
       .add(1, 1_000, { op: 'open-session' })

@@ -87,7 +87,7 @@ async function restored(all: Uint8Array, chunkBytes = 65_536): Promise<KvStateMa
 }
 
 describe('replicas', () => {
-  it('that apply the same log answer alike and end alike, whatever the batches', () => {
+  it('that apply the same log give the same answers and reach the same state, however the log is batched', () => {
     fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 10 }), (list, batch) => {
         const [one, other] = [new KvStateMachine(), new KvStateMachine()];
@@ -138,7 +138,7 @@ describe('a snapshot', () => {
     return { machine, log };
   };
 
-  it('is of the moment it was asked for, though it is read later', async () => {
+  it('holds the state from when it was requested, although it is read later', async () => {
     const { machine, log } = filled();
     const before = machine.hash();
     const chunks = machine.snapshot();
@@ -158,7 +158,7 @@ describe('a snapshot', () => {
     expect(chunks).toBeGreaterThan(2);
   });
 
-  it('is refused when any byte of it changed, and when it is cut short or goes on', async () => {
+  it('is refused if any byte has changed, if it is truncated, or if extra bytes follow it', async () => {
     const machine = new KvStateMachine();
     machine.apply(filled().log.slice(0, 1));
     machine.apply(
@@ -183,7 +183,7 @@ describe('a snapshot', () => {
     await expect(restored(Buffer.concat([good, recordOf(9, new Uint8Array(0))]))).rejects.toThrow(/goes on/);
   });
 
-  it('of an unknown version is refused by name', async () => {
+  it('of an unknown version is refused with an error that names the version', async () => {
     const header = recordOf(1, Buffer.from(JSON.stringify({ format: 'seaworthy-kv', version: 99 })));
     await expect(restored(header)).rejects.toThrow(/version 99 is unknown/);
   });

@@ -87,7 +87,7 @@ describe('reads of the past', () => {
     expect(query).toMatchObject({ refusal: { code: 'transaction_too_large' } });
   });
 
-  it('are limited before the log while replicas of a lower level would carry them out', () => {
+  it('are limited before they enter the log, as long as replicas of a lower level would run them without a limit', () => {
     const replica = withVersions(4, 25_000);
     const reads = times(1_000, () => get(one('q1'), 1));
     expect(replica.do(...reads.slice(0, 50))).toHaveLength(50);
@@ -138,7 +138,7 @@ describe('leases', () => {
     expect(replica.machine.keys).toBe(0);
   });
 
-  it('whose ids clients chose are passed over once, however many transactions are refused', () => {
+  it('with ids that clients chose are skipped only once, however many transactions are refused', () => {
     const replica = new Replica(5);
     for (let first = 1; first < 11_000; first += 1_000)
       replica.do(...times(1_000, (at): Action => ({ do: 'grant', lease: first + at, ttlMs: 5 })));
@@ -169,7 +169,7 @@ describe('long keys', () => {
     return replica;
   };
 
-  it('count for each KiB in a deletion', () => {
+  it('count once per KiB in a deletion', () => {
     const replica = limited();
     replica.do(...times(26, (at) => put(long(at, 4_096))));
     expect(replica.do(remove(ALL))).toBe('transaction_too_large');
@@ -184,7 +184,7 @@ describe('long keys', () => {
     expect(replica.do(remove(ALL))).toMatchObject([{ deleted: 20 }]);
   });
 
-  it('count for each KiB in a lease, which gives them back in order', () => {
+  it('count once per KiB in a lease, which lists them in order', () => {
     const replica = limited(25);
     const keys = [long(3), long(1), 'r', long(2), long(0)];
     replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 }, ...keys.map((key) => put(key, '', 1)));
@@ -197,7 +197,7 @@ describe('long keys', () => {
     expect(replica.machine.store.size).toBe(0);
   });
 
-  it('count towards the answer where ranges continue with them', () => {
+  it('count towards the size of the answer when they are the continuation keys of ranges', () => {
     const replica = limited();
     replica.do(...times(2, (at) => put(long(at, 65_536))));
     const count: Action = { do: 'get', range: ALL, limit: 1, revision: 0, reverse: false, want: 'count' };

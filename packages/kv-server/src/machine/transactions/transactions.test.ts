@@ -48,7 +48,7 @@ class Store {
     this.entry(encodeSettings({ ...INITIAL_SETTINGS, ...settings }));
   }
 
-  /** Goes on where another one is. */
+  /** Continues from the state of another store. */
   follow(other: Store): void {
     this.#index = other.#index;
     this.now = other.now;
@@ -91,7 +91,7 @@ class Store {
 }
 
 describe('a transaction', () => {
-  it('does all at one revision, and later parts see earlier ones', () => {
+  it('applies all actions at one revision, and later actions see the effects of earlier ones', () => {
     const store = new Store();
     store.do(put('a', '1'), put('b', '2'));
     expect(store.machine.revision).toBe(1);
@@ -103,7 +103,7 @@ describe('a transaction', () => {
     expect(store.all(1)).toBe('a=1 b=2');
   });
 
-  it('chooses within by what was there first, if it is told so', () => {
+  it('evaluates a nested condition on the state before the transaction if `first` is set', () => {
     const store = new Store();
     const isNew: Comparison = { range: one('a'), aspect: 'version', relation: 'equal', operand: 0 };
     const inner = (first: boolean): Action => ({
@@ -121,7 +121,7 @@ describe('a transaction', () => {
     ]);
   });
 
-  it('keeps the value or the lease of a key that is there', () => {
+  it('can keep the value or the lease of an existing key', () => {
     const store = new Store();
     const keep = (value: boolean, lease: boolean): Action => ({
       ...(put('a', 'new', 0) as Extract<Action, { do: 'put' }>),
@@ -142,7 +142,7 @@ describe('a transaction', () => {
     expect(now()).toEqual(['new', 0, 4]);
   });
 
-  it('chooses by comparisons, also within', () => {
+  it('chooses a branch by its comparisons, also in nested transactions', () => {
     const store = new Store();
     store.do(put('a', '5'));
     const is = (aspect: Comparison['aspect'], operand: Uint8Array | number): Comparison => ({
@@ -172,7 +172,7 @@ describe('a transaction', () => {
     expect([absent('version', 0), absent('value', bytes(''))]).toEqual([true, false]);
   });
 
-  it('does nothing if a part cannot be done', () => {
+  it('has no effect if one of its actions fails', () => {
     const store = new Store({ valueBytes: 16 });
     store.do(put('a', '1'), put('text', 'abc'), put('many', '9007199254740991'));
     const all = store.all();
@@ -194,7 +194,7 @@ describe('a transaction', () => {
     expect([store.all(), store.machine.revision, store.machine.leases]).toEqual([all, 1, 0]);
   });
 
-  it('is done once for a session, refusals included', () => {
+  it('is applied once in a session, which also remembers refusals', () => {
     const store = new Store();
     const session = store.entry(encodeCommand({ op: 'open-session' }));
     const mark = { session: session.ok ? session.answer.session : 0, sequence: 1, floor: 1 };
@@ -206,7 +206,7 @@ describe('a transaction', () => {
     expect(store.all()).toBe('n=1');
   });
 
-  it('is refused where it would delete or answer too much', () => {
+  it('is refused if it would delete or return too much', () => {
     const store = new Store();
     for (let part = 0; part < 11; part++)
       store.do(...Array.from({ length: 1_000 }, (_, each) => put(`k${part * 1_000 + each}`, '')));
@@ -225,7 +225,7 @@ describe('a transaction', () => {
     store.do(put('c', ''));
     store.do(remove(one('b')));
     expect(store.all()).toBe('a=123 c=');
-    // As long as it is so, operators are told.
+    // The status reports a full store for as long as it is full.
     const told = (): boolean => store.machine.store.isFull;
     expect([told(), store.refused(put('d', '12345')), told()]).toEqual([false, 'quota_exceeded', true]);
     store.do(put('d', '1'));
@@ -234,7 +234,7 @@ describe('a transaction', () => {
 });
 
 describe('history', () => {
-  it('ends where it was compacted, by age, and by its bytes', () => {
+  it('is compacted on request, by age, and by size', () => {
     const store = new Store({ historyMs: 16_000, historyBytes: 100_000 });
     const since = (): number => store.machine.store.since;
     for (const value of ['1', '2', '3', '4']) store.do(put('a', value));
@@ -259,7 +259,7 @@ describe('history', () => {
 });
 
 describe('a lease', () => {
-  it('ends with its keys when its time is over, and lives on where it was renewed', () => {
+  it('expires with its keys at the end of its TTL, unless it was renewed', () => {
     const store = new Store();
     store.do(grant(1, 1_000), grant(2, 1_000), put('a', '1', 1), put('b', '1', 2), put('c', '1', 2));
     store.now += 900;
@@ -275,7 +275,7 @@ describe('a lease', () => {
     expect(store.do({ do: 'renew', lease: 2 })).toMatchObject([{ ttlMs: 0, leftMs: 0 }]);
   });
 
-  it('lets go of keys that are put without it, and keeps those that are only revised', () => {
+  it('loses a key that is put without the lease, but keeps a key that is appended to or incremented', () => {
     const store = new Store();
     store.do(grant(1, 1_000), put('a', '1', 1), put('b', '1', 1), put('c', '1', 1));
     store.do(put('a', '2'), add('b', 1), {
@@ -304,7 +304,7 @@ describe('a lease', () => {
 });
 
 describe('a snapshot', () => {
-  it('holds all of it, and replicas agree', async () => {
+  it('holds the whole state, and replicas agree on it', async () => {
     const store = new Store();
     const session = store.entry(encodeCommand({ op: 'open-session' }));
     const mark = { session: session.ok ? session.answer.session : 0, sequence: 1, floor: 1 };
@@ -320,7 +320,7 @@ describe('a snapshot', () => {
     expect(copy.query(body)).toEqual(store.machine.query(body));
   });
 
-  it('can be read where leases are over that keys of the past had', async () => {
+  it('can be read if old versions of keys refer to leases that have ended', async () => {
     const store = new Store();
     store.do(grant(7, 1_000), put('a', '1', 7), put('b', '1', 7));
     store.do(put('b', '2'));
@@ -344,7 +344,7 @@ describe('a snapshot', () => {
     expect([store.machine.leases, store.machine.leasedKeys.aliasOf(7)]).toEqual([1, alias]);
   });
 
-  it('gives replicas that end their pages alike, whichever deleted keys they still remember', async () => {
+  it('gives replicas that end their pages at the same key, whichever deleted keys they still remember', async () => {
     const store = new Store();
     const session = store.entry(encodeCommand({ op: 'open-session' }));
     const mark = { session: session.ok ? session.answer.session : 0, sequence: 1, floor: 1 };
@@ -364,7 +364,7 @@ describe('a snapshot', () => {
   });
 });
 
-it('lets the keys of a full lease change, and be listed once in a transaction: from level 4 on', () => {
+it('from level 4 on, the keys of a full lease can be changed, and can be listed once in a transaction', () => {
   const store = new Store();
   store.do(grant(1, 60_000));
   for (let part = 0; part < 10; part++)

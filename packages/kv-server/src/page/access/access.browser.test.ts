@@ -75,7 +75,7 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     await live.press('Cancel');
   });
 
-  it('revokes a token after a question', async () => {
+  it('revokes a token after asking for confirmation', async () => {
     const { lease } = (await (await call('leases', { ttlMs: 3_600_000 })).json()) as { lease: number };
     const then = [`shop/job/${lease}`, 'secret'].map((put) => ({ put, value: '', lease }));
     const headers = { authorization: `Basic ${btoa(`ada:${PASSWORD}`)}`, 'content-type': 'application/json' };

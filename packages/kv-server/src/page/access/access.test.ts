@@ -40,7 +40,7 @@ describe('the rights of a user', () => {
 });
 
 describe('a permission in the form', () => {
-  it('comes back unchanged', () => {
+  it('is unchanged by a round trip through the form', () => {
     const all: readonly Permission[] = [
       { access: 'read', prefix: '' },
       { access: 'write', key: ' é ', keyEncoding: 'utf8' },

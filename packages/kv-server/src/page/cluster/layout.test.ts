@@ -112,7 +112,7 @@ describe('the picture of a cluster', () => {
     expect(shorten('seaworthy-of-another-team-12', 12, 100)).toMatch(/^seaw.*….*-12$/);
   });
 
-  it('tells a cut only where the feed does', () => {
+  it('shows a cut only if the feed reports one', () => {
     const recording = new Recording();
     for (const node of FIVE) {
       const status = { node, role: 'follower', term: 1, voters: FIVE, peers: [] };

@@ -178,7 +178,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     await page.goto('about:blank');
   });
 
-  it('says that its own server is gone, and goes on when it is back', async () => {
+  it('reports that its own server is unreachable, and continues when the server is back', async () => {
     live.browser.allow(/WebSocket connection/, /net::ERR_/, /status of 503/);
     await live.open('', live.cluster.servers.get('n2')?.clientUrl);
     await allUp();

@@ -60,7 +60,7 @@ describe('the editor', () => {
     expect(valueOf({ ...draft, text: `zero\n${draft.text}` })).toBe('\xef\xbb\xbfzero\r\none\r\n');
   });
 
-  it('refuses what it would have to change', () => {
+  it('refuses a value that it could not represent exactly', () => {
     expect(() => valueOf({ ...draftOf(''), text: '\ud800' })).toThrow('unpaired surrogate');
     expect(() => valueOf({ ...draftOf('\0'), text: 'C:\\dir' })).toThrow('\\d is not an escape');
     expect(() => converted(draftOf('a\rb'), 'lf')).toThrow('Plain text cannot hold');
@@ -77,7 +77,7 @@ describe('a value', () => {
     expect(indentedJson('['.repeat(2_000) + ']'.repeat(2_000))?.length).toBeLessThan(200_000);
   });
 
-  it('shows what cannot be seen', () => {
+  it('is shown with escapes for invisible characters', () => {
     const pieces = spell(`${encode('\ufeffa\u00a0é\t\\r')}\r\n\0\xff`, 'value');
     expect(pieces).toEqual(['', '\\ufeff', 'a', '\\u00a0', 'é\t\\r', '\\r', '\n', '\\x00\\xff', '']);
     expect(describeValue('a\r\nb\n')).toBe('UTF-8 text, LF and CRLF line ends, ends with a line end');
@@ -95,7 +95,7 @@ describe('a value', () => {
 });
 
 describe('two texts', () => {
-  it('are compared so that both can be made again', () => {
+  it('give a diff from which both can be rebuilt', () => {
     const text = fc
       .array(fc.constantFrom('a', 'b', 'c', ''), { minLength: 1, maxLength: 12 })
       .map((all) => all.join('\n'));
@@ -129,7 +129,7 @@ describe('a line at the prompt', () => {
     );
   });
 
-  it('is refused with what would be right', () => {
+  it('is refused with an error that shows the correct form', () => {
     expect(() => readLine('constructor x')).toThrow('Try one of these: get KEY');
     expect(() => readLine('put a')).toThrow('Type it as put KEY VALUE.');
     expect(() => readLine('put a b"c')).toThrow('quotation marks');

@@ -41,7 +41,7 @@ const cutOff = (id: string): ReportParts => ({
   status: { peers: [{ id, match: 40, state: 'probe', recentlyActive: false }] },
 });
 
-describe('what needs doing', () => {
+describe('the problems that need attention', () => {
   const read = (frame: Frame): string[] => [
     healthOf(frame).label,
     ...problemsOf(frame).map(({ title }) => title),
@@ -83,11 +83,11 @@ describe('what needs doing', () => {
         'n2 and n3: no response for at least 10 s',
       ],
     ],
-  ] as const)('is listed by urgency: case %#', (nodes, expected) => {
+  ] as const)('are listed by urgency: case %#', (nodes, expected) => {
     expect(read(frameOf(nodes))).toEqual(expected);
   });
 
-  it('suggests a replacement only where the cluster can make one', () => {
+  it('suggest a replacement only if the cluster can make one', () => {
     const remedy = (frame: Frame): unknown => problemsOf(frame).at(-1)?.text;
     expect(remedy(frameOf({ n1: {}, n2: {}, n3: 'down' }))).toMatch(/next failure.*replace it.*refused/);
     expect(remedy(frameOf({ n1: {}, n2: 'down', n3: 'down' }))).not.toMatch(/replace/);
@@ -119,7 +119,7 @@ describe('the points of a chart', () => {
     expect([writeRate, writeMs].map((metric) => valueAt(recording, metric, 12_000))).toEqual([2, 3]);
   });
 
-  it('leave a gap where nothing was heard, and at a restart', () => {
+  it('leave a gap where no data arrived, and at a restart', () => {
     const gap = record([0, 1, 10, 11, 12], steady);
     expect(values(gap, requestRate, 9)).toEqual([10, 10, ...Array<null>(7).fill(null), 10]);
     const restart = record([0, 1, 2, 3, 4], (second) => ({

@@ -71,7 +71,7 @@ describe('the context of a request', () => {
   const watched = (): Uint8Array => encodeCommand({ op: 'watch', body: encodeWatch(watch) });
 
   it.each([undefined, null, true, {}, { caller: undefined }, { caller: null }, { caller: 'root' }])(
-    'must name a caller, so %j gets nothing done',
+    'must name a caller, so nothing is carried out for %j',
     async (context) => {
       const { service, clock, machine } = await setUp();
       const { revision } = machine;
@@ -111,7 +111,7 @@ describe('the context of a request', () => {
 
 describe('access control', () => {
   it.each(NEEDS)(
-    '%s is refused without any of its rights, and done with them',
+    'refuses %s if any required right is missing, and allows it with all of them',
     async (_, request, rights) => {
       const all = await setUp();
       const { ask, change, codeOf, machine } = all;
@@ -217,7 +217,7 @@ describe('access control', () => {
     expect(codeOf(ask({ op: 'close-session' }, caller('u'), mark))).toBe('session_expired');
   });
 
-  it('lets a session go on that its user opened before', async () => {
+  it('lets a user keep a session that was opened before access control was turned on', async () => {
     const { ask, change, codeOf } = await setUp();
     await change(
       { do: 'set-role', name: 'r', permissions: [permit('a', 'write')] },
@@ -236,7 +236,7 @@ describe('access control', () => {
     expect(codes).toEqual(['ok', 'session_expired']);
   });
 
-  it('knows passwords and tokens, as long as they hold', async () => {
+  it('accepts passwords and tokens for as long as they are valid', async () => {
     const { clock, change, machine, service } = await setUp();
     const password = await service.privileges.passwords.hash('correct horse', Buffer.alloc(16, 1));
     await change({ do: 'set-user', name: 'u', password, roles: ['root'] });
@@ -276,7 +276,7 @@ describe('access control', () => {
     expect(replies).toMatchObject([{ ok: false, refusal: { code: 'busy' } }]);
   });
 
-  it('is in snapshots', async () => {
+  it('is stored in snapshots', async () => {
     const { machine, change, ask } = await setUp();
     await change({ do: 'set-role', name: '__proto__', permissions: [permit('a', 'read')] });
     ask({ op: 'open-session' }, caller('root'));
@@ -289,7 +289,7 @@ describe('access control', () => {
   });
 });
 
-it('ends a watch without the right that has changes waiting as it begins', async () => {
+it('ends a watch that lacks the right, even if changes are already waiting when it begins', async () => {
   const { ask, change, service, codeOf } = await setUp();
   ask(txn(put), caller('root'));
   await change({ do: 'set-user', name: 'u', roles: [] });
@@ -324,7 +324,7 @@ describe('a login that has expired', () => {
     return { ...all, bearer, reads: (who: Caller) => all.codeOf(all.ask(query(get), who)) };
   }
 
-  it('counts only for what outlives it, unlike a token', async () => {
+  it('is accepted only for work that outlives logins, unlike an expired token', async () => {
     const { bearer, reads } = await expired();
     const callers = [bearer('login', true), bearer('login', false), bearer('token', true)];
     expect(callers.map(reads)).toEqual(['ok', 'unauthenticated', 'unauthenticated']);

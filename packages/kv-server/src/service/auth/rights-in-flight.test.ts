@@ -106,7 +106,7 @@ async function setUp(level = 5) {
   return { clock, machine, node, service, accounts, records, outcomeOf, change, send, replies };
 }
 
-describe('what changes while a request is under way', () => {
+describe('access control while a request is in flight', () => {
   it.each([5, 4])(
     'gives no other user a sequence number in a session that is being opened, at level %i',
     async (level) => {
@@ -132,7 +132,7 @@ describe('what changes while a request is under way', () => {
     expect([(await replies(...sent)).map(codeOf), machine.keys]).toEqual([['ok', 'permission_denied'], 1]);
   });
 
-  it('refuses a write behind the revocation of its token', async () => {
+  it('refuses a write that follows the revocation of its token', async () => {
     const { service, send, replies } = await setUp();
     void service.privileges.change(ROOT, { do: 'delete-token', id: 'ann' });
     expect((await replies(send(txn(put), ANN))).map(codeOf)).toEqual(['unauthenticated']);
@@ -149,7 +149,7 @@ describe('what changes while a request is under way', () => {
   });
 
   it.each([5, 4])(
-    'makes no root for a stranger who began before access control was on, at level %i',
+    'does not make a stranger root whose request began before access control was on, at level %i',
     async (level) => {
       const { accounts, change, outcomeOf, machine } = await setUp(level);
       await change({ do: 'disable' });
@@ -160,7 +160,7 @@ describe('what changes while a request is under way', () => {
     },
   );
 
-  it('lets a follower catch up before it takes access control for off', async () => {
+  it('makes a follower catch up before it concludes that access control is off', async () => {
     const { service, node, change, outcomeOf } = await setUp();
     await change({ do: 'disable' });
     node.emit({ type: 'role', role: 'follower', leader: 'n2', term: 2 } as never);
@@ -180,7 +180,7 @@ describe('what changes while a request is under way', () => {
 });
 
 describe.each([5, 4])('at level %i', (level) => {
-  it('a token sets no password', async () => {
+  it('a user who logged in with a token cannot set a password', async () => {
     const { accounts, outcomeOf, records } = await setUp(level);
     using hash = vi.spyOn(Passwords.prototype, 'hash');
     hash.mockResolvedValue(STORED);

@@ -9,7 +9,7 @@ import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { FakeNode } from '../../testing/fake-node.ts';
 import { KvService } from '../kv-service.ts';
 
-it('a cluster uses what is new once all of its members know it, and with it the settings that came with that', () => {
+it('a cluster uses new features and their settings once all of its members support them', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
   const node = new FakeNode(machine, clock);
@@ -85,7 +85,7 @@ it('a server that has no leader redirects requests of a newer feature level: it 
   expect(replies).toMatchObject([{ refusal: { code: 'not_leader' } }]);
 });
 
-it('a replica that meets what it cannot read stops there, and says what to do', () => {
+it('a replica stops at an entry that it cannot read, and says what to do', () => {
   const machine = new KvStateMachine();
   let index = 0;
   const apply = (data: Uint8Array): unknown =>

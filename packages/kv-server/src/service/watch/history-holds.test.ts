@@ -104,7 +104,7 @@ describe('a watch that waits for its client', () => {
     expect(store.journal.passedCost).toBe(0);
   });
 
-  it('does not go on across skipped revisions', () => {
+  it('does not continue across skipped revisions', () => {
     const { store, watch } = setUp(10_000_000);
     const accepted = watch(1);
     store.skipTo(1_000);
@@ -156,7 +156,7 @@ describe('through the APIs', () => {
 
   afterEach(closeApis);
 
-  it('server-sent events go on after a compaction that comes while they catch up', async () => {
+  it('server-sent events continue after a compaction that happens while they catch up', async () => {
     const apis = await openApis();
     const put = (): Promise<Reply> =>
       new Promise((resolve) =>

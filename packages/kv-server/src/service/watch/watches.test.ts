@@ -76,7 +76,7 @@ function told([reply]: readonly Reply[]): string {
 }
 
 describe('a watch', () => {
-  it('is answered with what changes in its range, and at once with what has changed', () => {
+  it('receives later changes in its range, and gets earlier changes at once', () => {
     const { run, put, remove, watch } = setUp();
     const [all, one, other] = [watch(), watch({ range: { key: bytes('a2'), end: null } }), watch()];
     run(put('b', '0'));
@@ -195,7 +195,7 @@ it('ends a watch at a revision that is too large to be sent, and only that watch
 });
 
 describe('a watch from the revision of a read', () => {
-  it('is accepted after a long quiet, also just after the write that ended it', () => {
+  it('is accepted after a long idle period, even just after the write that ended that period', () => {
     const { clock, machine, run, put, watch } = setUp();
     run(put('a', '1'));
     run(put('a', '2'));
@@ -230,7 +230,7 @@ describe('watches on a follower', () => {
     expect(told(replies)).toBe('waits');
   });
 
-  it('are sent elsewhere for as long as it does not apply what its leader has committed', () => {
+  it('are redirected for as long as the follower does not apply what its leader has committed', () => {
     const { node, watch, pass } = onFollower();
     const replies = watch({ waitMs: 30_000 });
     node.held = true;

@@ -326,7 +326,7 @@ describe('the server', () => {
     expect([streams.length, errorsIn(frames)]).toEqual([100, ['stream 201 refused']]);
   });
 
-  it('5.4.1 ends the connection alone at an error of its own', () => {
+  it('5.4.1 ends only the affected connection after an internal error', () => {
     const { frames, heard, stream, say } = open();
     vi.spyOn(stream.listener ?? expect.unreachable(), 'onData').mockImplementation(() => {
       throw new RangeError('a bug');
@@ -397,7 +397,7 @@ describe('the server', () => {
     expect(errorsIn(frames)).toEqual(['connection flowControl']);
   });
 
-  it('6.9.1 keeps to both windows, and 6.9.2 to one that a setting has made negative', () => {
+  it('6.9.1 respects both windows, and 6.9.2 a window that a setting has made negative', () => {
     const { frames, stream, say } = open();
     const after = (...sent: readonly Buffer[]): number => (say(...sent), sentBytes(frames));
     say(setting('initialWindow', 10));
@@ -409,7 +409,7 @@ describe('the server', () => {
     expect(after(widen(0, 5))).toBe(65_540);
   });
 
-  it('8.1 resets without an error a request that goes on after its answer', () => {
+  it('8.1 resets, without an error, a request that continues after its answer', () => {
     const { frames, stream, say } = open();
     stream.end(OK);
     say();
@@ -422,7 +422,7 @@ describe('the server', () => {
     expect(errorsIn(frames).at(-1)).toBe('connection calm');
   });
 
-  it('10.5 passes over its streams once for a thousand window updates or window settings', () => {
+  it('10.5 iterates over its streams only once for a thousand window updates or window settings', () => {
     const { stream, say } = open();
     say(setting('initialWindow', 0));
     stream.write(Buffer.alloc(10_000));

@@ -21,7 +21,7 @@ describe('a silent client', () => {
     expect(isOver()).toBe(true);
   });
 
-  it('is gone when it does not, and so are its streams', async () => {
+  it('is disconnected, and its streams are ended, if it does not answer a ping', async () => {
     const { pings, after, aborted, isOver } = connect();
     await after(60_000);
     expect(pings()).toBe(0);
@@ -62,7 +62,7 @@ it('withholds window updates from a client that reads no responses, until it res
 });
 
 describe('data written in one tick', () => {
-  it('shares frames, and comes whole and in order whatever its pieces are', () => {
+  it('shares frames, and arrives complete and in order however it was split', () => {
     const { frames, streams, say } = connect();
     const [stream] = streams;
     const pieces = [1, 4_095, 4_096, 40_000, 0, 7].map((length, number) => Buffer.alloc(length, number));
@@ -83,7 +83,7 @@ describe('data written in one tick', () => {
   });
 });
 
-it('resets as many unread streams as hold up the others, after two seconds', async () => {
+it('after two seconds, resets only as many unread streams as needed to unblock the others', async () => {
   const { session, streams, say, after, aborted } = connect({ answersPings: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   for (let id = 3; id < 60; id += 2) say(headersFrame(id));

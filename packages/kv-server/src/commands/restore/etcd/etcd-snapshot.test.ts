@@ -61,7 +61,7 @@ function flipped(bytes: Uint8Array, bit: number): Buffer {
   return copy;
 }
 
-it("goes on with etcd's keys, history, leases and users", async () => {
+it("a restore keeps etcd's keys, history, leases and users", async () => {
   const { summary, floor, warnings } = await restore(SNAPSHOT);
   expect([summary, warnings]).toEqual(['122 keys at revision 11 of etcd 3.4', []]);
   const url = await start();
@@ -96,7 +96,7 @@ it('ends leases and leaves out users on request', async () => {
 });
 
 // A later lease of that id would own the key only on replicas that have read a snapshot since.
-it('gives a key whose lease is gone no lease, and warns', async () => {
+it('a restore warns about a key whose lease is gone, and attaches it to no lease', async () => {
   // The start of the field `lease` in the key's record: its tag, and the lowest 14 bits of the id.
   const [low, next] = [0n, 7n].map((shift) => 0x80 | Number((BigInt(LEASE) >> shift) & 0x7fn)) as [
     number,
@@ -133,7 +133,7 @@ it('reads the other meta page if one is damaged, and warns', async () => {
   await expect(load(flipped(flipped(DATABASE, first), second))).rejects.toThrow('neither of its meta pages');
 });
 
-it('names all that does not fit, and writes nothing', async () => {
+it('a restore names everything that cannot be restored, and writes nothing', async () => {
   const costly = Buffer.from(DATABASE.toString('latin1').replaceAll('$2a$04$', '$2a$15$'), 'latin1');
   await expect(restore(costly, { skipsHashCheck: true })).rejects.toThrow(/"root" .*cost 15.*"ann" /);
   expect(await readdir(cluster.directory)).toEqual(['file']);
