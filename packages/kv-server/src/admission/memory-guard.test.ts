@@ -70,10 +70,13 @@ it.each([
   [50, [true, true, true]],
   [380, [true, true, false]],
   [480, [true, false, false]],
-])('with %i MiB resident, the guard admits 8,000, 17,000 and 100,000 watches only if they fit', (resident, expected) => {
-  const { guard } = setUp({ resident });
-  expect([8_000, 17_000, 100_000].map((count) => guard.admitsAnother('watch', count))).toEqual(expected);
-});
+])(
+  'with %i MiB resident, the guard admits 8,000, 17,000 and 100,000 watches only if they fit',
+  (resident, expected) => {
+    const { guard } = setUp({ resident });
+    expect([8_000, 17_000, 100_000].map((count) => guard.admitsAnother('watch', count))).toEqual(expected);
+  },
+);
 
 it('releases what work has reserved when it fails', async () => {
   const { guard } = setUp();

@@ -5,7 +5,11 @@ export const COMMANDS = {
     summary: 'run one node of a cluster (the default command)',
     example: '--node-id n1 --data-dir data/n1 --listen-clients 127.0.0.1:7400',
   },
-  up: { operands: '', summary: 'start a local cluster, with one process per node', example: '--nodes 5 --ephemeral' },
+  up: {
+    operands: '',
+    summary: 'start a local cluster, with one process per node',
+    example: '--nodes 5 --ephemeral',
+  },
   inspect: { operands: 'DIR', summary: 'verify a data directory and show what it holds', example: 'data/n1' },
   recover: {
     operands: 'DIR…',

@@ -50,7 +50,8 @@ export const configurationSchema = z.strictObject({
     defaultText: 'only this node',
   }),
   expect: described(wholeNumber(1, 99), {
-    description: 'Minimum number of nodes that form a new cluster when --cluster is a DNS name; other nodes can join later',
+    description:
+      'Minimum number of nodes that form a new cluster when --cluster is a DNS name; other nodes can join later',
     placeholder: 'n',
     defaultText: 'none',
   }),
@@ -61,7 +62,8 @@ export const configurationSchema = z.strictObject({
     defaultText: 'none',
   }),
   'service-account-dir': described(path(), {
-    description: 'Directory with the files namespace, token and ca.crt, which are used to read the StatefulSet from the Kubernetes API',
+    description:
+      'Directory with the files namespace, token and ca.crt, which are used to read the StatefulSet from the Kubernetes API',
     placeholder: 'path',
     default: '/var/run/secrets/kubernetes.io/serviceaccount',
   }),

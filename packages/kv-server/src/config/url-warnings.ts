@@ -7,7 +7,10 @@ export function urlWarnings({ values, effective }: Reading): readonly Mistake[] 
     const [used, given] = [values[name], effective[name]?.value];
     if (used === undefined || typeof given !== 'string' || new URL(given).href === new URL(used).href)
       return [];
-    const what = name === 'trace-url' ? 'a user, password or fragment in the URL is ignored' : 'only the scheme, host and port of the URL are used';
+    const what =
+      name === 'trace-url'
+        ? 'a user, password or fragment in the URL is ignored'
+        : 'only the scheme, host and port of the URL are used';
     return `${name}: ${what}`;
   });
 }

@@ -25,14 +25,17 @@ async function ask(method: string, path: string, headers = {}, body = ''): Promi
   return [response.statusCode ?? 0, await text(response)];
 }
 
-it.each(['', 'P', 'PRI', 'GET /'])('the server survives a connection that is reset after sending "%s"', async (said) => {
-  const socket = connect(Number(new URL(server.clientUrl).port), '127.0.0.1');
-  await once(socket, 'connect');
-  socket.write(said);
-  await ask('GET', '/v1/status');
-  await once(socket.resetAndDestroy(), 'close');
-  expect((await ask('GET', '/v1/status'))[0]).toBe(200);
-});
+it.each(['', 'P', 'PRI', 'GET /'])(
+  'the server survives a connection that is reset after sending "%s"',
+  async (said) => {
+    const socket = connect(Number(new URL(server.clientUrl).port), '127.0.0.1');
+    await once(socket, 'connect');
+    socket.write(said);
+    await ask('GET', '/v1/status');
+    await once(socket.resetAndDestroy(), 'close');
+    expect((await ask('GET', '/v1/status'))[0]).toBe(200);
+  },
+);
 
 it('the server answers in HTTP/1.1 when a client offers an upgrade to HTTP/2, as Java does', async () => {
   const type = 'application/octet-stream';

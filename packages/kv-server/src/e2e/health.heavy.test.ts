@@ -32,17 +32,20 @@ it("the server answers HAProxy's health checks, which have no Host header and us
   expect(await statuses(await cluster.start('n2', { waitToBeAdded: true }))).toEqual([503, 503, 503]);
 });
 
-it.runIf(process.platform === 'linux')('the server reports a deleted data directory and a full audit log', async () => {
-  const warnings = new Set<string>();
-  const file = new AuditFile('/dev/full', () => undefined);
-  const server = await cluster.start('n1', {
-    audit: { write: (record) => file.write(record), failure: () => file.failure() },
-    onWarning: ({ code }) => warnings.add(code),
-  });
-  await server.ready();
-  await rm(join(cluster.directory, 'n1'), { recursive: true, maxRetries: 5 });
-  await (await fetch(`${server.clientUrl}/v1/kv/k`, { method: 'DELETE' })).text();
-  await until('both warnings', () => warnings.has('data-directory') && warnings.has('audit-log'));
-  const health = await (await fetch(`${server.clientUrl}/readyz?verbose`)).text();
-  expect(health).toMatch(/was deleted or moved.*cannot be written \(ENOSPC\)/s);
-});
+it.runIf(process.platform === 'linux')(
+  'the server reports a deleted data directory and a full audit log',
+  async () => {
+    const warnings = new Set<string>();
+    const file = new AuditFile('/dev/full', () => undefined);
+    const server = await cluster.start('n1', {
+      audit: { write: (record) => file.write(record), failure: () => file.failure() },
+      onWarning: ({ code }) => warnings.add(code),
+    });
+    await server.ready();
+    await rm(join(cluster.directory, 'n1'), { recursive: true, maxRetries: 5 });
+    await (await fetch(`${server.clientUrl}/v1/kv/k`, { method: 'DELETE' })).text();
+    await until('both warnings', () => warnings.has('data-directory') && warnings.has('audit-log'));
+    const health = await (await fetch(`${server.clientUrl}/readyz?verbose`)).text();
+    expect(health).toMatch(/was deleted or moved.*cannot be written \(ENOSPC\)/s);
+  },
+);

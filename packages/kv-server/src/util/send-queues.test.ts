@@ -17,31 +17,34 @@ function lineOf(at: number, queued: number, inode: number): string {
 }
 
 // This test notices if Node.js stops keeping a socket's file descriptor in `_handle.fd`.
-it.runIf(process.platform === 'linux')("finds a socket's queue in a long table without blocking the event loop", async () => {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
-  const [socket] = (await once(server, 'connection')) as [Socket & { _handle: { fd: number } }];
-  const directory = await mkdtemp(join(tmpdir(), 'send-queues-'));
-  onTestFinished(async () => {
-    for (const end of [client, socket]) end.destroy();
-    server.close();
-    await rm(directory, { recursive: true });
-  });
-  const lines = Array.from({ length: 50_000 }, (_, at) => lineOf(at, at % 2, 0));
-  lines.push(lineOf(lines.length, 123_456, fstatSync(socket._handle.fd).ino));
-  await writeFile(join(directory, 'tcp'), lines.join(''));
-  let ticks = 0;
-  let ticker = setImmediate(function tick() {
-    ticks++;
-    ticker = setImmediate(tick);
-  });
-  const tables = ['missing', 'tcp'].map((name) => join(directory, name));
-  const queues = await new Promise<SendQueues>((resolve) => readSendQueues(resolve, tables));
-  clearImmediate(ticker);
-  expect([queues.sockets, queues.bytesOf(socket), queues.bytesOf(client)]).toEqual([50_001, 123_456, 0]);
-  expect(ticks).toBeGreaterThan(15);
-});
+it.runIf(process.platform === 'linux')(
+  "finds a socket's queue in a long table without blocking the event loop",
+  async () => {
+    const server = createServer().listen(0, '127.0.0.1');
+    await once(server, 'listening');
+    const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+    const [socket] = (await once(server, 'connection')) as [Socket & { _handle: { fd: number } }];
+    const directory = await mkdtemp(join(tmpdir(), 'send-queues-'));
+    onTestFinished(async () => {
+      for (const end of [client, socket]) end.destroy();
+      server.close();
+      await rm(directory, { recursive: true });
+    });
+    const lines = Array.from({ length: 50_000 }, (_, at) => lineOf(at, at % 2, 0));
+    lines.push(lineOf(lines.length, 123_456, fstatSync(socket._handle.fd).ino));
+    await writeFile(join(directory, 'tcp'), lines.join(''));
+    let ticks = 0;
+    let ticker = setImmediate(function tick() {
+      ticks++;
+      ticker = setImmediate(tick);
+    });
+    const tables = ['missing', 'tcp'].map((name) => join(directory, name));
+    const queues = await new Promise<SendQueues>((resolve) => readSendQueues(resolve, tables));
+    clearImmediate(ticker);
+    expect([queues.sockets, queues.bytesOf(socket), queues.bytesOf(client)]).toEqual([50_001, 123_456, 0]);
+    expect(ticks).toBeGreaterThan(15);
+  },
+);
 
 // This test notices if Node.js stops keeping the TCP socket below a TLS socket in `_parent`.
 it('resetConnection resets a TLS connection instead of closing it in order', async () => {

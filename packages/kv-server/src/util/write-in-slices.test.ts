@@ -57,7 +57,11 @@ it('splits single and batched writes to a real TCP socket into slices', async ()
     server.close();
   });
   const slices: number[] = [];
-  writeInSlices(socket, () => 100, (bytes) => slices.push(bytes));
+  writeInSlices(
+    socket,
+    () => 100,
+    (bytes) => slices.push(bytes),
+  );
   const [single, ...batch] = [randomBytes(250), randomBytes(80), randomBytes(80)];
   await new Promise((resolve) => socket.write(single, resolve));
   socket.cork();

@@ -108,9 +108,13 @@ export function addBackupRoutes(
       const number = context.req.param('number') ?? '';
       const piece = /^\d{1,15}$/.test(number) ? await backups.read(id, Number(number)) : undefined;
       if (piece === undefined)
-        throw new HttpError('not_found', 'the backup has ended on this server, or this piece is neither the next one nor the last one read', {
-          details: { holder },
-        });
+        throw new HttpError(
+          'not_found',
+          'the backup has ended on this server, or this piece is neither the next one nor the last one read',
+          {
+            details: { holder },
+          },
+        );
       const data = piece === null ? '' : Buffer.from(piece.buffer, piece.byteOffset, piece.length);
       return Response.json({ data: data.toString('base64'), isLast: piece === null });
     },

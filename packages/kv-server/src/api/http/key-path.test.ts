@@ -22,11 +22,14 @@ describe('a key with slashes in a path', () => {
     expect((await call('GET', path)).body).toMatchObject({ code: 'key_not_found' });
   });
 
-  it.each(['a/append', 'a/b/cas', 'a/b/increment'])('may not end in the name of an operation, as %s does', async (path) => {
-    const { status, body } = await setUp().call('PUT', `/v1/kv/${path}`, { value: 'x' });
-    expect(status).toBe(405);
-    expect(body['error']).toMatch(/allows POST, not PUT.*%2F/);
-  });
+  it.each(['a/append', 'a/b/cas', 'a/b/increment'])(
+    'may not end in the name of an operation, as %s does',
+    async (path) => {
+      const { status, body } = await setUp().call('PUT', `/v1/kv/${path}`, { value: 'x' });
+      expect(status).toBe(405);
+      expect(body['error']).toMatch(/allows POST, not PUT.*%2F/);
+    },
+  );
 
   it.each(['a\\b', 'a/b/../c', 'a/%2e/b', 'a/.?x', 'm/../x', './x', 'm/%2E%2e/x', '../leases/1', 'm/..'])(
     'is refused as %s, which would name another key after the URL is parsed',

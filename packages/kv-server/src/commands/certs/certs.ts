@@ -126,7 +126,9 @@ function authorityIn(directory: string, now: number): Issued {
     const made = createAuthority('Seaworthy CA', { from: now, to: now + AUTHORITY_DAYS * DAY_MS });
     save(directory, 'ca.key', made.key);
     save(directory, 'ca.crt', made.certificate);
-    say(`${directory}: created a new certificate authority; keep ca.key secret, and do not copy it to the servers`);
+    say(
+      `${directory}: created a new certificate authority; keep ca.key secret, and do not copy it to the servers`,
+    );
     return made;
   }
   // A new authority would invalidate every certificate in use.

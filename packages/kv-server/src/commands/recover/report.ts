@@ -48,7 +48,8 @@ function whyIt(best: Survivor, survivors: readonly Survivor[]): string {
   const why =
     'It has the latest log of all undamaged copies, and so every acknowledged write ' +
     'that any of them has';
-  if (best.damage.length > 0) return 'All copies are damaged. This copy has the latest log, counting only the readable parts';
+  if (best.damage.length > 0)
+    return 'All copies are damaged. This copy has the latest log, counting only the readable parts';
   if (further === undefined) return why;
   return `${why}. But the readable part of ${further.directory}, which is damaged, is later; to use it, give only that directory`;
 }

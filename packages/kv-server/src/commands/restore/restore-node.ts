@@ -71,7 +71,9 @@ export async function loadSource(options: SourceOptions): Promise<Source> {
       );
     const source = await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
     if (source.highestNumber + options.skip > MAX_FLOOR)
-      throw new RestoreMistake(`revisions cannot continue above ${MAX_FLOOR}; use a smaller --skip-revisions`);
+      throw new RestoreMistake(
+        `revisions cannot continue above ${MAX_FLOOR}; use a smaller --skip-revisions`,
+      );
     const now = systemClock.wallNow();
     if (floorAt(now, source.highestNumber + options.skip) > MAX_FLOOR)
       throw new RestoreMistake(

@@ -235,7 +235,9 @@ class Daemon {
     await finishRetirement(dataDirectory);
     const report = await recoverIfRequested(dataDirectory);
     if (report === 'outdated')
-      this.#logger.warn('the recovery requested with --at-next-start is skipped, because the log has changed since the request');
+      this.#logger.warn(
+        'the recovery requested with --at-next-start is skipped, because the log has changed since the request',
+      );
     else if (report?.recovered)
       this.#logger.warn(
         { identity: report.recovered.identity },
@@ -268,7 +270,10 @@ class Daemon {
     if (this.#stopping) return;
     this.#server = null;
     const folder = await retireData(this.#configuration.dataDirectory, data);
-    this.#logger.warn({ ...data, folder }, 'this node has moved its old data aside, and joins as a new member');
+    this.#logger.warn(
+      { ...data, folder },
+      'this node has moved its old data aside, and joins as a new member',
+    );
     await this.#start();
   }
 

@@ -61,17 +61,20 @@ describe('tx.list', () => {
     ['changes beyond the limit', { ...RANGE, limit: 1 }, 'e', 'd', 1],
     ['an insertion before the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'g', '', 2],
     ['changes beyond the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'e', 'd', 1],
-  ])('reruns the transaction only if the listed keys are affected, after %s', async (_, options, put, deleted, expected) => {
-    const kv = await scopeWith('cdf');
-    const puts = Array.from(put, (key) => ({ put: key, value: 'new' }));
-    const then = [...puts, ...Array.from(deleted, (key) => ({ delete: key }))];
-    let runs = 0;
-    await kv.transaction(async (tx) => {
-      tx.put('z', await listed(tx, options));
-      if (++runs === 1) await kv.transaction({ then });
-    });
-    expect(runs).toBe(expected);
-  });
+  ])(
+    'reruns the transaction only if the listed keys are affected, after %s',
+    async (_, options, put, deleted, expected) => {
+      const kv = await scopeWith('cdf');
+      const puts = Array.from(put, (key) => ({ put: key, value: 'new' }));
+      const then = [...puts, ...Array.from(deleted, (key) => ({ delete: key }))];
+      let runs = 0;
+      await kv.transaction(async (tx) => {
+        tx.put('z', await listed(tx, options));
+        if (++runs === 1) await kv.transaction({ then });
+      });
+      expect(runs).toBe(expected);
+    },
+  );
 
   it('reads all pages at one revision', async () => {
     const kv = await scopeWith('abc', 'x'.repeat(600_000));

@@ -156,19 +156,22 @@ async function exercise(random: SeededRandom, dataDirectory: string, backup: str
   }
 }
 
-it.each(SEEDS)('the server can apply, store and return every command that it does not refuse (seed %i)', async (seed) => {
-  const directory = await mkdtemp(join(tmpdir(), 'seaworthy-extremes-'));
-  onTestFinished(() => rm(directory, { recursive: true }));
-  const [random, backup, restored] = [
-    new SeededRandom(seed),
-    join(directory, 'backup'),
-    join(directory, 'restored'),
-  ];
-  await exercise(random, join(directory, 'new'), backup);
-  const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-  expect(
-    await restore([backup, '--node-id', 'n1', '--data-dir', restored]).finally(() => output.mockRestore()),
-  ).toBe(0);
-  // Revisions, lease ids and session ids are above 10^15 now.
-  await exercise(random, restored, backup);
-});
+it.each(SEEDS)(
+  'the server can apply, store and return every command that it does not refuse (seed %i)',
+  async (seed) => {
+    const directory = await mkdtemp(join(tmpdir(), 'seaworthy-extremes-'));
+    onTestFinished(() => rm(directory, { recursive: true }));
+    const [random, backup, restored] = [
+      new SeededRandom(seed),
+      join(directory, 'backup'),
+      join(directory, 'restored'),
+    ];
+    await exercise(random, join(directory, 'new'), backup);
+    const output = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+    expect(
+      await restore([backup, '--node-id', 'n1', '--data-dir', restored]).finally(() => output.mockRestore()),
+    ).toBe(0);
+    // Revisions, lease ids and session ids are above 10^15 now.
+    await exercise(random, restored, backup);
+  },
+);

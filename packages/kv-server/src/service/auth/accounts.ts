@@ -62,7 +62,10 @@ export class Accounts {
   async enable(caller: Caller, enabled: boolean, strict?: boolean): Promise<void> {
     if (strict !== undefined && this.#machine.level < STRICT_LEVEL)
       // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
-      throw refusal('upgrade_incomplete', 'the strict rules cannot be used until all members run a release that supports them');
+      throw refusal(
+        'upgrade_incomplete',
+        'the strict rules cannot be used until all members run a release that supports them',
+      );
     await this.#change(caller, enabled ? { do: 'enable', strict } : { do: 'disable' });
   }
 
@@ -90,7 +93,10 @@ export class Accounts {
       throw refusal('invalid_request', `a password must have at least ${MIN_PASSWORD} characters`);
     if (isHashed && this.#machine.level < BCRYPT_LEVEL)
       // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
-      throw refusal('upgrade_incomplete', 'hashed passwords cannot be used until all members run a release that supports them');
+      throw refusal(
+        'upgrade_incomplete',
+        'hashed passwords cannot be used until all members run a release that supports them',
+      );
     const hashed =
       typeof password === 'string' && !isHashed ? await this.#hash(caller, name, password) : password;
     await this.#privileges.request(caller, {
@@ -112,7 +118,10 @@ export class Accounts {
   ): Promise<void> {
     if (this.#machine.level < 4)
       // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
-      throw refusal('upgrade_incomplete', 'single roles and permissions cannot be granted or revoked until all members run a release that supports this');
+      throw refusal(
+        'upgrade_incomplete',
+        'single roles and permissions cannot be granted or revoked until all members run a release that supports this',
+      );
     await this.#change(caller, change);
   }
 

@@ -27,7 +27,8 @@ export class Findings {
 
   throwIfRefused(): void {
     if (this.#obstacles.size === 0) return;
-    const heading = "etcd's snapshot contains data that cannot be restored. Change the following in etcd, and take another snapshot:";
+    const heading =
+      "etcd's snapshot contains data that cannot be restored. Change the following in etcd, and take another snapshot:";
     throw new EtcdSnapshotError([heading, ...linesOf(this.#obstacles)].join('\n  '));
   }
 }

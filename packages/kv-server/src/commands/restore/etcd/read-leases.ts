@@ -25,7 +25,8 @@ export function readLeases(
     if (!hasId || seconds < 1 || seconds > MAX_SECONDS)
       throw damaged(`the lease ${id.toString(16)} is not valid`);
     const number = numberOfLease(id);
-    if (leases.has(number)) findings.refuse("leases whose id has the same hash as the id of another lease", id.toString(16));
+    if (leases.has(number))
+      findings.refuse('leases whose id has the same hash as the id of another lease', id.toString(16));
     const alias = number === id ? null : encodeLeaseId(id);
     leases.set(number, { id: number, ttlMs: 1_000 * Number(seconds), endsAt: null, alias, isInherited });
   }
