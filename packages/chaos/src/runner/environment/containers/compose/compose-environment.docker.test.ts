@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { docker } from '../docker/docker-cli.ts';
 import type { Environment } from '../../environment.ts';
+import { docker } from '../docker/docker-cli.ts';
 import { createComposeEnvironment } from './compose-environment.ts';
 import type { ComposeOptions } from './compose-options.ts';
 import { CAN_RUN_ETCD, leftoversOf, writeEtcdImage } from './etcd-image.test.support.ts';

@@ -11,9 +11,8 @@ import { BaseEnvironment } from '../../base-environment.ts';
 import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
 import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
 import { NodeDisks, type DiskHost } from '../../controls/disk/node-disks.ts';
-import { containerState, isStopped } from '../container-state.ts';
-import { docker, engineVersion, isPodman } from '../docker/docker-cli.ts';
-import { saveLogs } from '../docker/save-logs.ts';
+import { PacketNetwork } from '../../controls/network/packet-network.ts';
+import type { TrafficControl } from '../../controls/network/traffic.ts';
 import type {
   AddressChange,
   Bypass,
@@ -28,32 +27,33 @@ import type {
   Route,
   Shutdown,
 } from '../../environment.ts';
-import { PacketNetwork } from '../../controls/network/packet-network.ts';
-import type { TrafficControl } from '../../controls/network/traffic.ts';
 import { Outages } from '../../process/exits/outages.ts';
 import { runIn, type Shell } from '../../shell.ts';
 import type { NodeActions, SystemUnderTest } from '../../system.ts';
-import { awaitNodes, awaitSetUps, findFinishedJobs } from './await-services.ts';
-import { findFailure } from './await-start.ts';
-import { expectLocalEngine } from './check-engine-access.ts';
-import { choosePorts, type NodePorts } from './choose-ports.ts';
-import type { Mount, ServiceContainer } from './compose-model.ts';
-import type { ComposeNode } from './compose-node.ts';
+import { containerState, isStopped } from '../container-state.ts';
+import { docker, engineVersion, isPodman } from '../docker/docker-cli.ts';
+import { saveLogs } from '../docker/save-logs.ts';
 import { composeSchema, type ComposeOptions } from './compose-options.ts';
 import { ComposeProject } from './compose-project.ts';
-import { readServiceLog } from './read-service-log.ts';
-import { createNode } from './create-node.ts';
 import { deriveSystem } from './derive-system.ts';
-import { diskHostOf } from './disk-host.ts';
-import { passesHealthCheck } from './health-check.ts';
-import { NodeAddresses } from './node-addresses.ts';
-import { nodeDependencies, type Condition } from './node-dependencies.ts';
-import { nodeRoutes, replaceRoutes } from './node-routes.ts';
-import { describeLateExits } from './one-shot-services.ts';
-import { copyVolumes, findSharedVolume, moveToDisk, ownVolumes } from './own-volumes.ts';
-import { hasProxyImage } from './proxy-images.ts';
-import { Restarts } from './restarts.ts';
-import { watchServiceExits } from './service-exits.ts';
+import type { Mount, ServiceContainer } from './model/compose-model.ts';
+import { nodeDependencies, type Condition } from './model/node-dependencies.ts';
+import { hasProxyImage } from './model/proxy-images.ts';
+import { choosePorts, type NodePorts } from './network/choose-ports.ts';
+import { NodeAddresses } from './network/node-addresses.ts';
+import { nodeRoutes, replaceRoutes } from './network/node-routes.ts';
+import type { ComposeNode } from './nodes/compose-node.ts';
+import { createNode } from './nodes/create-node.ts';
+import { passesHealthCheck } from './nodes/health-check.ts';
+import { readServiceLog } from './nodes/read-service-log.ts';
+import { Restarts } from './nodes/restarts.ts';
+import { watchServiceExits } from './nodes/service-exits.ts';
+import { awaitNodes, awaitSetUps, findFinishedJobs } from './startup/await-services.ts';
+import { findFailure } from './startup/await-start.ts';
+import { expectLocalEngine } from './startup/check-engine-access.ts';
+import { describeLateExits } from './startup/one-shot-services.ts';
+import { diskHostOf } from './storage/disk-host.ts';
+import { copyVolumes, findSharedVolume, moveToDisk, ownVolumes } from './storage/own-volumes.ts';
 
 const ENGINE_MS = 30_000;
 const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';

@@ -13,8 +13,8 @@ import type { Environment, NodeAddress } from '../../environment.ts';
 import { runIn } from '../../shell.ts';
 import { docker, dockerQuietly } from '../docker/docker-cli.ts';
 import { createComposeEnvironment } from './compose-environment.ts';
-import { escapeDollars } from './compose-model.ts';
 import { helperImage } from './helper-image.ts';
+import { escapeDollars } from './model/compose-model.ts';
 
 const DIAL =
   'IO::Socket::INET->new(PeerAddr => shift, PeerPort => 7000, Timeout => 1) or die "no answer\\n";';

@@ -1,0 +1,123 @@
+// A run builds its images under names of its own, so that the user's tags stay as they are. Whatever names such an image must
+// follow, or it would get the one that the user built earlier, from older sources.
+import { createHash } from 'node:crypto';
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+
+import { ChaosError } from '../../../../../errors.ts';
+import type { Caveat } from '../../../environment.ts';
+import {
+  escapeDollars,
+  unescapeDollars,
+  type Build,
+  type ComposeModel,
+  type Service,
+} from '../model/compose-model.ts';
+import { renameImages } from './rename-images.ts';
+
+type Rename = (image: string) => string | undefined;
+
+export interface BuildOptions {
+  /** The name of the user's own project, after which Compose names an image by default. */
+  readonly project: string;
+  /** Where changed Dockerfiles are put. */
+  readonly scratch: string;
+  onCaveat(caveat: Caveat): void;
+}
+
+/** Renames the built images in the model. Returns one service for each, in rounds that need only the images of earlier ones. */
+export function planBuilds({ services }: ComposeModel, options: BuildOptions): string[][] {
+  const { builders, names } = nameBuilds(services, options.project);
+  const rename: Rename = (image) => names.get(fullName(image));
+  for (const service of Object.values(services)) {
+    for (const user of [service, ...(service.pre_start ?? [])])
+      user.image &&= rename(user.image) ?? user.image;
+    for (const mount of service.volumes ?? [])
+      if (typeof mount === 'object' && mount.type === 'image')
+        mount.source &&= rename(mount.source) ?? mount.source;
+  }
+  const needs = new Map<string, string[]>();
+  for (const [own, name] of builders) {
+    const needed: string[] = [];
+    needs.set(name, needed);
+    const isRead = redirect(
+      services[name]?.build ?? {},
+      join(options.scratch, `${name}.Dockerfile`),
+      (image) => {
+        const other = rename(image);
+        // A service may give its result the name of its base image.
+        if (other === undefined || other === own) return undefined;
+        needed.push(builders.get(other) as string);
+        return other;
+      },
+    );
+    if (!isRead && builders.size > 1)
+      options.onCaveat({
+        text: `the Dockerfile of ${name} is not on this computer; if it builds on the image of another service, it has got your last build of that`,
+        doubts: 'nothing',
+      });
+  }
+  return inRounds(needs);
+}
+
+/** Names each image after how it is built, so that the next run finds the layers. */
+function nameBuilds(
+  services: Readonly<Record<string, Service>>,
+  project: string,
+): Record<'builders' | 'names', Map<string, string>> {
+  const [builders, names] = [new Map<string, string>(), new Map<string, string>()];
+  for (const [name, service] of Object.entries(services)) {
+    const { build } = service;
+    if (build === undefined) continue;
+    const given = [service.image ?? [`${project}-${name}`, `${project}_${name}`], build.tags ?? []].flat();
+    // These name places to which the result is written.
+    for (const field of ['tags', 'cache_to', 'x-bake']) Reflect.deleteProperty(build, field);
+    const hash = createHash('sha256').update(JSON.stringify([build, service.platform]));
+    service.image = `seaworthy-compose:${hash.digest('hex').slice(0, 12)}`;
+    for (const each of given) names.set(fullName(each), service.image);
+    if (!builders.has(service.image)) builders.set(service.image, name);
+  }
+  return { builders, names };
+}
+
+function fullName(image: string): string {
+  return (/:[^/]*$/.test(image) ? image : `${image}:latest`).replace(/^(docker\.io\/)?(library\/)?/, '');
+}
+
+/** Returns whether the Dockerfile could be read. If it has to change, the build gets `copy`. */
+function redirect(build: Build, copy: string, rename: Rename): boolean {
+  const {
+    context = '.',
+    dockerfile = 'Dockerfile',
+    dockerfile_inline: inline,
+    args = {},
+    additional_contexts: contexts = {},
+  } = build;
+  for (const [name, source] of Object.entries(contexts))
+    contexts[name] = source.replace(/(?<=^docker-image:\/\/).*/, (image) => rename(image) ?? image);
+  const path = resolve(unescapeDollars(context), unescapeDollars(dockerfile));
+  if (inline === undefined && !existsSync(path)) return false;
+  const text = inline === undefined ? readFileSync(path, 'utf8') : unescapeDollars(inline);
+  const changed = renameImages(text, args, (image) => (image in contexts ? undefined : rename(image)));
+  if (changed === text) return true;
+  writeFileSync(copy, changed);
+  if (existsSync(`${path}.dockerignore`)) copyFileSync(`${path}.dockerignore`, `${copy}.dockerignore`);
+  build.dockerfile = escapeDollars(copy);
+  delete build.dockerfile_inline;
+  return true;
+}
+
+function inRounds(needs: Map<string, readonly string[]>): string[][] {
+  const rounds: string[][] = [];
+  while (needs.size > 0) {
+    const round = [...needs.keys()].filter((name) => !needs.get(name)?.some((other) => needs.has(other)));
+    if (round.length === 0)
+      throw new ChaosError(
+        'bad_arguments',
+        `the images of the services ${[...needs.keys()].join(', ')} build on each other`,
+      );
+    for (const name of round) needs.delete(name);
+    rounds.push(round);
+  }
+  return rounds;
+}

@@ -1,0 +1,28 @@
+import { expect, it } from 'vitest';
+
+import { graceMsOf } from '../model/compose-model.ts';
+import { findDifferences } from './find-differences.ts';
+
+it.each<[object, string[]]>([
+  [
+    {
+      services: { a: { pre_start: [], 'x-note': 1 } },
+      networks: { n: { driver: 'bridge', ipam: {} }, m: null },
+    },
+    [],
+  ],
+  [{ services: { a: { later: 1 } } }, ['any verdict']],
+  [{ services: { allowed: { later: 1 } } }, []],
+  [{ later: {}, volumes: { v: { later: 1 } } }, ['any verdict', 'any verdict']],
+  [{ networks: { n: { enable_ipv6: true, external: true } } }, ['a violation', 'nothing']],
+])('the fields %j cast doubt on %j', (fields, expected) => {
+  expect(findDifferences({ services: {}, ...fields }, ['allowed']).map(({ doubts }) => doubts)).toEqual(
+    expected,
+  );
+});
+
+it('reads a grace period', () => {
+  expect([{}, { stop_grace_period: '1m30.5s' }, { stop_grace_period: '20ms' }].map(graceMsOf)).toEqual([
+    10_000, 90_500, 20,
+  ]);
+});

@@ -1,0 +1,287 @@
+import { messageOf } from '../../../../../errors.ts';
+import { definedOf } from '../../../../../util/defined-of.ts';
+import { pauseFor } from '../../../../../util/pause-for.ts';
+import { poll } from '../../../../../util/retry.ts';
+import { warn } from '../../../../../util/unknown-names.ts';
+import type { PacketNetwork } from '../../../controls/network/packet-network.ts';
+import type { ProcessCount, Shutdown } from '../../../environment.ts';
+import type { ExitReporter } from '../../../process/exits/exit-reporter.ts';
+import type { Outages } from '../../../process/exits/outages.ts';
+import { LOCAL_SHELL, runIn, type NodeHost } from '../../../shell.ts';
+import type { PortSpec } from '../../../system.ts';
+import { isStopped, type ContainerState } from '../../container-state.ts';
+import { Container } from '../../container.ts';
+import { docker } from '../../docker/docker-cli.ts';
+import { unescapeDollars, type Service } from '../model/compose-model.ts';
+import type { Holder } from '../network/node-addresses.ts';
+import { passesHealthCheck } from './health-check.ts';
+
+/** A restart that falls between two waits is noticed after this long. */
+const WAIT_MS = 5000;
+const POLL_MS = 200;
+const HOOK_MS = 600_000;
+const CLOSE_ORPHANS = 'ss --kill --tcp state fin-wait-1 state fin-wait-2 state closing state last-ack'.split(
+  ' ',
+);
+
+export interface ComposeNodeOptions {
+  readonly id: string;
+  readonly container: string;
+  readonly addresses: () => readonly string[];
+  /** Undefined for a node without ports, such as a worker. */
+  readonly clientPort: PortSpec | undefined;
+  readonly tcpPorts: readonly number[];
+  readonly exits: ExitReporter;
+  readonly network: PacketNetwork;
+  readonly outages: Outages;
+  readonly holder: Holder;
+  /** Whether its health check says when it is up. That of an image may not suit the file's command. */
+  readonly usesHealthCheck: boolean;
+  readonly isPodman: boolean;
+  readonly graceMs: number;
+  /** Compose runs these, and not the engine, so the runner must when it stops or starts the container. */
+  readonly hooks: Pick<Service, 'post_start' | 'pre_stop'>;
+}
+
+/** The container of a node. Its network namespace, with the cuts in it, outlasts its restarts. */
+export class ComposeNode {
+  readonly id: string;
+  readonly container: Container;
+  readonly holder: Holder;
+  readonly #options: ComposeNodeOptions;
+  readonly #closed = new AbortController();
+  /** When the container started; undefined while it is down. */
+  #startedAt: string | undefined;
+  #clientPort: PortSpec | undefined;
+  #hasListened = false;
+  #isKilled = false;
+  #isPaused = false;
+  /** Podman does not list the processes of a paused container. */
+  #pidsAtPause: readonly number[] = [];
+
+  constructor(options: ComposeNodeOptions) {
+    this.id = options.id;
+    this.#options = options;
+    this.holder = options.holder;
+    this.#clientPort = options.clientPort;
+    this.container = new Container({
+      name: options.container,
+      isPodman: options.isPodman,
+      reporter: options.exits,
+      node: {
+        id: options.id,
+        listeners: () => options.network.listeners(options.id, options.tcpPorts),
+        pids: () => this.host.pids(),
+      },
+    });
+  }
+
+  /** With the addresses that it has now. */
+  get host(): NodeHost {
+    return {
+      id: this.id,
+      addresses: this.#options.addresses(),
+      network: this.holder.shell,
+      machine: LOCAL_SHELL,
+      pids: async () => (await this.#list()).pids,
+    };
+  }
+
+  get runs(): boolean {
+    return this.#startedAt !== undefined;
+  }
+
+  get isResponsive(): boolean {
+    return this.runs && !this.#isPaused;
+  }
+
+  /** Follows the container to its present start, if it has exited or restarted by itself. */
+  async refresh(): Promise<ContainerState> {
+    return await this.container.enqueue(() => this.#refresh());
+  }
+
+  /** Keeps following it, since its restart policy may start it again. */
+  watch(): void {
+    const { signal } = this.#closed;
+    const follow = async (): Promise<void> => {
+      while (!signal.aborted) {
+        if (!this.#isKilled) {
+          const { runs, isRestarting, startedAt } = await this.refresh();
+          // Both the timeout and Ctrl-C end the command early.
+          if (runs) await this.container.watchExit(WAIT_MS);
+          else if (!isRestarting) await pauseFor(WAIT_MS, signal, { ref: false });
+          else if (this.#options.outages.hasEndedSince(this.id, Date.parse(startedAt)))
+            await this.#skipBackOff(startedAt);
+        }
+        await pauseFor(POLL_MS, signal, { ref: false });
+      }
+    };
+    follow().catch((error: unknown) => {
+      if (!signal.aborted) warn(`restarts of ${this.id} are no longer followed: ${messageOf(error)}`);
+    });
+  }
+
+  /** The engine takes a kill as a stop by hand, so a restart policy does not undo it. */
+  async kill(): Promise<void> {
+    await this.container.enqueue(async () => {
+      this.#isKilled = true;
+      await this.container.servers.finish();
+      const wasKilled = await this.container.kill();
+      this.#forgetStart();
+      await this.container.exits.update(undefined, wasKilled);
+    });
+  }
+
+  async shutDown(signal?: AbortSignal): Promise<Shutdown> {
+    return await this.container.enqueue(async () => {
+      this.#isKilled = true;
+      await this.container.servers.finish();
+      if ((await this.#refresh()).runs) await this.#runHooks('pre_stop', signal);
+      const shutdown = await this.container.stop(this.#options.graceMs, signal);
+      this.container.servers.cancel();
+      this.#forgetStart();
+      await this.container.exits.update(undefined, true);
+      return shutdown;
+    });
+  }
+
+  async restart(): Promise<void> {
+    await this.container.enqueue(async () => {
+      // The start would hide an exit since the last refresh.
+      if (this.#isKilled || isStopped(await this.#refresh())) await this.container.exits.begin();
+      // Connections that could not finish closing, as across a cut, would keep the server from its port.
+      const wasDown = !this.runs;
+      if (wasDown) await runIn(this.host.network, CLOSE_ORPHANS).catch(() => undefined);
+      await this.container.change(['start'], ({ runs }) => runs);
+      this.#isKilled = false;
+      if ((await this.#refresh()).runs && wasDown) await this.#runHooks('post_start');
+    });
+  }
+
+  async pause(): Promise<void> {
+    await this.container.enqueue(async () => {
+      if (this.#options.isPodman) this.#pidsAtPause = (await this.#list()).pids;
+      await this.container.change(['pause'], ({ runs, isPaused }) => isPaused || !runs);
+    });
+    this.#isPaused = this.runs;
+  }
+
+  async resume(): Promise<void> {
+    await this.container.enqueue(() => this.container.change(['unpause'], ({ isPaused }) => !isPaused));
+    this.#isPaused = false;
+  }
+
+  /** The engine pauses by the freezer of the cgroup, which no process's state shows, and reports it once all are frozen. */
+  async processes(): Promise<ProcessCount> {
+    const { pids, isPaused } = await this.container.enqueue(() => this.#list());
+    // The watch learns of a crash late. After this look, neither `listens` nor `restart` may act on what it last knew.
+    this.#hasListened = false;
+    if (pids.length === 0 && this.runs) await this.#awaitExit();
+    return isPaused ? { running: 0, stopped: pids.length } : { running: pids.length, stopped: 0 };
+  }
+
+  /** True for a running container that has no ports, or whose sockets cannot be listed. */
+  async listens(): Promise<boolean> {
+    const [{ network }, clientPort] = [this.#options, this.#clientPort];
+    if (this.#startedAt === undefined) return false;
+    if (clientPort === undefined || !network.capability.available) return true;
+    const startedAt = this.#startedAt;
+    const listens = this.#hasListened || (await network.listens(this.id, clientPort));
+    if (this.#startedAt === startedAt) this.#hasListened = listens;
+    return listens;
+  }
+
+  /** From now on it is up while its container runs. */
+  giveUpPort(): void {
+    this.#clientPort = undefined;
+  }
+
+  /** Whether it listens and is healthy, or else has exited for good. */
+  async hasFinishedStarting(signal: AbortSignal): Promise<boolean> {
+    if (!this.runs && isStopped(await this.refresh())) return true;
+    if (!(await this.listens())) return false;
+    return !this.#options.usesHealthCheck || (await passesHealthCheck(this.container.name, signal));
+  }
+
+  /** Ends the watch, waits for what is under way, and reports the last exits. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await this.container
+      .enqueue(async () => {
+        await this.container.servers.finish();
+        await this.container.exits.update();
+      })
+      .catch(() => undefined);
+  }
+
+  /**
+   * The engine doubles its pause after each failed start, up to a minute. A node whose starts failed for lack of another would
+   * stay down long after that one is back, and the system would seem not to recover.
+   */
+  async #skipBackOff(failedStart: string): Promise<void> {
+    await this.container.enqueue(async () => {
+      if (this.#isKilled || this.#closed.signal.aborted) return;
+      const { isRestarting, startedAt } = await this.#refresh();
+      if (!isRestarting || startedAt !== failedStart) return;
+      await this.container.exits.update(undefined, await this.container.kill());
+      await this.container.exits.begin();
+      await this.container.change(['start'], ({ runs, isRestarting: waits }) => runs || waits);
+    });
+  }
+
+  async #runHooks(field: 'post_start' | 'pre_stop', signal?: AbortSignal): Promise<void> {
+    for (const { command = [], user, privileged, working_dir: workdir, environment = {} } of this.#options
+      .hooks[field] ?? []) {
+      const flags = [
+        ...Object.entries(definedOf({ user, privileged, workdir })).map(
+          ([name, value]) => `--${name}=${value}`,
+        ),
+        ...Object.entries(environment).map(
+          ([name, value]) => `--env=${name}${value === null ? '' : `=${value}`}`,
+        ),
+      ];
+      await docker(
+        ['exec', ...flags, this.container.name, ...command].map((word) => unescapeDollars(String(word))),
+        { timeoutMs: HOOK_MS, signal },
+      ).catch((error: unknown) => warn(`${field} of ${this.id} failed: ${messageOf(error)}`));
+    }
+  }
+
+  /** The engine takes a container for running until a moment after its last process has ended. */
+  async #awaitExit(): Promise<void> {
+    const startedAt = this.#startedAt;
+    const hasExited = (): Promise<boolean> => this.refresh().then(() => this.#startedAt !== startedAt);
+    await poll(hasExited, { timeoutMs: WAIT_MS, intervalMs: POLL_MS, signal: this.#closed.signal });
+  }
+
+  async #refresh(): Promise<ContainerState> {
+    const state = await this.container.state();
+    // Not awaited, since reading the logs would delay the next fault.
+    void this.container.exits.update(state);
+    this.#follow(state);
+    return state;
+  }
+
+  #follow({ runs, startedAt }: ContainerState): void {
+    if (this.#closed.signal.aborted || (runs && startedAt === this.#startedAt)) return;
+    this.container.servers.cancel();
+    this.#forgetStart();
+    if (!runs) return;
+    this.#startedAt = startedAt;
+    this.container.servers.begin();
+  }
+
+  #forgetStart(): void {
+    this.#startedAt = undefined;
+    this.#hasListened = this.#isPaused = false;
+  }
+
+  async #list(): Promise<{ readonly pids: readonly number[]; readonly isPaused: boolean }> {
+    const { runs, isPaused } = await this.container.state();
+    if (!runs) return { pids: [], isPaused };
+    return {
+      pids: this.#options.isPodman && isPaused ? this.#pidsAtPause : await this.container.pids(),
+      isPaused,
+    };
+  }
+}

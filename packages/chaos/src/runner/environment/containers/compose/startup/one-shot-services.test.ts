@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest';
+
+import type { ContainerState } from '../../container-state.ts';
+import { awaitSetUp, describeLateExits } from './one-shot-services.ts';
+
+it.each<[string, boolean, number[], ContainerState['health'], RegExp]>([
+  ['init', true, [1, 0, 1], undefined, /^done$/],
+  [
+    'init',
+    true,
+    [1, 3],
+    undefined,
+    /^the service init was taken for a set-up.*failed 2 times, last with code 3/,
+  ],
+  ['init', false, [1, 3], undefined, /^ChaosError.*failed 2 times/],
+  ['init', true, [], 'healthy', /^the service init was taken for a set-up/],
+  ['worker', true, [], 'healthy', /^done$/],
+  ['invoice-creator', true, [], undefined, /taken for a worker/],
+])(
+  '%s, guessed: %s, with the exit codes %j and the health %s ends in %s',
+  async (service, isGuessed, codes, health, expected) => {
+    const state = { runs: true, restarts: 0, health } as ContainerState;
+    const first = [state];
+    const engine = {
+      containerState: async () => first.pop() ?? { ...state, restarts: codes.length },
+      recentExits: async () => codes.map((code, time): [string, number] => [String(time), code]),
+      commandsOf: async () => ['python main.py'],
+      listens: async () => false,
+    };
+    const outcome = await awaitSetUp(
+      { service, isGuessed, id: 'id', holder: 'holder', declared: { restart: 'always' } },
+      new AbortController().signal,
+      { namedMs: 0, otherMs: 0, steadyMs: 0 },
+      engine,
+    ).catch(String);
+    expect(outcome ?? 'done').toMatch(expected);
+  },
+);
+
+it('takes a service that exits during the workload for a set-up, unless it has crashed', async () => {
+  const daemons = Object.entries({ migrate: '3', loader: '0', app: '1' }).map(([service, id]) => ({
+    service,
+    id,
+  }));
+  const containerState = async (id: string) =>
+    ({ runs: false, isRestarting: false, exitCode: Number(id) }) as ContainerState;
+  const sentences = await describeLateExits(daemons, { containerState });
+  expect([...sentences.values()].map((sentence) => sentence.split(' ')[2])).toEqual(['migrate', 'loader']);
+});

@@ -1,0 +1,141 @@
+// A compose file often forms its cluster by a service that runs once, such as `rs.initiate()` in a container of its own.
+// A workload that starts before it has ended writes to separate nodes, and the system seems to lose data. The file or the test
+// can declare such set-ups. Otherwise the runner guesses from what a service does, says so, and never fails on that.
+import { ChaosError } from '../../../../../errors.ts';
+import { poll } from '../../../../../util/retry.ts';
+import { containerState, isStopped } from '../../container-state.ts';
+import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from '../model/compose-model.ts';
+import { readMappings } from '../model/service-ports.ts';
+import { commandsOf, listens, recentExits } from './service-activity.ts';
+
+/** How long a supposed set-up is awaited once all nodes listen, and how long the processes of a worker stay the same. */
+const DEADLINES = { namedMs: 180_000, otherMs: 60_000, steadyMs: 3000 };
+const POLL_MS = 500;
+const SET_UP_NAME =
+  /(^|[^a-z])(init(db|iali[sz]e|iate)?|set-?up|bootstrap|migrat(e|or|ions?)|seed(s|er)?|create)($|[^a-z])/i;
+/** A command that only keeps the container alive, as at the end of a script. */
+const IDLE = /^(\S*\/)?(sleep (inf|\d{4,}|\d+[hd]\b)|tail -[fF]\b)/;
+const SLEEP = /^(\S*\/)?sleep /;
+const SHELL = /^(\S*\/)?(ba|da|a)?sh( |$)/;
+const INIT = /^(\S*\/)?(tini|(docker|podman|dumb)-init) /;
+
+/** How the services are observed. */
+const ENGINE = { containerState, commandsOf, listens, recentExits };
+type Engine = typeof ENGINE;
+
+export interface OtherService extends ServiceContainer {
+  /** As the user wrote it. */
+  readonly declared: Service;
+  /** False if the file or the test says that it runs once. One that is declared to go on running is not awaited. */
+  readonly isGuessed: boolean;
+  /** Set if it has finished during the workload of an earlier run. */
+  readonly wasLate?: boolean;
+  /** The container that holds its network namespace, if it has one of its own. */
+  readonly holder: string | undefined;
+}
+
+/** Whether a service runs once, as far as that is declared. `setUps` are those that the test names. */
+export function isDeclaredSetUp(
+  name: string,
+  services: ComposeModel['services'],
+  setUps: readonly string[] | undefined,
+): boolean | undefined {
+  const conditions = Object.values(services).map((other) => dependenciesOf(other)[name]?.condition);
+  if (conditions.includes('service_completed_successfully')) return true;
+  return setUps?.includes(name) ?? (conditions.includes('service_healthy') ? false : undefined);
+}
+
+export function isNamedLikeSetUp(name: string): boolean {
+  return SET_UP_NAME.test(name);
+}
+
+function isExpectedToFinish({ service, isGuessed, wasLate = false }: OtherService): boolean {
+  return !isGuessed || wasLate || isNamedLikeSetUp(service);
+}
+
+/**
+ * Waits until a service has ended, or seems to go on running. Returns a sentence if that is a guess. Throws `environment_failed`
+ * only for a declared set-up that keeps failing.
+ */
+export async function awaitSetUp(
+  other: OtherService,
+  signal: AbortSignal,
+  deadlines = DEADLINES,
+  engine: Engine = ENGINE,
+): Promise<string | undefined> {
+  const { service, id, isGuessed } = other;
+  const timeoutMs = isExpectedToFinish(other) ? deadlines.namedMs : deadlines.otherMs;
+  const observe = activityOf(other, deadlines.steadyMs, engine);
+  const exits = new Map<string, number>();
+  const hasSucceeded = (): boolean => [...exits.values()].includes(0);
+  const { restarts: earlierRestarts } = await engine.containerState(id);
+  const check = async (): Promise<Activity | undefined> => {
+    signal.throwIfAborted();
+    const state = await engine.containerState(id);
+    if (isStopped(state)) return 'done';
+    if (state.restarts > exits.size)
+      for (const [time, code] of await engine.recentExits(id)) exits.set(time, code);
+    // A script that ignores errors also exits with 0 before the nodes listen, so only a later exit ends the wait.
+    if (hasSucceeded() && state.restarts > earlierRestarts) return 'done';
+    return state.runs ? await observe(state.health) : undefined;
+  };
+  const activity = await poll(check, { timeoutMs, intervalMs: POLL_MS });
+  if (activity === 'done' || hasSucceeded()) return undefined;
+  const remedy = 'setUpServices can list the services that must exit first, also as an empty list';
+  if (activity === 'works')
+    return `the service ${service} was taken for a worker, and not awaited; ${remedy}`;
+  const failures =
+    exits.size === 0
+      ? ''
+      : `, and has failed ${exits.size} times, last with code ${[...exits.values()].at(-1)}`;
+  const finding = `has not finished ${timeoutMs / 1000} s after the nodes had started${failures}`;
+  if (isGuessed) return `the service ${service} was taken for a set-up, but ${finding}; ${remedy}`;
+  if (exits.size > 0)
+    throw new ChaosError('environment_failed', `the set-up ${service} ${finding}; see logs/${service}.log`);
+  await poll(check, { timeoutMs: Infinity, intervalMs: POLL_MS });
+  return undefined;
+}
+
+/** By name, a sentence for each of the supposed `daemons` that has turned out to run once after all, by exiting during the workload. */
+export async function describeLateExits(
+  daemons: readonly ServiceContainer[],
+  engine: Pick<Engine, 'containerState'> = ENGINE,
+): Promise<Map<string, string>> {
+  const sentences = daemons.map(async ({ service, id }) => {
+    const state = await engine.containerState(id);
+    if (!isStopped(state) || (state.exitCode !== 0 && !isNamedLikeSetUp(service))) return [];
+    const sentence = `the service ${service} exited with code ${state.exitCode} after the workload had begun; say with setUpServices whether it prepares the system`;
+    return [[service, sentence] as const];
+  });
+  return new Map((await Promise.all(sentences)).flat());
+}
+
+/** `done`: it has ended, idles, listens or is healthy. `works`: it runs the same programs all the time. */
+type Activity = 'done' | 'works';
+
+/** Returns a function that looks at a running service, and answers undefined while that may still prepare the system. */
+function activityOf(
+  other: OtherService,
+  steadyMs: number,
+  engine: Engine,
+): (health: string | undefined) => Promise<Activity | undefined> {
+  const { id, holder, declared, isGuessed, wasLate = false } = other;
+  const udpPorts = [...(declared.ports ?? []), ...(declared.expose ?? [])]
+    .flatMap(readMappings)
+    .flatMap(({ port, protocol }) => (protocol === 'udp' ? port : []));
+  let last = { work: '', since: 0 };
+  return async (health) => {
+    if (isGuessed && !wasLate && holder !== undefined && (await engine.listens(holder, udpPorts)))
+      return 'done';
+    const commands = await engine.commandsOf(id);
+    // A script may work in the background while it idles.
+    const work = commands.filter((command) => !SHELL.test(command) && !INIT.test(command));
+    if (work.length > 0 && work.every((command) => IDLE.test(command))) return 'done';
+    if (isExpectedToFinish(other)) return undefined;
+    // A set-up script may be healthy long before its last step.
+    if (health === 'healthy' && !SHELL.test(commands[0] ?? 'sh')) return 'done';
+    if (work.join('\n') !== last.work) last = { work: work.join('\n'), since: performance.now() };
+    const isSteady = work.length > 0 && performance.now() - last.since >= steadyMs;
+    return isSteady && !work.some((command) => SLEEP.test(command)) ? 'works' : undefined;
+  };
+}

@@ -1,0 +1,36 @@
+// What a service that is no node is seen to do, from outside its container.
+import { dockerQuietly, lines } from '../../docker/docker-cli.ts';
+
+/** A line of /proc/net/tcp or tcp6 in the state LISTEN, unless on the loopback, as the engine's resolver or a debugger is. */
+const LISTENING = /^ *\d+: (?!(?:0{16}FFFF0000)?\w{6}7F:|0{24}01000000:)\S+ \S+ 0A /m;
+/** A line of /proc/net/udp or udp6 without a peer. */
+const BOUND = /^ *\d+: \w+:(\w+) \S+ 07 /gm;
+
+/** Whether a network namespace has a TCP listener, or a socket on one of `udpPorts`. Clients bind other UDP ports. */
+export async function listens(holder: string, udpPorts: readonly number[]): Promise<boolean> {
+  const table = await dockerQuietly(['exec', holder, 'sh', '-c', 'cat /proc/net/tcp* /proc/net/udp*']);
+  return (
+    LISTENING.test(table) ||
+    [...table.matchAll(BOUND)].some(([, port = '']) => udpPorts.includes(parseInt(port, 16)))
+  );
+}
+
+/** The command lines of a container's processes. */
+export async function commandsOf(container: string): Promise<string[]> {
+  const table = await dockerQuietly(['top', container, '-o', 'pid,args']);
+  return lines(table)
+    .slice(1)
+    .map((line) => line.replace(/^ *\d+\s+/, ''));
+}
+
+/** Exit codes by their time, from the engine's short list of events: a restart resets the code in the container's state. */
+export async function recentExits(container: string): Promise<[time: string, code: number][]> {
+  const events = await dockerQuietly([
+    ...['events', '--since=1', `--until=${Date.now() / 1000}`, `--filter=container=${container}`],
+    ...['--filter=event=die', '--format={{.TimeNano}} {{.Actor.Attributes.exitCode}}'],
+  ]);
+  return lines(events).map((line) => {
+    const [time = '', code] = line.split(' ');
+    return [time, Number(code)];
+  });
+}
