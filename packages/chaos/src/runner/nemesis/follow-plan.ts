@@ -98,7 +98,7 @@ export function followPlan(source: PlanSource): Nemesis {
       if (planned.length === 0 && leftOut.some(({ kind }) => !named.includes(kind)))
         throw new ChaosError(
           'fault_unsupported',
-          'no fault fits the time limit and this environment; the shortest needs about 8 s',
+          'no fault fits the time limit and this environment; the shortest fault needs a time limit of about 8 s',
         );
       for (const { kind, reason } of leftOut)
         if (named.includes(kind)) recordSkipped(sink, `unplanned-${kind}`, kind, reason);

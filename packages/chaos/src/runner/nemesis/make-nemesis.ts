@@ -72,7 +72,7 @@ export function thoroughNemesis(given: Nemesis): Nemesis {
 function notThorough(): ChaosError {
   return new ChaosError(
     'bad_arguments',
-    'thorough: requires the default faults or a list of faults, so it does not go with `none`, a plan, or a nemesis of your own',
+    'thorough: requires the default faults or a list of faults, so it cannot be combined with `none`, a plan, or a nemesis of your own',
   );
 }
 

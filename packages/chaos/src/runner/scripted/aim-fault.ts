@@ -95,7 +95,7 @@ export function aimFault(
   if (target === undefined) return [CHOOSE_THEIR_LINKS.has(fault) ? fault : unaimed(fault)];
   const recipe = recipeOf(typeof given === 'string' ? fault : given);
   if ((recipe?.options as TrafficFaultOptions | undefined)?.on !== undefined)
-    warn(`${fault.name} ignores its option on, since it has a target`);
+    warn(`${fault.name} ignores its option \`on\`, since it has a target`);
   if (typeof target === 'string' && target !== TEST) {
     const nodes = nodesNamed(environment, target);
     return fault.effects?.includes('restarts-in-turn') === true
@@ -107,7 +107,7 @@ export function aimFault(
     warn(`${fault.name} cuts only the named links, as partition does; without a target it chooses its own`);
   const isOneWay = typeof target === 'object' && 'from' in target;
   if (fault === partitionOneWay && !isOneWay)
-    warn(`${fault.name} cuts both directions here; for one, name its link as { from, to }`);
+    warn(`${fault.name} cuts both directions here; to cut only one direction, name the link as { from, to }`);
   if (recipe?.factory === 'connectionReset' && isOneWay)
     throw new ChaosError(
       'bad_arguments',

@@ -149,7 +149,7 @@ class ConnectedSystem implements RunningSystem {
       throw this.#stopping === undefined
         ? new ChaosError(
             'environment_unavailable',
-            'the shared system does not run; the process that has started it must outlast its tests',
+            'the shared system is not running; the process that started it must stay alive until the tests have ended',
           )
         : new ChaosError('interrupted', 'the connection to the system was stopped');
     this.#network?.links.hiddenNames.hide('shared', response.hiddenNames);

@@ -31,7 +31,7 @@ export async function restartCrashed(
     // A launcher may have left a server that is not among the node's processes.
     const exited = ended.filter(({ id }) => isSilent(id));
     silent = silent.filter(({ node }) => !exited.some(({ id }) => id === node));
-    for (const { id } of exited) warn(`${id} has exited by itself, and is started again`);
+    for (const { id } of exited) warn(`${id} has exited unexpectedly, and is being restarted`);
     // A restart does nothing to a node that runs.
     const unlisted = open.filter(({ id }, at) => counts[at] === undefined && isSilent(id));
     // At once, so that the environment can start them in the order of their dependencies.

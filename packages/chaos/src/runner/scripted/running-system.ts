@@ -50,10 +50,10 @@ export function bindMethods(system: RunningSystem): void {
 }
 
 const ADVICE: Readonly<Record<string, string>> = {
-  node: 'it takes one name, and its result has all ports',
-  heal: 'it heals all faults, and the result of inject has a heal() for one',
+  node: 'it takes one name, and its result contains all ports of that node',
+  heal: 'it heals all faults; to heal a single fault, call heal() on the result of inject',
   logs: 'it takes one name',
-  stop: "it stops the whole system, and inject('kill', name) one node",
+  stop: "it stops the whole system; to stop a single node, call inject('kill', name)",
 };
 
 /**

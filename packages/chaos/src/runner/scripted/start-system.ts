@@ -54,7 +54,7 @@ export function startSystem<Port extends string = string>(
 ): Promise<RunningSystem<Port>>;
 export async function startSystem(options: StartOptions, ...surplus: unknown[]): Promise<RunningSystem> {
   expectRealTimers();
-  warnOfSurplus('startSystem', surplus, 'all options belong in the first');
+  warnOfSurplus('startSystem', surplus, 'all options belong in the first argument');
   return await keepAliveUntil(start(options));
 }
 
@@ -172,7 +172,7 @@ export class ScriptedSystem implements RunningSystem {
     if (unprepared !== undefined)
       throw new ChaosError(
         'fault_unsupported',
-        `${unprepared.name} must be set up before the start, if the environment has it at all: list it in the option prepare`,
+        `${unprepared.name} must be set up before the system starts: list it in the option prepare (not every environment supports this fault)`,
       );
     const injections = await this.#inTurn(async () => {
       this.#stopped.signal.throwIfAborted();
@@ -320,5 +320,5 @@ export class ScriptedSystem implements RunningSystem {
 /** A poll would wait for ever. The fake timers of Vitest and Sinon mark their functions so. */
 function expectRealTimers(): void {
   if ('clock' in setTimeout)
-    throw new ChaosError('bad_test', 'faults need real timers: turn the fake ones off for this call');
+    throw new ChaosError('bad_test', 'faults need real timers: turn fake timers off for this call');
 }

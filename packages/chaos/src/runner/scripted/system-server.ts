@@ -149,7 +149,7 @@ export class SystemServer {
     if (own !== undefined) return own;
     throw new ChaosError(
       'bad_arguments',
-      `the fault ${sent.own} runs in the process that has started the system: list it there in the option prepare`,
+      `the fault ${sent.own} runs in the process that started the system: list it there in the option prepare`,
     );
   }
 }

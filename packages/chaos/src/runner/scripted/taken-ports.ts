@@ -15,7 +15,7 @@ export async function warnOfTakenPorts({ hostPorts = [] }: Environment): Promise
   for (const { service, port } of hostPorts)
     if (listeners?.some(({ localPort }) => localPort === port) ?? (await accepts(port)))
       warn(
-        `localhost:${port}, which the compose file publishes for ${service}, leads to another server of this computer and not to the test's copy; give the code under test the address of node('${service}')`,
+        `localhost:${port}, which the compose file publishes for ${service}, leads to another server on this computer and not to the test's copy; give the code under test the address of node('${service}')`,
       );
 }
 

@@ -80,7 +80,7 @@ export class BypassSearch {
     for (const [node, [port]] of this.#ports) {
       const isListed = sockets.some((socket) => socket.node === node && socket.localPort === port);
       if (!isListed && port !== undefined && (await this.#listens(node)))
-        throw new ChaosError('environment_failed', `the process that listens for ${node} is out of sight`);
+        throw new ChaosError('environment_failed', `the runner cannot see the process that listens on the port of ${node}`);
     }
     return sockets;
   }
@@ -90,7 +90,7 @@ export class BypassSearch {
     for (const [node, [, ...ports]] of this.#isCut ? this.#ports : []) {
       const port = this.#closed?.find(ports);
       if (port !== undefined)
-        this.#uncertainty ??= `another process than the runner, perhaps a node, connected to ${node} directly at port ${port}`;
+        this.#uncertainty ??= `a process other than the runner, perhaps a node, connected to ${node} directly at port ${port}`;
     }
     if (this.#uncertainty !== undefined) throw new ChaosError('environment_failed', this.#uncertainty);
   }

@@ -95,7 +95,7 @@ export async function createLocalEnvironment(
       needsLibfaketime(options) && !(await findsLibfaketime()) ? await share(WALL_CLOCK_SHIM) : undefined;
     const reasons = obstacle === undefined ? why : `${why}; ${obstacle}`;
     const processes = options.nodes.length === 1 ? '1 process' : `${options.nodes.length} processes`;
-    const description = `local: ${processes} of this computer ${kind}, ${reasons}`;
+    const description = `local: ${processes} on this computer ${kind}, ${reasons}`;
     return new LocalEnvironment(options, {
       description,
       network,

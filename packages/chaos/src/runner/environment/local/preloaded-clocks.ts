@@ -92,7 +92,7 @@ export class PreloadedClocks {
     }
     const restriction = RESTRICTION.exec([...own.argv, nodeOptionsOf(own.env)].join(' '))?.[0];
     if (restriction !== undefined) {
-      this.#obstacle ??= `${restriction} keeps the runner's module out of ${node}, and ${REMEDY}`;
+      this.#obstacle ??= `${restriction} prevents ${node} from loading the runner's clock module, and ${REMEDY}`;
       return;
     }
     const folder = join(this.#access.scratch, `${node}.clock`);
@@ -153,7 +153,7 @@ export class PreloadedClocks {
     const outcome = await poll(look, { timeoutMs, intervalMs: POLL_MS });
     const isLoaded = await hasLoaded(clock);
     if (outcome === 'ended' && (isLoaded || this.#logNamesShim(node))) {
-      this.#obstacle = `${node} ended with the runner's module for Node.js and was started again without it, and ${REMEDY}`;
+      this.#obstacle = `${node} exited when it was started with the runner's clock module for Node.js, so it was started again without it, and ${REMEDY}`;
       return await this.#access.relaunch(node);
     }
     const mayBeLate = isLoaded && (await this.#access.servers(node)) === undefined;

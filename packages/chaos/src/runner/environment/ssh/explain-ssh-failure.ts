@@ -8,7 +8,7 @@ const CAUSES: readonly (readonly [RegExp, string])[] = [
     /Host key verification failed/,
     'its host key is not known; connect once with `ssh` to check and accept it',
   ],
-  [/Could not resolve hostname/, 'its name is unknown'],
+  [/Could not resolve hostname/, 'its name cannot be resolved'],
   [/Connection refused/, 'it refuses the connection'],
   [/timed out|No route to host|Network is unreachable/, 'it does not answer'],
   [

@@ -122,7 +122,7 @@ export class SshConnection {
     });
     return await awaitWithin(login, {
       timeoutMs,
-      onExpiry: () => `the login did not end within ${timeoutMs} ms`,
+      onExpiry: () => `the login did not finish within ${timeoutMs} ms`,
     });
   }
 

@@ -289,7 +289,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
       const first = this.#nodes.find(({ address }) => address === node.address) ?? node;
       if (first === node) continue;
       const both = `the hosts ${first.hostName} and ${node.hostName} both have the address ${node.address}`;
-      throw new ChaosError('environment_unavailable', `${both}; name the right ones in ssh.addresses`);
+      throw new ChaosError('environment_unavailable', `${both}; give each host its own address in ssh.addresses`);
     }
   }
 
@@ -297,7 +297,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
   async #checkPorts({ id, hostName }: SshNode): Promise<void> {
     for (const spec of portsOf(this.system, id)) {
       if (!(await this.network.listens(id, spec))) continue;
-      const text = `the host ${hostName} cannot be used: its port ${spec.port}/${spec.protocol} is taken`;
+      const text = `the host ${hostName} cannot be used: its port ${spec.port}/${spec.protocol} is already in use`;
       throw new ChaosError('environment_unavailable', text);
     }
   }

@@ -45,7 +45,7 @@ export class ClientChannel implements Channel {
         reject(signal.reason as Error);
         const sent = node.sent - sentBefore;
         if (sent > FLOOD_MESSAGES)
-          router.reportFlood(node, `it sent ${sent} messages while a client waited in vain`);
+          router.reportFlood(node, `it sent ${sent} messages while a client waited for a reply that never came`);
         else this.#onTimeout(request);
       };
       signal.addEventListener('abort', onAbort);

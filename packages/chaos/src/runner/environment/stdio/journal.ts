@@ -43,9 +43,9 @@ export class Journal {
 
   /** What the journal lacks, as a sentence. */
   get gap(): string | undefined {
-    if (this.#all.isFull) return `${JOURNAL_FILE} is full, and lacks the later messages.`;
+    if (this.#all.isFull) return `${JOURNAL_FILE} is full, so later messages are missing from it.`;
     return this.#long.isFull
-      ? `${LONG_MESSAGES_FILE} is full, so the later messages are cut at ${LIMITS.all.text} characters.`
+      ? `${LONG_MESSAGES_FILE} is full, so later messages are truncated to ${LIMITS.all.text} characters.`
       : undefined;
   }
 
@@ -138,6 +138,6 @@ async function* readLongLines(path: string): AsyncGenerator<string, undefined> {
       yield* lines;
     }
   } catch (error) {
-    warn(`the later messages stay cut, because ${LONG_MESSAGES_FILE} cannot be read: ${messageOf(error)}`);
+    warn(`later messages remain truncated, because ${LONG_MESSAGES_FILE} cannot be read: ${messageOf(error)}`);
   }
 }

@@ -93,7 +93,7 @@ export class MessageLinks implements TrafficControl {
   }
 
   async unsupported({ bitsPerSecond }: LinkShape): Promise<string | undefined> {
-    return bitsPerSecond === undefined ? undefined : 'messages on standard streams have no bandwidth';
+    return bitsPerSecond === undefined ? undefined : 'bandwidth cannot be limited for messages on standard streams';
   }
 
   async shape(id: string, links: readonly Link[], shape: LinkShape): Promise<void> {

@@ -67,8 +67,8 @@ export class MessageRouter {
       const message = readMessage(node.id, line);
       if (typeof message === 'string') this.refuse({ from: node.id, line }, message);
       else if (!this.#exists(message.src))
-        this.refuse(message, `its src is not its name, ${node.id}, which init has as node_id`);
-      else if (!this.#exists(message.dest)) this.refuse(message, 'its dest is no node, client or service');
+        this.refuse(message, `its src is not the node's name, ${node.id}, which the init message gave as node_id`);
+      else if (!this.#exists(message.dest)) this.refuse(message, 'its dest is not the name of a node, client or service');
       else {
         if (nodes.has(message.dest)) {
           // A node that waits for a peer before it answers `init` must hear from it.
@@ -159,7 +159,7 @@ export class MessageRouter {
   #checkLimits(sender: StdioNode): void {
     const { nodes } = this.#options;
     if (sender.partialLine.length > LIMITS.line) {
-      this.reportFlood(sender, `it printed over ${LIMITS.line / MEBIBYTE} MiB without a line end`);
+      this.reportFlood(sender, `it printed over ${LIMITS.line / MEBIBYTE} MiB without a newline`);
       sender.partialLine = '';
     }
     if (this.#services.bytes > LIMITS.stored)

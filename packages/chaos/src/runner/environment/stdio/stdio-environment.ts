@@ -89,7 +89,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     this.#options = options;
     this.#folders = folders;
     this.system = system;
-    this.description = `stdio: ${nodes.length} ${nodes.length === 1 ? 'process' : 'processes'} of this computer, whose messages the runner carries`;
+    this.description = `stdio: ${nodes.length} ${nodes.length === 1 ? 'process' : 'processes'} on this computer, whose messages the runner relays`;
     this.startTimeoutMs = 2 * (nodes.length + 1) * INIT_MS;
     const observer: RelayObserver = {
       now: () => this.#now(),
@@ -124,7 +124,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       .map(({ id }) => id);
     const texts = [
       lagging.length > 0 &&
-        `For seconds, ${lagging.join(', ')} read messages more slowly than they came. If this machine is overloaded, timeouts and missing data may be due to that; try a lower --rate.`,
+        `For several seconds, ${lagging.join(', ')} read messages more slowly than they arrived. If this machine is overloaded, timeouts and missing data may be due to that; try a lower --rate.`,
       this.#router.journal.gap,
     ];
     return texts.flatMap((text) => (typeof text === 'string' ? { text, doubts: 'nothing' } : []));
@@ -270,7 +270,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     const exit = { node, ...(signal === null ? { exitCode: code ?? 0 } : { signal }) };
     const description = error === undefined ? describeExit(exit) : `${node} did not start: ${error.message}`;
     if (this.#started === undefined)
-      return this.#failStart(node, `${description}; a node must go on reading its input`);
+      return this.#failStart(node, `${description}; a node must keep reading its input`);
     this.#starts.get(node)?.end.abort();
     this.exits.report({ ...exit, description, log: process.logTail.take() });
     this.#observer?.onMistake({ kind: 'exit', node, description });
@@ -292,7 +292,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       partialLine === ''
         ? 'no node has printed anything since it answered init'
         : `it printed ${quote(partialLine)}`;
-    const description = `${id} did not answer ${quote(line)}: ${what}; end each message with a line end, and flush the output`;
+    const description = `${id} did not answer ${quote(line)}: ${what}; end each message with a newline, and flush the output`;
     this.#router.report({ kind: 'protocol', node: id, description });
   }
 

@@ -107,7 +107,7 @@ export class StdioNode {
   async explainSilence(): Promise<string> {
     const child = this.#child;
     if (this.partialLine !== '')
-      return `it printed ${quote(this.partialLine)} without a line end; end each message with one`;
+      return `it printed ${quote(this.partialLine)} without a newline; end each message with one`;
     if (this.lastLine !== '') return `its last line was ${quote(this.lastLine)}`;
     let late = '';
     this.#child = undefined;

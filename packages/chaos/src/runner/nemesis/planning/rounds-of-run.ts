@@ -50,7 +50,7 @@ export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
   });
   const fault: Fault =
     scope === undefined
-      ? { ...randomRound, unsupported: () => 'the run has no other fault from which a round can be made' }
+      ? { ...randomRound, unsupported: () => 'the run has no other fault that a random round can use' }
       : randomRoundWithin(scope);
   const faults = suitable.map((one) => (one === randomRound ? fault : one));
   if (!fills || scope === undefined) return { faults, rounds: undefined };

@@ -13,7 +13,7 @@ import { assignTimes, hasNodesFor } from './timetable.ts';
 import { takeTurns } from './turns.ts';
 import { joinEverySecond, type Window } from './windows.ts';
 
-export const NOT_CHOSEN = 'no goal needs it, and the seed has chosen others';
+export const NOT_CHOSEN = 'no goal needs this fault, and the seed chose other faults instead';
 
 /** Which of these faults to inject when; the same options give the same plan. */
 function planFromGoals(among: readonly Fault[], options: PlannerOptions): ScheduledFault[] {

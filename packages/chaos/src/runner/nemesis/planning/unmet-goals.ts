@@ -98,3 +98,10 @@ export function describeUnmet(view: RunView): string[] {
     ...(thorough.size === 0 ? [] : [`only with --thorough: ${[...thorough].join(', ')}`]),
   ];
 }
+
+/** For example, `no kill took effect on the leader or n3`, or `the run produced no slow election`. */
+function describeMissed(what: string, victims: readonly string[]): string {
+  if (victims.includes('any node')) return `the run produced no ${what}`;
+  const listed = [victims.slice(0, -1).join(', '), victims.at(-1)].filter(Boolean).join(' or ');
+  return `no ${what} took effect on ${listed}`;
+}

@@ -48,7 +48,7 @@ export function slowRecoveryHint({ effects = [], plannedMs }: Stall['fault']): s
   if (effects.includes('abandons-connections'))
     return 'a connection that only waits for data needs TCP keepalive, a heartbeat or a timeout';
   if (plannedMs < LONG_FAULT_MS) return undefined;
-  return `the fault lasted ${formatDuration(plannedMs)}, so look for a limit on the attempts to connect again`;
+  return `the fault lasted ${formatDuration(plannedMs)}, so look for a limit on the number of reconnection attempts`;
 }
 
 function findSuspects(application: Application, { fault, of, silent }: Stall): Service[] {

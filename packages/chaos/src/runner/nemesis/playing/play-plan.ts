@@ -76,13 +76,13 @@ function leaveOutRest({ plan, run }: PlayerOptions, { ended }: Injector): void {
     (kind) => !plan.named.includes(kind) && ended.every((fault) => fault.kind !== kind),
   );
   if (ended.some(({ status }) => status === 'installed'))
-    run?.leaveOut(rest.map((kind) => ({ kind, reason: 'the time limit came first', lacksTime: true })));
+    run?.leaveOut(rest.map((kind) => ({ kind, reason: 'the time limit was reached before its turn', lacksTime: true })));
 }
 
 function reportDropped({ run }: PlayerOptions, dropped: readonly FaultToPlay[]): void {
   const [first] = dropped;
   if (run === undefined || first === undefined) return;
-  const { reason = 'the faults ended before its time' } = run.view.faults.get(first.id) ?? {};
+  const { reason = 'the run stopped injecting faults before its turn' } = run.view.faults.get(first.id) ?? {};
   const more = dropped.length > 1 ? `, nor were ${dropped.length - 1} more` : '';
   run.report(
     'fault_without_effect',

@@ -49,7 +49,7 @@ export class ServiceWaits {
     if (undone !== undefined)
       this.#run.report(
         'not_recovered',
-        `the faults ended early, because ${undone}; a restart would hide that`,
+        `the faults ended early, because ${undone}; the next restart could have hidden this problem`,
       );
     return undone === undefined;
   }
@@ -89,7 +89,7 @@ export class ServiceWaits {
     const silent = idsOf(environment).filter((node) => !answering.includes(node));
     const { nodes, cause } = describeStall(this.#application, { ...stall, silent });
     const hint = slowRecoveryHint(stall.fault);
-    const advice = hint === undefined ? '' : `; ${hint}; if it only takes longer, raise startTimeoutMs`;
+    const advice = hint === undefined ? '' : `; ${hint}; if your system just needs more time, raise startTimeoutMs`;
     sink.note({
       kind: 'stall',
       nodes,

@@ -78,7 +78,7 @@ export async function createComposeEnvironment(options: ComposeOptions): Promise
   });
   const portless = project.nodes.filter((id) => ports.get(id)?.named.length === 0);
   if (portless.length > 0)
-    project.notes.push(`no client can reach ${portless.join(', ')}, for lack of a port`);
+    project.notes.push(`no client can reach ${portless.join(', ')}, because no port is declared or exposed`);
   const derived = deriveSystem(
     files[0] ?? '',
     [...ports.values()].find(({ named }) => named.length > 0)?.named ?? [],
@@ -160,7 +160,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     const obstacle =
       bare.length === parts.nodes.length ? `the service ${bare[0]} has no volume of its own` : undefined;
     if (obstacle === undefined && bare.length > 0 && parts.facilities?.includes('disk') === true)
-      this.description += `; disk faults reach no file of ${bare.join(', ')}, for lack of a volume`;
+      this.description += `; disk faults do not affect the files of ${bare.join(', ')}, because these are not in a volume of their own`;
     this.disks = new NodeDisks(parts, (node) => this.#diskHost(node), obstacle);
   }
 
@@ -273,7 +273,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     if (container === undefined)
       throw new ChaosError(
         'bad_arguments',
-        `the service ${service} does not run, so no program can run in it; give it a command such as \`sleep infinity\``,
+        `the service ${service} is not running, so no program can run in it; give it a command such as \`sleep infinity\``,
       );
     const flags = Object.entries(variables).flatMap((variable) => ['--env', variable.join('=')]);
     return (argv) => ['docker', 'exec', '--interactive', ...flags, container.id, ...argv];
@@ -364,7 +364,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     for (const id of await findFinishedJobs(this.#parts, this.#nodes)) {
       this.#ports.delete(id);
       this.#volumes.delete(id);
-      const text = `${id} has exited with code 0, and is taken for a set-up, not a node; see setUpServices`;
+      const text = `${id} has exited with code 0, so the runner treats it as a set-up service and not as a node; see setUpServices`;
       this.#warnOf([{ text, doubts: 'nothing' }]);
     }
     this.routes = this.routes.filter(({ node }) => this.#ports.has(node));
@@ -381,7 +381,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   async #changeAddress(id: string): Promise<AddressChange> {
     const node = this.node(id);
     if (this.fixedAddresses.includes(id))
-      throw new ChaosError('fault_refused', `the compose file fixes the address of ${id}`);
+      throw new ChaosError('fault_refused', `the compose file gives ${id} a fixed address`);
     const [from = ''] = node.host.addresses;
     this.#project.hasMovedService = true;
     try {

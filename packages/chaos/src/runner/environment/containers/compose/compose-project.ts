@@ -113,7 +113,7 @@ export class ComposeProject {
     }
     const both = setUpServices.find((service) => nodes.includes(service));
     if (both !== undefined)
-      throw new ChaosError('bad_arguments', `setUpServices: ${both} is a node, which must go on running`);
+      throw new ChaosError('bad_arguments', `setUpServices: ${both} is a node, which must keep running`);
     const project = new ComposeProject(options, cli, model);
     const abort = (): void => cli.abort();
     signal?.addEventListener('abort', abort);
@@ -273,7 +273,7 @@ export class ComposeProject {
   /** How the run differs from the user's project so far, with the remedies. */
   async caveats(): Promise<Caveat[]> {
     const withheld = [...this.#withheld].map(([service, what]): Caveat => ({
-      text: `the service ${service} runs without ${what.join(', ')}, which could lead outside the run; ${howToAllow(service)}`,
+      text: `the service ${service} runs without ${what.join(', ')}, which could give it access outside the run; ${howToAllow(service)}`,
       doubts: 'a violation',
     }));
     // Many programs look for updates or send statistics.

@@ -137,7 +137,7 @@ const noFiles: ClockFiles = {
   setsMonotonic: false,
   settleMs: 0,
   file: () => {
-    throw new ChaosError('fault_unsupported', 'the clocks of this system are left alone');
+    throw new ChaosError('fault_unsupported', 'the runner does not control the clocks of this system');
   },
 };
 
@@ -156,7 +156,7 @@ const faketimeFiles: ClockFiles = {
   settleMs: 3000,
   file: ({ offsetMs, rate }) => {
     if (rate !== 1)
-      throw new ChaosError('fault_unsupported', 'libfaketime cannot change the rate of a clock that runs');
+      throw new ChaosError('fault_unsupported', 'libfaketime cannot change the rate of a running clock');
     return { path: FAKETIME, text: faketimeOffset(offsetMs) };
   },
 };

@@ -160,7 +160,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     if (options.withheld?.includes('clock') === true)
       this.#clocks = { available: false, reason: CLOCK_WITHHELD };
     else if (options.spec.keepsClocks === true)
-      this.#clocks = { available: false, reason: `the clocks of ${options.system.name} are left alone` };
+      this.#clocks = { available: false, reason: `the runner does not control the clocks of ${options.system.name}` };
     this.#clock = clockFiles(options.system.runtime, !this.#clocks.available);
   }
 

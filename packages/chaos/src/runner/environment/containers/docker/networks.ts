@@ -31,7 +31,7 @@ export function networkNames(runId: string): { clients: string; peers: string } 
 /** Creates a network in a subnet that no other network uses. */
 export async function createNetwork(name: string, runId: string, flags: readonly string[]): Promise<Network> {
   const taken = new Set(await usedSubnets());
-  let reason = 'all are in use';
+  let reason = 'all subnets are in use';
   for (let attempt = 0, index = randomInt(SUBNETS); attempt < ATTEMPTS; index = (index + 1) % SUBNETS) {
     const candidate = subnet(index);
     if (taken.has(candidate.cidr)) {
@@ -57,7 +57,7 @@ export async function createNetwork(name: string, runId: string, flags: readonly
       if (!/overlap|subnet .* already used/i.test(reason)) break;
     }
   }
-  throw new ChaosError('environment_failed', `expected a free subnet in 198.18.0.0/15: ${reason}`);
+  throw new ChaosError('environment_failed', `no network could be created in a free subnet of 198.18.0.0/15: ${reason}`);
 }
 
 async function usedSubnets(): Promise<string[]> {

@@ -43,7 +43,7 @@ async function cgroupPath(host: NodeHost, container: string): Promise<string> {
   if (at < 0)
     throw new ChaosError(
       'fault_unsupported',
-      'the cgroup of its container, which has the evidence, is not on this computer',
+      'the cgroup of its container is not on this computer, so the runner cannot measure the throttling',
     );
   // An init system in the container has cgroups of its own below it.
   return path.slice(0, at) + (path.slice(at).split('/')[0] ?? '');

@@ -21,7 +21,7 @@ export class Freezer {
         if (line === 'blocked') this.blocked += 1;
       });
       void child.ended.then((end) =>
-        reject(new ChaosError('environment_failed', `no freeze: ${child.explain(end)}`)),
+        reject(new ChaosError('environment_failed', `the disk could not be frozen: ${child.explain(end)}`)),
       );
     });
   }

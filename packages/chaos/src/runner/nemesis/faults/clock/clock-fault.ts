@@ -156,8 +156,8 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
   if (!isAsRequested) return unproven(`expected a skew of ${format(expected)}, found ${format(reached)}`);
   const evidence =
     reached.source !== undefined
-      ? `a process of ${node} took up an offset of ${format(reached)} from ${reached.source}${caveat}`
-      : `the time that ${node} itself reports moved by ${format(reached)} against the host's`;
+      ? `a process of ${node} applied an offset of ${format(reached)} from ${reached.source}${caveat}`
+      : `the time that ${node} itself reports moved by ${format(reached)} relative to the host's clock`;
   return { status: 'installed', evidence, measured };
 }
 
@@ -171,7 +171,7 @@ function measure({ wallMs, monotonicMs, uncertaintyMs }: Shift, clocks: ClockSet
 
 function describe(node: string, { offsetMs, rate, clocks }: ClockSetting): string {
   const which = clocks === 'wall' ? 'wall clock' : 'clocks';
-  if (rate !== 1) return `${which} of ${node} run${clocks === 'wall' ? 's' : ''} at ${rate} times the speed`;
+  if (rate !== 1) return `${which} of ${node} run${clocks === 'wall' ? 's' : ''} at ${rate} times the normal speed`;
   const seconds = `${Math.abs(offsetMs / 1000).toFixed(1)} s`;
   return `${which} of ${node} set ${seconds} ${offsetMs < 0 ? 'back' : 'ahead'}`;
 }

@@ -96,7 +96,7 @@ export function damageFault(kind: DamageKind, options: DamageOptions): Fault<Dam
           reason: `${damage}, but ${node} neither answered nor exited`,
           measured,
         };
-      const evidence = `${damage}; on these data, ${node} ${outcome === 'up' ? 'started' : 'exited'}`;
+      const evidence = `${damage}; with the damaged file, ${node} ${outcome === 'up' ? 'started' : 'exited'}`;
       return { status: 'installed', evidence, measured };
     },
     stop: async ({ node, done, isUp = true }, context) => {
@@ -123,6 +123,6 @@ function withinMinority(node: string, context: FaultContext): string {
   const minority = Math.floor((ids.length - 1) / 2);
   if (damaged.includes(node) || damaged.length < minority) return node;
   const former = damaged.find((id) => ids.includes(id));
-  if (former === undefined) throw new Error('no further node may be damaged');
+  if (former === undefined) throw new Error('damaging another node would affect more than a minority of the nodes');
   return former;
 }

@@ -46,11 +46,11 @@ export const diskFull: Fault<TargetPlan, State> = {
 async function evidence({ node, before }: State, context: FaultContext): Promise<Evidence> {
   const felt = (effect: string, sentence: string): Evidence => ({
     status: 'installed',
-    evidence: `with no block free, ${node} ${sentence}`,
+    evidence: `while its disk was full, ${node} ${sentence}`,
     measured: { effect },
   });
   const unfelt = (reason: string): Evidence => ({ status: 'indeterminate', reason, measured: {} });
-  if (before?.ran !== true) return unfelt(`${node} did not run`);
+  if (before?.ran !== true) return unfelt(`${node} was not running`);
   let content: string | undefined;
   for (let round = 0; round < MAX_ROUNDS && !context.signal.aborted; round++) {
     if (!(await isRunning(context, node))) return felt('exited', 'exited');

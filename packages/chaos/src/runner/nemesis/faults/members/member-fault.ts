@@ -76,7 +76,7 @@ export async function awaitExpendable(admin: MemberAdmin, node: string): Promise
   if (spared !== undefined) return spared;
   throw new ChaosError(
     'fault_refused',
-    admin.listFailure ?? `${node} is needed: without it, no majority of the voters has all data`,
+    admin.listFailure ?? `${node} cannot be taken out: without it, no majority of the voters has all data`,
   );
 }
 
@@ -116,7 +116,7 @@ export async function proveVote(
   if (member === undefined)
     return indeterminate(
       admin.isOver
-        ? `the run ended before ${node} voted`
+        ? `the run ended before ${node} became a voter`
         : (admin.listFailure ?? `${node} did not become a voter`),
       measured,
     );
@@ -131,7 +131,7 @@ export async function proveVote(
 
 export async function missVote(admin: MemberAdmin, node: string): Promise<string | undefined> {
   const { status } = await proveVote(admin, node);
-  return status === 'installed' || admin.isOver ? undefined : `${node} does not vote yet`;
+  return status === 'installed' || admin.isOver ? undefined : `${node} is not a voter yet`;
 }
 
 export async function isOut(

@@ -39,7 +39,7 @@ async function proveRemoval({ admin, node, member }: MemberState): Promise<Evide
   if (!(await isOut(admin, member, END_MS)))
     return indeterminate(admin.listFailure ?? `${node} is still a member`);
   const exitCode = await awaitExit(admin, node);
-  if (exitCode === undefined) return indeterminate(`${node} is not a member any more, but still runs`);
+  if (exitCode === undefined) return indeterminate(`${node} is no longer a member, but is still running`);
   const evidence = `the leader no longer lists ${node}, and its process ended with exit code ${exitCode}`;
   return { status: 'installed', evidence, measured: { endedByItselfAfterMs: since(begin), exitCode } };
 }

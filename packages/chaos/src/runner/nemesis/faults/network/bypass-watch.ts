@@ -7,7 +7,7 @@ const MIN_PAUSE_MS = 250;
 /** Keeps the searches below a tenth of the time, where they are slow. */
 const PAUSE_PER_SEARCH = 10;
 
-/** What is known about paths round a cut. */
+/** What is known about paths that bypass a cut. */
 export interface BypassFindings {
   /** One that was seen at any time in the run: nodes that have found a way round one cut can take it round any other. */
   readonly seen?: Bypass | undefined;
@@ -44,7 +44,7 @@ export class BypassWatch {
     if (environment.bypasses === undefined) {
       if (!warned.has(environment))
         warn(
-          'this environment cannot look for paths round a cut, such as a relay or a second network; the verdict assumes that the nodes have none',
+          'this environment cannot look for paths that bypass a cut, such as a relay or a second network; the verdict assumes that the nodes have none',
         );
       warned.add(environment);
       return { wasSearched: false };
@@ -75,7 +75,7 @@ export class BypassWatch {
     if (seenIn.has(environment)) return;
     try {
       const found = await environment.bypasses?.();
-      if (found === undefined) this.#uncertainty ??= 'the environment cannot look for one here';
+      if (found === undefined) this.#uncertainty ??= 'this environment cannot search for such paths';
       else if (found[0] !== undefined) seenIn.set(environment, found[0]);
     } catch (error) {
       this.#uncertainty ??= messageOf(error);

@@ -83,7 +83,7 @@ export async function chooseLinks(plan: LinkPlan, context: FaultContext): Promis
   const chosen = await chooseWholeLinks(plan, context);
   if (plan.port === undefined) return chosen;
   const links = await onPort(chosen.links, plan.port, context.environment);
-  return { ...chosen, links, where: `${chosen.where}, on the port ${plan.port}` };
+  return { ...chosen, links, where: `${chosen.where}, on port ${plan.port}` };
 }
 
 async function chooseWholeLinks(

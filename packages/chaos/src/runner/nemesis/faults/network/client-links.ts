@@ -47,7 +47,7 @@ const LINK_FAULT = {
         `the clients and ${node} sent each other nothing; make the fault longer or the workload busier`,
         measured,
       );
-    const evidence = `the link between the clients and ${node} carried ${before.sent} bytes before, and held ${measured.bytesHeld} and lost ${measured.bytesLost} during the fault`;
+    const evidence = `the link between the clients and ${node} carried ${before.sent} bytes before the fault; during the fault, ${measured.bytesHeld} bytes were held back and ${measured.bytesLost} were dropped`;
     return { status: 'installed', evidence, measured };
   },
   stop: async ({ clientLinks }, { id }) => {

@@ -43,7 +43,7 @@ export function dnsFailure(options: Omit<TrafficFaultOptions, 'port'> = {}): Fau
       const chosen = await chooseLinks(plan, context);
       const links = chosen.links.filter(({ to }) => chosen.nodes.includes(to));
       if (links.length === 0)
-        throw new ChaosError('bad_arguments', `${TEST} has no name; let the link lead to a node`);
+        throw new ChaosError('bad_arguments', `${TEST} has no DNS name, so the link must lead to a node`);
       const nodes = [...new Set(links.map(({ to }) => to))];
       const names = Object.fromEntries(nodes.map((node) => [node, namesOf(context.environment, node)]));
       if (Object.values(names).flat().length === 0)
@@ -67,7 +67,7 @@ export function dnsFailure(options: Omit<TrafficFaultOptions, 'port'> = {}): Fau
         });
       return {
         status: 'installed',
-        evidence: `${lookups} of the lookups of the names failed`,
+        evidence: `${lookups} of the lookups of these names failed`,
         measured: { lookups },
       };
     },

@@ -13,9 +13,9 @@ export const duplicate: Fault = {
         delayMs: electionTimeoutMs / 2,
         jitterMs: electionTimeoutMs / 2,
       }),
-      describe: ({ duplication = 0 }) => `copies of ${100 * duplication} % of the messages`,
+      describe: ({ duplication = 0 }) => `duplication of ${100 * duplication} % of the messages`,
       effect: ({ duplicated = 0, packets }) =>
-        duplicated === 0 ? undefined : `${duplicated} of ${packets} messages of the nodes arrived twice`,
+        duplicated === 0 ? undefined : `${duplicated} of ${packets} messages between the nodes arrived twice`,
       advice: 'was duplicated; make the workload busier',
     },
     {},

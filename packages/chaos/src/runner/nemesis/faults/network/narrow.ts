@@ -24,8 +24,8 @@ export function narrow(options: NarrowOptions = {}): Fault {
       effect: ({ throttled, overflowed, packets }) =>
         throttled + overflowed === 0
           ? undefined
-          : `the nodes' ${packets} packets had to wait for the link ${throttled} times, and ${overflowed} found its queue full`,
-      advice: 'had to wait; lower the rate, or make the workload busier',
+          : `the nodes' ${packets} packets had to wait for the link ${throttled} times, and ${overflowed} were dropped because its queue was full`,
+      advice: 'had to wait; lower the bandwidth, or make the workload busier',
     },
     options,
   );

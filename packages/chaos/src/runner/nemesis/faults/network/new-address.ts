@@ -22,7 +22,7 @@ export const newAddress: Fault<TargetPlan, AddressState> = {
   prepare: async (plan, context) => {
     const state = await kill.prepare(plan, context);
     if (context.environment.fixedAddresses?.includes(state.node) === true)
-      throw new ChaosError('fault_refused', `the compose file fixes the address of ${state.node}`);
+      throw new ChaosError('fault_refused', `the compose file gives ${state.node} a fixed address`);
     return { ...state, description: `${state.node} killed, and started at a new address` };
   },
   start: async (state, context) => {

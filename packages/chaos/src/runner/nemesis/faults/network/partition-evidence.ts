@@ -50,7 +50,7 @@ export function judgeTraffic(traffic: PartitionTraffic): Evidence {
     flowing.length === 0
       ? 'no other link carried traffic'
       : `${flowing.length} other link${flowing.length === 1 ? '' : 's'} carried ${size(measured.bytesElsewhere)}`;
-  const loss = `carried ${size(measured.bytesBefore)} before and lost ${size(measured.bytesLost)} during the fault`;
+  const loss = `carried ${size(measured.bytesBefore)} before the fault and dropped ${size(measured.bytesLost)} during it`;
   const evidence = cut.length === 0 ? {} : { evidence: `${nameLinks(shown)} ${loss}; ${elsewhere}` };
   const objection = findLeak(traffic) ?? (hit.length === 0 ? explainNoLoss(traffic) : findSilence(traffic));
   if (objection === undefined) return { status: 'installed', ...evidence, measured };
@@ -77,14 +77,14 @@ export function judgeBypasses(
     const reason =
       protocol === 'udp'
         ? `${from} can reach ${to} by UDP at port ${port}, which is not cut here; ${USE_PACKET_FILTERS}`
-        : `${from} and ${to} are connected directly at port ${port}, round the cut; ${remedy}`;
+        : `${from} and ${to} are connected directly at port ${port}, which bypasses the cut; ${remedy}`;
     const findings = { ...evidence.findings, goesPast: true, bypassed: true };
     return { ...evidence, status: 'indeterminate', reason, findings };
   }
   if (uncertainty === undefined) return evidence;
   if (evidence.status !== 'installed')
     return { ...evidence, findings: { ...evidence.findings, mayBeBypassed: true } };
-  const reason = `a path round the cut cannot be ruled out: ${uncertainty}; ${USE_PACKET_FILTERS}`;
+  const reason = `a path that bypasses the cut cannot be ruled out: ${uncertainty}; ${USE_PACKET_FILTERS}`;
   return { ...evidence, status: 'indeterminate', reason };
 }
 
@@ -114,7 +114,7 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
   if (cut.length === 0)
     return { reason: 'every cut link led to a node that was down; do not overlap the two faults' };
   if (arrived(before, cut) > 0) {
-    const reason = `the nodes sent nothing over the cut links that they had used before: these were idle, or the nodes now communicate another way; make the fault longer or the workload busier, and ${USE_PEERS}`;
+    const reason = `during the fault, the nodes sent nothing over the cut links, although they had used them before: either the links were idle, or the nodes now communicate in another way; make the fault longer or the workload busier, and ${USE_PEERS}`;
     return { reason };
   }
   if (lost(during, cut) > 0)
@@ -123,7 +123,7 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
     const reason = `the nodes never used ${nameLinks(cut)}; choose a partition that separates nodes that communicate`;
     return { reason };
   }
-  const reason = `the nodes sent nothing over any link, so they communicate another way or not at all; if they run behind proxies, ${USE_PEERS}`;
+  const reason = `the nodes sent nothing over any link, so they communicate in another way or not at all; if they run behind proxies, ${USE_PEERS}`;
   return { reason, findings: { goesPast: true, noTraffic: true } };
 }
 

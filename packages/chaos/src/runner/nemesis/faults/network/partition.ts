@@ -137,10 +137,10 @@ function judgeProbes(environment: Environment, cut: readonly Link[], probes: rea
   const missing = "the environment does not count the nodes' traffic";
   const blocked = probes.filter((each) => each.passes === false && includes(cut, each));
   if (blocked.length === 0)
-    return indeterminate(`${missing}, and no probe shows the cut; give it a \`witness\` method`);
+    return indeterminate(`${missing}, and no probe shows the cut; give the environment a \`witness\` method`);
   if (!warned.has(environment))
     warn(
-      `${missing}, so the verdict assumes that they use the links that are cut; give it a \`witness\` method`,
+      `${missing}, so the verdict assumes that they use the links that are cut; give the environment a \`witness\` method`,
     );
   warned.add(environment);
   return {
@@ -204,7 +204,7 @@ async function judgeLeader(
   if (context.overlapped())
     return isSealed
       ? proof
-      : indeterminate(`${leader} is still the leader, during another fault`, proof.measured);
+      : indeterminate(`${leader} is still the leader, but an overlapping fault may have prevented an election`, proof.measured);
   if (environment.system.leadership === 'fixed' || (isSealed && !followed.includes(leader))) {
     const evidence = `${proof.evidence ?? ''}; ${leader} kept its role`;
     return { ...proof, evidence, findings: { keepsRole: true } };
@@ -212,6 +212,6 @@ async function judgeLeader(
   const advice = isSealed
     ? 'if the system has no elections, let `status` report term 0'
     : "if the system never fails over, give it `leadership: 'fixed'`";
-  const reason = `${leader} is still the leader, so the nodes may have found a way round the cut; ${advice}`;
+  const reason = `${leader} is still the leader, so the nodes may have found a way around the cut; ${advice}`;
   return { ...proof, status: 'indeterminate', reason, findings: { leadsAsBefore: true } };
 }

@@ -102,7 +102,7 @@ export function describeDelays({ delayed, delayedMs, method }: ShapedTraffic): s
   if (delayed === 0) return undefined;
   const mean = Math.round(delayedMs / delayed);
   return method === 'netem'
-    ? `${delayed} packets of the nodes passed netem, which was set to ${mean} ms on average`
+    ? `${delayed} packets of the nodes passed through netem, which was set to a delay of ${mean} ms on average`
     : `${delayed} packets of the nodes were held for ${mean} ms on average`;
 }
 

@@ -52,7 +52,7 @@ export const cpuStarve: Fault<StarvePlan, StarveState> = {
     if (counted.throttledPeriods <= 0)
       return indeterminate(`${node} never needed more than ${limit}: raise the rate of operations`, measured);
     const often = `${counted.throttledPeriods} of ${counted.periods} periods`;
-    const evidence = `${node} used ${measured.usedPercent} % and was limited to ${limit}; the kernel throttled it in ${often}`;
+    const evidence = `${node} was using ${measured.usedPercent} % and was limited to ${limit}; the kernel throttled it in ${often}`;
     return { status: 'installed', evidence, measured };
   },
   stop: ({ node }, { environment }) => controlOf(environment).lift(node),

@@ -106,7 +106,7 @@ function examineKill(node: string, before: ProcessCount, after: ProcessCount): F
   const [processes, survivors] = [total(before), total(after)];
   const measured = { processes, survivors };
   if (processes === 0) return { reason: `${node} had no process to kill`, measured };
-  if (survivors > 0) return { reason: `${node} has ${plural(survivors)} after the kill`, measured };
+  if (survivors > 0) return { reason: `${node} still has ${plural(survivors)} after the kill`, measured };
   return { seen: `${all(processes, node)} gone after the kill`, measured };
 }
 
@@ -124,7 +124,7 @@ function examinePause(node: string, before: ProcessCount, now: ProcessCount, mom
 
 function examineStatus(node: string, answeredBefore: boolean): Finding {
   if (!answeredBefore) return { reason: `${node} did not answer before the fault either`, measured: {} };
-  return { seen: `the processes of ${node} cannot be listed here; it answered before`, measured: {} };
+  return { seen: `the processes of ${node} cannot be listed here; it answered before the fault`, measured: {} };
 }
 
 async function examinePort({ environment, node }: Victim, listenedBefore: boolean): Promise<Finding> {

@@ -101,12 +101,12 @@ export class RoundPlayer {
         await this.#change(() => steps.delayInbound(node, byMs));
         await this.#wait(lengthMs);
         await this.#change(() => steps.endDelay());
-        return steps.note(`${node} receives on time`);
+        return steps.note(`messages to ${node} no longer delayed`);
       case 'clock':
         await this.#change(() => steps.setClock(node, byMs));
         await this.#wait(lengthMs);
         await this.#change(() => steps.resetClocks());
-        return steps.note(`wall clock of ${node} right again`);
+        return steps.note(`wall clock of ${node} restored`);
     }
   }
 

@@ -188,7 +188,7 @@ export class SequenceSteps {
     const { id, environment } = this.context;
     this.#isDelaying = true;
     await environment.traffic?.shape(id, oneWay(this.nodes, node, 'deaf'), { delayMs });
-    this.note(`${node} receives ${formatDuration(delayMs)} late`);
+    this.note(`messages to ${node} delayed by ${formatDuration(delayMs)}`);
   }
 
   async endDelay(): Promise<void> {
@@ -301,7 +301,7 @@ export class SequenceSteps {
     const setting = { offsetMs: 0, rate, clocks: 'wall-and-monotonic' } as const;
     for (const node of nodes) this.#skewed.add(node);
     await settleAll(nodes.map((node) => this.context.environment.setClock(node, setting)));
-    this.note(`clocks of ${nodes.join(', ')} run at ${rate} times the speed`);
+    this.note(`clocks of ${nodes.join(', ')} run at ${rate} times the normal speed`);
   }
 
   async resetClocks(): Promise<void> {
@@ -347,11 +347,11 @@ export class SequenceSteps {
     // Where the runner relays all messages, none can bypass a fault.
     const needsTraffic = this.context.environment.relay === undefined;
     if (needsTraffic && effects.includes('degrades-links') && this.#delayedPackets === 0)
-      return { ...indeterminate('the delayed links carried no traffic of the nodes'), ...seen };
+      return { ...indeterminate('the nodes sent no traffic over the delayed links'), ...seen };
     const hasCuts =
       effects.includes('cuts-links') && this.has('cuts') && (this.has('one-way-cuts') || this.#hasIsolated);
     if (needsTraffic && hasCuts && bytesLost === 0)
-      return { ...indeterminate('the cut links lost no traffic of the nodes'), ...seen };
+      return { ...indeterminate('the cut links dropped no traffic between the nodes'), ...seen };
     const failed = [this.#kills, this.#pauses].find(
       (all) => all.length > 0 && all.every(({ status }) => status !== 'installed'),
     );

@@ -289,7 +289,7 @@ export const sequenceSlowClock: Fault = sequenceFault({
  */
 export const sequenceDelays: Fault = sequenceFault({
   name: 'sequence-delays',
-  description: 'one node after another gets its answers too late',
+  description: 'messages to one node after another arrive too late',
   leastRounds: 2,
   effects: ['degrades-links'],
   reach: 'minority',

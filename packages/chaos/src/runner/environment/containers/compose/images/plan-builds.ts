@@ -53,7 +53,7 @@ export function planBuilds({ services }: ComposeModel, options: BuildOptions): s
     );
     if (!isRead && builders.size > 1)
       options.onCaveat({
-        text: `the Dockerfile of ${name} is not on this computer; if it builds on the image of another service, it has got your last build of that`,
+        text: `the Dockerfile of ${name} is not on this computer; if it builds on the image of another service, it was built on your own most recent build of that image`,
         doubts: 'nothing',
       });
   }

@@ -104,7 +104,7 @@ async function inspectOrPull(
       return REFRESHING.test(policy) ? await pull() : present;
     } catch (error) {
       options.onCaveat({
-        text: `the service ${name} runs the image ${image} that was there, despite its pull_policy: ${messageOf(error)}`,
+        text: `the service ${name} runs the local copy of the image ${image} despite its pull_policy, because the pull failed: ${messageOf(error)}`,
         doubts: 'nothing',
       });
       return present;
@@ -113,7 +113,7 @@ async function inspectOrPull(
   try {
     return (JSON.parse(await inspect().then(refresh, pull)) as ImageConfig | null) ?? {};
   } catch (cause) {
-    const text = `the image ${image} of the service ${name} is not there, and cannot be pulled: ${messageOf(cause)}`;
+    const text = `the image ${image} of the service ${name} is not available locally, and cannot be pulled: ${messageOf(cause)}`;
     throw new ChaosError('environment_unavailable', text, { cause });
   }
 }

@@ -56,7 +56,7 @@ export function isolateServices(model: ComposeModel, options: ServiceOptions): s
     delete service.ports;
   }
   if (services.every(([, service]) => service['models'] === undefined)) delete model.models;
-  return publishes ? ['the published ports are replaced by free ones, for the nodes only'] : [];
+  return publishes ? ['the published ports are replaced by free ones, and only nodes publish ports'] : [];
 }
 
 function findProblem(service: Service, isNode: boolean): string | undefined {

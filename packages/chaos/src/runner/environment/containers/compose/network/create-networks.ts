@@ -37,7 +37,7 @@ export async function createNetworks(
     const subnet = await (pool === undefined ? createInFreeSubnet(flags) : createIn(pool, flags)).catch(
       (cause: unknown) => {
         const advice = /overlap/i.test(messageOf(cause))
-          ? `; its subnet ${pool?.subnet ?? ''} is in use, perhaps by the same project: take that down first`
+          ? `; its subnet ${pool?.subnet ?? ''} is in use, perhaps by your own copy of this project: take that project down first`
           : '';
         const text = `the network ${key} cannot be created: ${messageOf(cause)}${advice}`;
         throw new ChaosError('environment_failed', text, { cause });

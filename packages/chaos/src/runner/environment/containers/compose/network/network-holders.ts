@@ -79,7 +79,7 @@ export async function confine(
   await settleAll(
     holders.map(async ({ service, id }) => {
       await docker(['exec', id, 'sh', '-c', egressScript(subnets)]).catch((cause: unknown) => {
-        const text = `no packet filter keeps the service ${service} inside the run (${messageOf(cause)}); ${howToAllow(service)}`;
+        const text = `the packet filter that keeps the service ${service} inside the run could not be installed (${messageOf(cause)}); ${howToAllow(service)}`;
         throw new ChaosError('environment_unavailable', text, { cause });
       });
     }),

@@ -117,7 +117,7 @@ export class ComposeNode {
       }
     };
     follow().catch((error: unknown) => {
-      if (!signal.aborted) warn(`restarts of ${this.id} are no longer followed: ${messageOf(error)}`);
+      if (!signal.aborted) warn(`restarts of ${this.id} are no longer monitored: ${messageOf(error)}`);
     });
   }
 

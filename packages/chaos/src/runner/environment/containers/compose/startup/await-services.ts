@@ -41,7 +41,7 @@ export async function awaitNodes(
     const wait = awaitStart(awaited, signal).then((outcome) => {
       if (outcome === 'listens' && port !== 0) guesses.confirm(id);
       if (outcome !== 'runs') return;
-      const text = `${id} does not listen on port ${port}, which only its image names, and is taken for a worker without a port; if it is a server, name its port under expose`;
+      const text = `${id} does not listen on port ${port}, which only its image declares, so the runner treats it as a worker without a port; if it is a server, name its port under expose`;
       portless.set(id, text);
     });
     return [what, wait] as const;

@@ -44,7 +44,7 @@ export async function checkMounts(model: ComposeModel, image: string): Promise<v
   if (sources.length === 0) return;
   const obstacle = await mountObstacle(image, ...new Set(sources.map(unescapeDollars)));
   if (obstacle === undefined) return;
-  const message = `the engine does not see a file that a service mounts (${obstacle}); share the project's folder and the temporary folder (TMPDIR) with the engine at the same paths, or run on its machine`;
+  const message = `the engine does not see a file that a service mounts (${obstacle}); share the project's folder and the temporary folder (TMPDIR) with the engine at the same paths, or run on the engine's machine`;
   throw new ChaosError('environment_unavailable', message);
 }
 

@@ -81,17 +81,17 @@ export async function awaitSetUp(
   };
   const activity = await poll(check, { timeoutMs, intervalMs: POLL_MS });
   if (activity === 'done' || hasSucceeded()) return undefined;
-  const remedy = 'setUpServices can list the services that must exit first, also as an empty list';
+  const remedy = 'list the services that must exit before the workload in setUpServices (the list may be empty)';
   if (activity === 'works')
-    return `the service ${service} was taken for a worker, and not awaited; ${remedy}`;
+    return `the service ${service} looks like a worker, so the runner did not wait for it to exit; ${remedy}`;
   const failures =
     exits.size === 0
       ? ''
-      : `, and has failed ${exits.size} times, last with code ${[...exits.values()].at(-1)}`;
+      : `, and has failed ${exits.size} times, most recently with code ${[...exits.values()].at(-1)}`;
   const finding = `has not finished ${timeoutMs / 1000} s after the nodes had started${failures}`;
-  if (isGuessed) return `the service ${service} was taken for a set-up, but ${finding}; ${remedy}`;
+  if (isGuessed) return `the service ${service} looks like a set-up service, but ${finding}; ${remedy}`;
   if (exits.size > 0)
-    throw new ChaosError('environment_failed', `the set-up ${service} ${finding}; see logs/${service}.log`);
+    throw new ChaosError('environment_failed', `the set-up service ${service} ${finding}; see logs/${service}.log`);
   await poll(check, { timeoutMs: Infinity, intervalMs: POLL_MS });
   return undefined;
 }
@@ -104,7 +104,7 @@ export async function describeLateExits(
   const sentences = daemons.map(async ({ service, id }) => {
     const state = await engine.containerState(id);
     if (!isStopped(state) || (state.exitCode !== 0 && !isNamedLikeSetUp(service))) return [];
-    const sentence = `the service ${service} exited with code ${state.exitCode} after the workload had begun; say with setUpServices whether it prepares the system`;
+    const sentence = `the service ${service} exited with code ${state.exitCode} after the workload had begun; use setUpServices to say whether it prepares the system`;
     return [[service, sentence] as const];
   });
   return new Map((await Promise.all(sentences)).flat());

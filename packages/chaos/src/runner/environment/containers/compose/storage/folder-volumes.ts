@@ -96,7 +96,7 @@ export async function describeOldData(
   const changed = contents.uncertain.filter((file) => written.has(file)).slice(0, SHOWN_FILES);
   if (changed.length === 0) return [];
   return [
-    `a service wrote to its copy of ${changed.join(', ')} from ${shown}; if that is old data, the verdict may be wrong: move it out of the folder, and run again`,
+    `a service wrote to its copy of ${changed.join(', ')} from ${shown}; if that is old data, the verdict may be wrong: move the old data out of the folder, and run again`,
   ];
 }
 

@@ -43,9 +43,9 @@ export function isolateMounts(
   const { labels, projectFolder, scratch } = options;
   const notes = {
     'start empty': new Set<string>(),
-    'are too large to copy, and read-only': new Set<string>(),
+    'are too large to copy, so they are read-only': new Set<string>(),
     'are copies': new Set<string>(),
-    'lack what looks like old data': new Set<string>(),
+    'were copied without files that look like old data': new Set<string>(),
   };
   const volumes: Record<string, Volume> = {};
   for (const [key, volume] of Object.entries(model.volumes ?? {})) {
@@ -85,14 +85,14 @@ export function isolateMounts(
     const name = inProject.startsWith('..') ? basename(path) : inProject;
     const contents = folders.get(key)?.contents ?? selectContents(path, purposeOf(name, writers, options));
     if (contents.bytes > MAX_COPY_BYTES) {
-      notes['are too large to copy, and read-only'].add(shown);
+      notes['are too large to copy, so they are read-only'].add(shown);
       options.onWithheld(service, `the right to write to ${shown}`);
       return { ...mount, read_only: true };
     }
     notes[isEmpty(contents) ? 'start empty' : 'are copies'].add(shown);
     if (!isEmpty(contents))
       for (const file of contents.leftOut)
-        notes['lack what looks like old data'].add(posix.join(shown, file));
+        notes['were copied without files that look like old data'].add(posix.join(shown, file));
     folders.set(key, { key, path, shown, contents });
     volumes[key] = { labels };
     return { type: 'volume', source: key, target, ...(mount.read_only ? { read_only: true } : {}) };
