@@ -51,7 +51,7 @@ describe('without an engine', () => {
 
   it('keeps a system without `ports` behind proxies', async () => {
     made = await chooseEnvironment('local', options());
-    expect(made.description).toBe('local: 1 process of this computer behind proxies, as asked');
+    expect(made.description).toBe('local: 1 process on this computer behind proxies, as asked');
   });
 
   it('falls back from namespaces to proxies, and says why', async () => {

@@ -59,7 +59,7 @@ it.each<[keyof RunningSystem & string, unknown[], string]>([
   ['inject', ['partition', 'n1', { ms: 500 }], 'options belong to the fault'],
   ['inject', ['partition-halves', { between: ['n1', 'n2'] }], 'cuts only the named links'],
   ['inject', ['partition-one-way', { between: ['n1', 'n2'] }], 'cuts both directions'],
-  ['inject', [partition({ on: 'all' }), 'n1'], 'ignores its option on'],
+  ['inject', [partition({ on: 'all' }), 'n1'], 'ignores its option `on`'],
 ])('%s works as a callback, and warns of what it ignores: %#', async (method, args, text) => {
   const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warnings.mockRestore());
@@ -87,7 +87,7 @@ it.each(['partition', 'pause'])(
     state = 'exiting';
     await system.heal();
     expect(state).toBe('up');
-    expect(warnings).toHaveBeenCalledWith('n2 has exited by itself, and is started again', 'ChaosWarning');
+    expect(warnings).toHaveBeenCalledWith('n2 has exited unexpectedly, and is being restarted', 'ChaosWarning');
   },
 );
 

@@ -69,7 +69,7 @@ describe('behind proxies', () => {
 
   it('a bypass of another program cannot be ruled out where sockets cannot be listed', async () => {
     await expect(findIn(undefined)).rejects.toThrow('without /proc or lsof');
-    await expect(findIn([])).rejects.toThrow('out of sight');
+    await expect(findIn([])).rejects.toThrow('cannot see the process that listens');
   });
 
   it.runIf(process.platform === 'linux')(

@@ -190,7 +190,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     };
     await refuses(/host 10.99.0.254 .* refuses the connection/, { hosts: ['m1', '10.99.0.254'] });
     // A name with an empty label fails without a question to a name server.
-    await refuses(/host no\.\.such .* name is unknown/, { hosts: ['m1', 'no..such'] });
+    await refuses(/host no\.\.such .* name cannot be resolved/, { hosts: ['m1', 'no..such'] });
     await refuses(/host m1 .* key is not known/, { options: { UserKnownHostsFile: '/dev/null' } });
     await refuses(/host m1 .* key has changed/, {
       options: { UserKnownHostsFile: `${folder}/changed_hosts` },

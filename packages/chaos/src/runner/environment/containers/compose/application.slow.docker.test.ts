@@ -122,7 +122,7 @@ it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
     const warned = (): string => warnings.mock.calls.map(([text]) => text).join('\n');
     try {
       expect.soft(system.nodes.map(({ id }) => id)).toEqual(['api', 'worker']);
-      expect(warned()).toContain('app has exited with code 0, and is taken for a set-up');
+      expect(warned()).toContain('app has exited with code 0, so the runner treats it as a set-up service');
 
       const containers = lines(await docker(['ps', '--no-trunc', '--format', '{{.ID}} {{.Command}}']));
       const worker = containers.find((line) => line.includes(flag))?.split(' ')[0] ?? expect.unreachable();
@@ -131,7 +131,7 @@ it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       // The runner learns of the exit a moment after the engine.
       await until('the restart', async () => {
         await system.heal();
-        return warned().includes('worker has exited by itself, and is started again');
+        return warned().includes('worker has exited unexpectedly, and is being restarted');
       });
 
       await system.inject('kill-all');

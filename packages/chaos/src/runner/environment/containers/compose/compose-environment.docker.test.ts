@@ -128,7 +128,7 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
       'lacks an image',
       `services: { a: { image: ${OWN}, pull_policy: never } }`,
       'environment_unavailable',
-      /of the service a is not there/,
+      /of the service a is not available locally/,
     ],
     [
       'has a container that exits',

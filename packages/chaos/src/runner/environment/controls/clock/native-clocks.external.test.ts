@@ -153,7 +153,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     expect(await aheadMs(1)).toBeGreaterThan(-DAY_MS / 2);
     expect(await clockJump.evidence(jump, context)).toMatchObject({
       status: 'installed',
-      evidence: 'a process of n1 took up an offset of -86400000 ms from libfaketime',
+      evidence: 'a process of n1 applied an offset of -86400000 ms from libfaketime',
     });
     await clockJump.stop(jump, context);
     expect(await aheadMs()).toBeGreaterThan(-DAY_MS / 2);

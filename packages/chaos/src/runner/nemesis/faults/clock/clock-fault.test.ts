@@ -49,7 +49,7 @@ describe('a clock fault', () => {
   it("is installed when the node's own reading moved", async () => {
     expect(await skew(JUMP, obeys)).toMatchObject({
       status: 'installed',
-      evidence: "the time that n1 itself reports moved by 5000 ms against the host's",
+      evidence: "the time that n1 itself reports moved by 5000 ms relative to the host's clock",
       measured: { wallOffsetMs: 5000, expectedMs: 5000 },
     });
     expect(await skew(DRIFT, obeys)).toMatchObject({

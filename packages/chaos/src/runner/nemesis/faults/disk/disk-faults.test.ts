@@ -78,14 +78,14 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
     for (const name of ['z', 'zz']) symlinkSync(wal('n2'), join(directory, 'n1', name));
     expect(await bitFlip().unsupported?.(environment)).toBeUndefined();
     const { evidence } = await inject(bitFlip());
-    expect(evidence).toBe('a bit of byte 4 of wal was flipped; on these data, n1 started');
+    expect(evidence).toBe('a bit of byte 4 of wal was flipped; with the damaged file, n1 started');
     expect(readFileSync(wal('n1'), 'latin1')).toBe(RECORDS.toString('latin1').replace('e', 'd'));
   });
 
   it('undoes a truncation for a node that exits on it, unless the node has changed the file', async () => {
     const { inject, wal, environment } = makeCluster();
     const { evidence } = await inject(truncate(), 'n1', () => environment.down.add('n1'));
-    expect(evidence).toBe('wal was cut at byte 4, and lost 4 bytes; on these data, n1 exited');
+    expect(evidence).toBe('wal was cut at byte 4, and lost 4 bytes; with the damaged file, n1 exited');
     expect(readFileSync(wal('n1')).equals(RECORDS)).toBe(true);
     expect(environment.isWhole).toBe(true);
     await inject(truncate(), 'n1', () => [environment.down.add('n1'), appendFileSync(wal('n1'), 'new')]);

@@ -42,7 +42,7 @@ describe('a partition is installed', () => {
     expect(await outcome(cluster({ sends: STAR }), ISOLATE_N1)).toMatchObject({
       status: 'installed',
       evidence:
-        'n1→n3, n3→n1 carried 2.0 kB before and lost 2.0 kB during the fault; 2 other links carried 2.0 kB',
+        'n1→n3, n3→n1 carried 2.0 kB before the fault and dropped 2.0 kB during it; 2 other links carried 2.0 kB',
       measured: { hitLinks: 2, bytesBefore: 2000, bytesLost: 2000, flowingLinks: 2, bytesElsewhere: 2000 },
     });
   });
@@ -99,7 +99,7 @@ describe('a partition is installed', () => {
 describe('a partition is indeterminate, whatever the probes say,', () => {
   it('when the nodes send nothing over any link', async () => {
     expect(await outcome(cluster({ sends: () => false }), ISOLATE_N1)).toMatchObject({
-      ...indeterminate(/communicate another way/),
+      ...indeterminate(/communicate in another way/),
       measured: { blockedLinks: 4, goesPast: true },
     });
   });
@@ -112,7 +112,7 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
   });
 
   it.each([
-    ['its links are idle during the fault', (isCut: boolean) => !isCut, /were idle/],
+    ['its links are idle during the fault', (isCut: boolean) => !isCut, /links were idle/],
     ['its links carried nothing before', (isCut: boolean) => isCut, /nothing before/],
   ])('when %s', async (_, sends, reason) => {
     const environment = cluster();

@@ -80,7 +80,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       const exits: unknown[] = [];
       environment.watchExits?.((exit) => exits.push(exit));
       await environment.start();
-      expect(environment.caveats?.[0]?.text).toContain('taken for a worker');
+      expect(environment.caveats?.[0]?.text).toContain('looks like a worker');
       await runIn(environment.serviceShell?.('invoice-creator', {}) ?? expect.unreachable(), [
         'touch',
         '/end',

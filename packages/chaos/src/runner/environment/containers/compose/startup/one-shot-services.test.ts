@@ -10,12 +10,12 @@ it.each<[string, boolean, number[], ContainerState['health'], RegExp]>([
     true,
     [1, 3],
     undefined,
-    /^the service init was taken for a set-up.*failed 2 times, last with code 3/,
+    /^the service init looks like a set-up service.*failed 2 times, most recently with code 3/,
   ],
   ['init', false, [1, 3], undefined, /^ChaosError.*failed 2 times/],
-  ['init', true, [], 'healthy', /^the service init was taken for a set-up/],
+  ['init', true, [], 'healthy', /^the service init looks like a set-up service/],
   ['worker', true, [], 'healthy', /^done$/],
-  ['invoice-creator', true, [], undefined, /taken for a worker/],
+  ['invoice-creator', true, [], undefined, /looks like a worker/],
 ])(
   '%s, guessed: %s, with the exit codes %j and the health %s ends in %s',
   async (service, isGuessed, codes, health, expected) => {
