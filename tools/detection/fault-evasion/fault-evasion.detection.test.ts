@@ -32,9 +32,9 @@ interface Case extends Expected {
 }
 
 const PARTITIONED =
-  /^installed: .*n3→n1.* carried [1-9].* before and lost [1-9].* during the fault; 2 other links carried [1-9]/;
+  /^installed: .*n3→n1.* carried [1-9].* before the fault and dropped [1-9].* during it; 2 other links carried [1-9]/;
 const NO_TRAFFIC = /the nodes sent nothing over any link/;
-const DIRECT = /n\d and n\d are connected directly at port \d+, round the cut/;
+const DIRECT = /n\d and n\d are connected directly at port \d+, which bypasses the cut/;
 const UDP = /n\d can reach n\d by UDP at port \d+, which is not cut here/;
 const STILL_RESPONDS = /n1 still responds/;
 const CLOCK_MOVED = /^installed: the time that n\d itself reports moved by \d{5} ms/;

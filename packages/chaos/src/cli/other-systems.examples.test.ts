@@ -41,7 +41,7 @@ function evidenceOf(kind: string): RegExp {
   if (kind === 'kill') return /of n\d (was|were) gone after the kill/;
   if (kind === 'pause') return /of n\d (was|were) stopped at the start and at the end/;
   if (kind.startsWith('partition'))
-    return /n\d→n\d.* carried [1-9].* before and lost [1-9].* during the fault/;
+    return /n\d→n\d.* carried [1-9].* before the fault and dropped [1-9].* during it/;
   return /n1/;
 }
 

@@ -148,7 +148,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     ['no-reply-id', 'invalid', /n0 printed `.*echo_ok.*`, but a reply needs "in_reply_to": 1/],
     ['surplus', 'invalid', /echo_ok must not have the field "extra"/],
     ['exits', 'invalid', /^crashes: n0 exited with code 3/],
-    ['floods', 'unknown', /^n0 floods the network: it printed over 16 MiB without a line end/],
+    ['floods', 'unknown', /^n0 floods the network: it printed over 16 MiB without a newline/],
   ])('is stopped at the mistake "%s"', async (bug, verdict, sentence) => {
     const { results } = await run('echo', bug, { nodes: 1, concurrency: 1, timeLimit: 600 });
     expect(results).toMatchObject({ verdict, reasons: [expect.stringMatching(sentence)] });
