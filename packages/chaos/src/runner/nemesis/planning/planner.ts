@@ -1,6 +1,61 @@
-// Chooses the faults of a run from its goals and its seed. Each goal gets a fault whose effects can meet it, and every other
-// kind of fault comes once. If time is short, those of the highest priority are chosen. They run from mild to harsh, and time
-// that is left goes to random rounds or, in a run without those, to further passes over all kinds.
+// A run has time for only a few dozen faults, and a purely random choice would often miss the important ones, such as
+// a kill of the leader. This folder decides which faults a run gets, in which order and for how long. The result is
+// a plan, which `../playing` carries out.
+//
+// A goal is a situation that a run should test: a fault with a certain effect hits certain nodes. A window is a group
+// of faults that are active together. A filler is a fault, usually a random round, that uses up the time left after
+// the goals. A paced plan gives each fault the least time that it needs, whereas a spread plan divides a given
+// duration among its faults. The policy, shown below, selects the kind of plan.
+//
+// Three invariants hold. The same seed and options give the same plan, so the order of the random draws matters. A
+// plan is plain JSON, so it can be stored, replayed and shrunk. Two faults overlap only if they occupy different
+// resources.
+//
+// `../make-nemesis.ts` calls the steps. Read them in this order:
+//
+// 1. `select-faults.ts` turns the test's `faults` and `except` into a list of kinds. `services-of.ts` decides whether
+//    the system is a cluster or an application, and infers which service depends on which.
+// 2. `fit-plan.ts` leaves out, with a reason, each kind that is unsupported, needs more nodes or does not fit the time
+//    limit. `preflight.ts` warns of unsupported kinds before the nodes start.
+// 3. `goals.ts` and `application-goals.ts` list the goals by priority.
+// 4. `schedule.ts` drives steps 5 to 8 and sets the duration of the run.
+// 5. This file picks a fault for each goal, keeps the most important ones if time is short, and sorts them from mild
+//    to harsh. `paced-order.ts` orders a default run without a time limit, and `thorough-plan.ts` a thorough run.
+// 6. `rounds-of-run.ts` decides whether the run has random rounds, and `fillers.ts` supplies the fillers.
+// 7. `windows.ts` groups faults into windows, and `occupancy.ts` says which faults may overlap.
+// 8. `lengths.ts` sets the lengths of faults and gaps. `timetable.ts` assigns the start times and calls each fault's
+//    `plan()`. `turns.ts` rotates the targets, so that one kind does not always hit the same node.
+// 9. `dependencies-last.ts` moves the restarts of workers to the front if the runner cannot see an application's
+//    jobs, because a late restart would hide a stuck worker.
+//
+// Two files are used after planning. `unmet-goals.ts` compares the history with the goals, for retries and for the
+// summary's line `Untested`. `keep-faults.ts` closes the gaps in a plan from which shrinking has removed faults.
+//
+// The policy (`../interface/policy.ts`) of a user's test that names no faults and sets no `interval`:
+//
+// | field                 | default run | thorough run | run with a time limit |
+// | --------------------- | ----------- | ------------ | --------------------- |
+// | depth                 | default     | thorough     | default               |
+// | schedule              | paced       | thorough     | spread                |
+// | gaps                  | short       | short        | usual                 |
+// | choosesDuration       | true        | true         | false                 |
+// | extendsTime           | true        | true         | false                 |
+// | awaitsRecovery        | true        | true         | false                 |
+// | endsAtLimit           | false       | false (1)    | false                 |
+// | hasEveryGoal          | true        | true         | true (2)              |
+// | hasEveryKind          | false       | false        | false                 |
+// | hasRepetitions        | true        | true         | true                  |
+// | hasRandomRounds       | true (3)    | true         | true                  |
+// | requiredHarshFaults   | none        | none         | none                  |
+// | mayNeedOperator       | true        | true         | true                  |
+// | stopsAtFirstViolation | false       | false        | false                 |
+// | adaptsToSystem        | true        | true         | true                  |
+// | keepsMajority (4)     | undefined   | undefined    | undefined             |
+//
+// (1) True if the thorough run has a time limit.
+// (2) Ignored, because the plan does not choose the duration.
+// (3) A paced plan ends after its goals, so it has no time left for rounds.
+// (4) Set if the test waives `durability`, or if the system has needed an operator after an outage.
 import { SeededRandom } from '@seaworthy/core';
 
 import type { Random } from '../../../util/random.ts';

@@ -1,6 +1,36 @@
-// Runs the services of a user's compose file, some of which are the nodes. `ComposeProject` starts an
-// isolated copy of the project. The images are the user's own, so every fault acts from outside: the
-// engine kills and pauses, and links are cut in a helper container that holds the node's network.
+// This environment tests a user's compose file as it is. The images may have no shell or tools, so every fault must
+// act from outside the containers. The user's own project may be running on the same engine with real data, so a run
+// works on a private copy.
+//
+// The model is the parsed compose file, which the runner rewrites before Compose starts it. A node is a service that
+// can get clients and faults. A set-up service runs once, for example to migrate a database. A holder is an idle
+// container that owns the network namespace of a service, so that addresses and packet filters survive restarts.
+//
+// Three invariants hold. A run starts with new volumes and writes to none of the user's files. A service reaches
+// nothing outside the run unless it is listed in `allowOutside`. Everything that a run creates, except built images,
+// carries the run's label and is removed by that label.
+//
+// Start with this file, which implements `Environment`, and with `compose-project.ts`, which prepares, starts and
+// removes the copy. Then read the folders in this order:
+//
+// - `model`: `read-model.ts` reads the files and rejects invalid ones, through `compose-cli.ts`, which runs Compose.
+//   `split-replicas.ts` makes each replica a service of its own.
+// - `isolation`: `isolate-services.ts` refuses services that cannot be isolated, such as those on the host's network.
+//   `withhold-access.ts` removes privileges and devices, `egress-filter.ts` blocks connections to the outside, and
+//   `find-differences.ts` reports unknown or ignored fields.
+// - `images`: `prepare-images.ts` builds or pulls the images. `plan-builds.ts` gives the builds private tags, and
+//   orders those that depend on each other.
+// - `storage`: `isolate-mounts.ts` replaces writable mounts by copies. `folder-contents.ts` decides which files are
+//   old data and must not be copied, and `folder-volumes.ts` copies the rest and sets their owner. `own-volumes.ts`
+//   selects the volumes that disk faults act on.
+// - `network`: `create-networks.ts` creates the subnets, `network-holders.ts` the holders, and `choose-ports.ts` the
+//   published ports. `service-names.ts` keeps the user's host names resolvable, and `node-addresses.ts` moves a node
+//   to a new address.
+// - `startup`: `check-engine-access.ts` detects an engine whose ports or files the runner does not share.
+//   `await-start.ts` reports a node that exits or never listens. `guessed-ports.ts` decides when to stop waiting for
+//   a port that only the image declares. `one-shot-services.ts` recognizes set-up services and waits for them to finish.
+// - `nodes`: `compose-node.ts` kills, pauses and restarts one container. `restarts.ts` makes a restart wait for the
+//   node's dependencies, and `service-exits.ts` reports the exits of services that are not nodes.
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
