@@ -1,4 +1,4 @@
-// Makes a `Nemesis` of whatever gives a plan: the planner, a stored plan, or `planFaults`.
+// Builds a `Nemesis` from any source of a plan: the planner, a stored plan, or `planFaults`.
 import { ChaosError } from '../../errors.ts';
 import type { Environment } from '../environment/environment.ts';
 import { toScheduled, type Plan } from './interface/fault-plan.ts';
@@ -13,7 +13,7 @@ import { playPlan } from './playing/play-plan.ts';
 export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'planningMode'> {
   /** Every fault that a plan may have. */
   readonly faults: readonly Fault[];
-  /** Those that a plan for this system may have. Default: all. */
+  /** The faults that a plan for this particular system may have. Default: all of `faults`. */
   faultsIn?(environment: Environment): readonly Fault[];
   readonly repeats: number;
   /** Whether faults wait for failovers and restarts, and overlapping ones prefer different nodes. */
@@ -48,7 +48,8 @@ export function followPlan(source: PlanSource): Nemesis {
   const runs = new WeakMap<Environment, PlannedRun>();
   const planFor = (environment: Environment, run?: RunParameters): PlannedRun => {
     if (run !== undefined || !runs.has(environment)) {
-      // The run's policy will not do: a test may call this nemesis without a run, or from a nemesis of its own.
+      // The policy is computed here and not taken from the run, because a test may call this nemesis without a run, or
+      // from its own nemesis.
       const policy = policyOf(traits, run);
       const plan = source.plan(environment, run, policy);
       runs.set(environment, { plan, policy, callTimeoutMs: run?.callTimeoutMs });

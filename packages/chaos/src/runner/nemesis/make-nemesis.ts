@@ -98,7 +98,8 @@ export function makeNemesis(
       hasTimeLimit: given.timeLimitSeconds !== undefined,
     },
     names: faults.map(({ name }) => name),
-    // The group `single` must not change how the nodes store data or read clocks. Nor must a sequence that can do without the disk.
+    // The group `single` must not change how the nodes store data or read clocks. Neither must a sequence for which the
+    // disk is optional.
     facilities: listsFaults
       ? facilitiesOf([
           ...named,
@@ -181,14 +182,16 @@ export function makeNemesis(
   return {
     ...made,
     thorough() {
-      // A copy with a `run` of its own would lose that.
+      // If a user has copied this nemesis and replaced `run`, the thorough version would silently drop that `run`.
       if (this.run !== made.run) throw notThorough();
       return makeNemesis(options, { ...traits, isThorough: true });
     },
   };
 }
 
-/** Why one of the harsher default faults does not fit. These count a majority among the nodes of one role. */
+/**
+ * Why one of the harsher default faults does not fit, if it does not. These faults count a majority within one role.
+ */
 function obstacleOfDefault(
   fault: Fault,
   environment: Environment,
@@ -199,7 +202,7 @@ function obstacleOfDefault(
   return reachesMajority(fault) ? keepsMajority : undefined;
 }
 
-/** The default faults that may fail to take effect through no fault of the system. */
+/** The default faults that may have no effect even on a correct system. */
 function optionalKinds(
   { harsh }: FaultSelection,
   { faults }: FittedPlan,
@@ -214,12 +217,15 @@ function optionalKinds(
     )
     .map(({ name }) => name);
   if (new Set(nodes.map(({ role }) => role)).size < 2) return optional;
-  // Many services never talk to each other, so a fault that no goal has aimed may hit only unused links.
+  // Many services never talk to each other, so a fault that is not aimed by a goal may hit only unused links.
   const aimed = faults.filter(({ goal }) => goal !== undefined).map(({ action }) => action.kind);
   return [...optional, ...faults.map(({ action }) => action.kind).filter((kind) => !aimed.includes(kind))];
 }
 
-/** A group of which no kind fits was asked for in vain, like a named fault that does not fit. */
+/**
+ * The kinds that the test asks for. If no kind of a listed group fits, the whole group counts as named, so that it is
+ * reported like a named fault that does not fit.
+ */
 function namedKinds({ named, groups }: FaultSelection, { leftOut }: FittedPlan): string[] {
   const inVain = groups.filter((group) =>
     group.every(({ name }) => leftOut.some(({ kind }) => kind === name)),

@@ -1,4 +1,6 @@
-// Default, thorough and time-limited runs differ in what `policyOf` says. Planner, player and run read its answer, and not its causes.
+// `policyOf` is the only place that decides how default, thorough and time-limited runs differ. The planner, the player
+// and the run read the resulting policy, and not the options behind it. `../planning/planner.ts` has a table of the
+// values.
 import type { Depth } from '../../history/run-notes.ts';
 
 /** What the options of a nemesis say. */
@@ -6,7 +8,9 @@ export interface NemesisMode {
   /** Whether the runner chooses the kinds of faults, the test lists them, or a stored plan has them. */
   readonly faults: 'default' | 'listed' | 'stored';
   readonly isThorough?: boolean | undefined;
-  /** The system is known to feel every default fault that fits, and to recover from each by itself. */
+  /**
+   * Set if every default fault that fits is known to affect the system, and the system recovers from each without help.
+   */
   readonly mustRecover?: boolean;
   readonly hasInterval?: boolean;
   readonly hasTimeLimit?: boolean;
@@ -18,34 +22,46 @@ export interface Policy {
   readonly schedule: 'thorough' | 'paced' | 'spread';
   /** Whether the plan sets the duration. */
   readonly choosesDuration: boolean;
-  /** Whether a plan that sets its duration has time for every goal, and for the kinds that no goal needs. */
+  /**
+   * Whether a plan that sets its own duration has time for every goal (`hasEveryGoal`), and also for the kinds that no
+   * goal needs (`hasEveryKind`).
+   */
   readonly hasEveryGoal: boolean;
   readonly hasEveryKind: boolean;
   /** Whether sequences are repeated, and every node is killed and isolated. */
   readonly hasRepetitions: boolean;
   /** Whether random rounds fill the time that is left after the goals. A test that sets the length of faults has none. */
   readonly hasRandomRounds: boolean;
-  /** Which of the harsher default faults must take effect. On a slow machine, a time limit may come before the slow ones. */
+  /**
+   * Which of the harsher default faults must take effect. `quick` exempts the slow faults, because on a slow machine
+   * the time limit may be reached before their turn.
+   */
   readonly requiredHarshFaults: 'none' | 'quick' | 'all';
-  /** After a fault. `short`: until the system serves again. `interval`: as long as a usual fault. */
+  /** The gap after a fault. `short`: until the system serves again. `interval`: as long as a usual fault. */
   readonly gaps: 'short' | 'usual' | 'interval';
   /** Whether each recovery is awaited, and a fault that has missed its goal is tried again. */
   readonly awaitsRecovery: boolean;
   /** Whether a system that takes no write after an optional outage may be waiting for an operator. */
   readonly mayNeedOperator: boolean;
-  /** Whether the run goes on beyond its time for its plan, for accepted work, and for operations that it lacks. */
+  /**
+   * Whether the run may exceed its nominal time to finish its plan, to wait for accepted work, or to reach the minimum
+   * number of operations.
+   */
   readonly extendsTime: boolean;
   /** Whether the plan is longer than the time limit, and ends there. */
   readonly endsAtLimit: boolean;
-  /** Unless the options of the run say otherwise. */
+  /** The default for stopping at the first violation, which the options of the run can override. */
   readonly stopsAtFirstViolation: boolean;
-  /** Whether an application's plan follows from its traffic, and the run goes without an aid with which the system does not work. */
+  /**
+   * Whether the plan of an application is based on its observed traffic, and whether the run is repeated without the
+   * runner's disk or clock if the system does not work with them.
+   */
   readonly adaptsToSystem: boolean;
   /** Why a majority of the nodes must keep running, if it must. */
   readonly keepsMajority: string | undefined;
 }
 
-/** A nemesis of the test's own has no mode. */
+/** A nemesis that the user has written has no `planningMode`, and is treated like a list of faults. */
 export function policyOf(
   nemesis: { readonly planningMode?: NemesisMode | undefined; readonly isDefault?: boolean } | undefined,
   run: { readonly isOpenEnded?: boolean | undefined; readonly keepsMajority?: string | undefined } = {},

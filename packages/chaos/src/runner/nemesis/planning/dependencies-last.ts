@@ -15,7 +15,10 @@ import { asPlanned, type Fault, type Target } from '../interface/fault.ts';
 
 const RESTARTING: readonly Effect[] = ['stops', 'shuts-down', 'restarts', 'restarts-in-turn'];
 
-/** The places of faults in such a plan. The restart of a service that others need comes as many places later as it lies behind them. */
+/**
+ * The rank of each class of fault in the reordered plan; lower ranks come first. The restart of a dependency has the
+ * rank `dependency` plus the length of the longest chain of services that need it.
+ */
 const PLACES = {
   worker: 0,
   anyService: 1,
@@ -25,10 +28,15 @@ const PLACES = {
   backend: 101,
 } as const;
 
-/** A plan that is cut off at a time limit spends at most this share of that time on restarts, so that it reaches the rest. */
+/**
+ * If the run ends at a time limit, repeated restarts of workers are dropped after this share of the time, so that the
+ * run still reaches the faults of the dependencies.
+ */
 const RESTART_SHARE = 1 / 4;
 
-/** Where a fault belongs in such a plan: after the restarts of all services that it may leave stuck. */
+/**
+ * The rank of a fault in the reordered plan. A fault comes after the restarts of all services that it may leave stuck.
+ */
 export function placeOf(
   application: Application,
   { action }: Pick<ScheduledFault, 'action'>,
@@ -37,7 +45,7 @@ export function placeOf(
   // The planner gives a target even to the faults that hit every node.
   const hitsAll = reach === 'all' || effects.includes('restarts-in-turn');
   const aimed = hitsAll ? undefined : aimedService(application, action);
-  // One or two nodes have no minority, so such a fault hits a larger service in their place.
+  // A service with one or two nodes has no minority, so a fault on a minority or majority hits a larger service.
   const isDiverted = (reach === 'minority' || reach === 'majority') && (aimed?.nodes.length ?? 0) < 3;
   const service = isDiverted ? undefined : aimed;
   if (service !== undefined && isBackend(application, service)) return PLACES.backend;
@@ -45,11 +53,11 @@ export function placeOf(
   if (service === undefined) return hitsAll ? PLACES.worker : PLACES.anyService;
   const depth = depthOf(application, service);
   if (depth > 0) return PLACES.dependency + depth;
-  // Others may need such a service, although they have not called it yet.
+  // A service without known connections may still be needed by others that have not called it yet.
   return isConnected(application, service) ? PLACES.worker : PLACES.unconnected;
 }
 
-/** A worker is any service but a backend. */
+/** Here, every service that is not a backend counts as a worker. */
 export function mayRestartWorker(place: number): boolean {
   return place < PLACES.noRestart;
 }
@@ -73,8 +81,9 @@ function aimedService(application: Application, action: ScheduledFault['action']
 }
 
 /**
- * The same faults, with the restarts of workers first and the faults of dependencies last. Faults that overlap stay together, and the
- * gaps stay in their places. `limitMs`: the time at which the run ends, wherever its plan is by then.
+ * Reorders the faults so that the restarts of workers come first and the faults of dependencies last. Faults that
+ * overlap stay together, and the gaps keep their order. `limitMs` is the time at which the run ends, even if its plan
+ * is unfinished.
  */
 export function withDependenciesLast(
   planned: readonly ScheduledFault[],

@@ -7,11 +7,14 @@ import type { UnscheduledFault } from './windows.ts';
 /** The random rounds of a run. */
 export interface Rounds {
   readonly fault: Fault;
-  /** The names of the faults that are repeated between the rounds, because these cannot stand in for them. */
+  /** The names of the faults that are repeated between the rounds, because the rounds cannot replace them. */
   readonly repeats: readonly string[];
 }
 
-/** Random rounds without end, in turn with the faults that they cannot replace. A run without rounds repeats all its faults. */
+/**
+ * Yields an endless series of random rounds, alternating with the faults that rounds cannot replace. A run without
+ * rounds repeats all its faults instead.
+ */
 export function* fillers(
   faults: readonly Fault[],
   { rounds }: { readonly rounds?: Rounds | undefined },

@@ -5,7 +5,7 @@ import type { Fault } from '../interface/fault.ts';
 import { neverApplies } from '../interface/lacking.ts';
 import { hasNodesFor, type TimetableOptions } from './timetable.ts';
 
-/** Which of these faults to inject when; the same options give the same schedule. */
+/** Decides which of these faults to inject, and when. The same options give the same schedule. */
 export type Planner = (faults: readonly Fault[], options: TimetableOptions) => ScheduledFault[];
 
 export interface FittedPlan {
@@ -25,7 +25,9 @@ export function scheduleBy(planner: Planner, faults: readonly Fault[], options: 
   return { faults: planner(faults, options), leftOut: findUnplanned(planner, faults, options), durationMs };
 }
 
-/** Schedules those of the faults that the environment and its system support; they get the time of the others. */
+/**
+ * Schedules only the faults that the environment and its system support, so that no time is reserved for the others.
+ */
 export async function fitPlan(
   among: readonly Fault[],
   environment: Environment,
@@ -82,7 +84,7 @@ export function findUnplanned(
   return listLeftOut(faults, options, late.kinds, reason);
 }
 
-/** The `faults` that lack nodes, and the `kinds` that a longer run would have. */
+/** Lists the faults that need more nodes than the run has, and the `kinds` for which the run is too short. */
 export function listLeftOut(
   faults: readonly Fault[],
   options: TimetableOptions,

@@ -5,12 +5,13 @@ import { LEAD_MS, TAIL_MS } from './timetable.ts';
 const LEAST_GAP_MS = 1000;
 
 /**
- * The plan with only these faults, which have the ids of some of its own, and without the time of the others. Each fault keeps
- * its length, what it overlaps, and the gap that came just before it. All of them are played `times` times.
+ * Returns the plan with only the `kept` faults, which are matched by id, and removes the time that the other faults
+ * took. Each kept fault retains its length, its overlaps and the gap just before it. The result is played `times`
+ * times.
  */
 export function keepFaults(plan: FaultPlan, kept: readonly ScheduledFault[], times = 1): FaultPlan {
   const once: ScheduledFault[] = [];
-  /** On the old time axis: the end of all faults so far, and of those that were kept. */
+  /** In the times of the original plan: when all faults so far have ended, and when the kept ones have. */
   const endMs = { all: 0, kept: 0 };
   let gapMs = 0;
   let savedMs = 0;

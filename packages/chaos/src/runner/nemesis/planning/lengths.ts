@@ -1,5 +1,6 @@
-// How long faults and the gaps between them last: in a paced plan the least that each needs, since the player waits for the
-// system's reaction and recovery, and in a spread plan a share of its duration.
+// Sets the lengths of faults and of the gaps between them. In a paced plan, each gets the least time that it needs,
+// since the player also waits for the system to react and recover. In a spread plan, each gets a share of the run's
+// duration.
 import type { Random } from '../../../util/random.ts';
 import { sum } from '../../../util/sum.ts';
 import { reachesMajority, type Effect } from '../../history/effects.ts';
@@ -11,8 +12,9 @@ import type { UnscheduledFault, Window } from './windows.ts';
 export const SHORTEST_MS = 2000;
 
 /**
- * While most nodes are down, nothing happens that a longer `outage` would show. A fault that aims at a goal is `brief`, since
- * the player holds it until a failover. The `usual` ones outlast timeouts and leases, or find more with time.
+ * The lengths in a paced plan. An `outage` of most nodes can be short, because nothing happens while they are down. A
+ * fault that serves a goal can be `brief`, because the player holds it until a failover. A `usual` fault must outlast
+ * timeouts and leases, or finds more bugs the longer it lasts.
  */
 export const PACED_MS = {
   outage: 300,
@@ -23,21 +25,27 @@ export const PACED_MS = {
   nesting: { before: 600, after: 200 },
 } as const;
 const FIND_MORE_WITH_TIME: readonly Effect[] = ['pauses', 'degrades-links', 'resets-connections'];
-/** Each length varies by up to this share, so that faults do not keep step with the timers of the system. */
+/** Each length varies by up to this share, so that faults do not synchronize with the timers of the system. */
 const JITTER = 0.25;
 
-/** Before they are scaled to the duration. */
+/** The lengths in a spread plan, before they are scaled to the duration of the run. */
 const SPREAD_MS = {
   fault: { least: 3000, more: 1200 },
   gap: { least: 2000, more: 800 },
   nesting: { before: 1100, after: 500 },
 } as const;
-/** The time from one fault to the next. The only fault of a run needs no gap, and a run without a time limit waits for each recovery. */
+/**
+ * The time from the start of one fault to the start of the next. It can be shorter in a run without a time limit
+ * (`openEnded`), which waits for each recovery anyway. A run with a single fault (`alone`) needs no gap.
+ */
 export const INTERVAL_MS = { usual: 5500, tightest: 4500, openEnded: 4000, alone: 3000 } as const;
 const LEAST_GAP_MS = 1000;
-/** A slow fault counts as more than one, and gets more of the gaps. */
+/** A slow fault counts as more than one fault, and gets a larger share of the time for gaps. */
 const SLOW_WEIGHT = { slots: 1.5, gap: 4 };
-/** An isolation lasts `times` as long as other faults, if `stretch` leaves these long enough to take effect. */
+/**
+ * One isolation lasts `times` as long as the other faults, provided that `stretch` is large enough for the other faults
+ * to still take effect.
+ */
 const UNEVEN = { times: 3, leastStretch: 1.5 };
 
 export const slotsOf = ({ fault }: UnscheduledFault): number =>
@@ -110,7 +118,10 @@ export function spreadSlots(windows: readonly Window[], options: TimetableOption
   }));
 }
 
-/** A node that gives up after a few retries survives a short isolation, and so does a leader whose followers are slow to replace it. */
+/**
+ * Picks the isolation that gets extra time. A short isolation would reveal neither a node that gives up after a few
+ * retries, nor what happens when slow followers finally replace their leader.
+ */
 function isolationToProlong(windows: readonly Window[]): UnscheduledFault | undefined {
   const isolations = windows
     .flat()

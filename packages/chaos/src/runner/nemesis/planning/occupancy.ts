@@ -19,12 +19,12 @@ export function nestingDepth(fault: Fault): number {
   );
 }
 
-/** Whether it acts only between the nodes, and so leaves each of them to other faults. */
+/** Whether the fault acts only on links, so that other faults can still act on the nodes themselves. */
 export function isOfNetwork(fault: Fault): boolean {
   return occupiedBy(fault).every((what) => ['traffic', 'loss', 'clients', 'links'].includes(what));
 }
 
-/** Whether it may end and restart nodes, which lose their packet filters and counters with that. */
+/** Whether the fault may stop and restart nodes, which then lose their packet filters and counters. */
 export function mayRestart(fault: Fault): boolean {
   return occupiedBy(fault).some((what) => what === 'process' || what === '*');
 }

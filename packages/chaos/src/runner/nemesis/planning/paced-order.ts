@@ -1,5 +1,6 @@
-// The order of a default run without a time limit: every class of fault once, from mild to harsh, and then what finds most
-// again, with the remaining goals. An application loses its dependencies before that, and its services afterwards.
+// Orders the faults of a default run without a time limit. First, every class of fault comes once, from mild to harsh.
+// Then the sequences that find the most bugs are repeated, and the remaining goals follow. In an application, the
+// faults of dependencies come before all this, and the faults of the other services after it.
 import type { Random } from '../../../util/random.ts';
 import type { Effect } from '../../history/effects.ts';
 import { latency } from '../faults/network/latency.ts';
@@ -9,10 +10,10 @@ import { PACED_MS } from './lengths.ts';
 import { fromMildToHarsh, type PlannerOptions } from './planner.ts';
 import { joinAll, type UnscheduledFault, type Window } from './windows.ts';
 
-/** Slow enough for a service to be nearly always in the middle of a job, and too quick for a timeout. */
+/** This delay keeps a service in the middle of a job nearly all the time, but is too short to cause a timeout. */
 const SLOW_LINK = latency({ ms: 50, on: 'node' });
 
-/** Puts the chosen faults in order. `faults` are all that the run may have. */
+/** Puts the chosen faults in order. `faults` lists all the kinds that the run may use. */
 export function windowsOf(
   unscheduled: readonly UnscheduledFault[],
   faults: readonly Fault[],
@@ -44,7 +45,8 @@ function windowsOfCluster(
     unscheduled.filter(({ isFirst }) => !isFirst),
     random,
   ).sort((a, b) => stageOf(a) - stageOf(b));
-  // A node that has fallen far behind shows what it made of its snapshot when it leads, which the sequences bring about.
+  // A node that has fallen far behind restores a snapshot, and a bug in that shows only once the node leads. So one
+  // long fault comes before the repeated sequences, which change the leader.
   const long = others.filter(({ extraMs = 0 }) => extraMs > 0).slice(0, 1);
   const alone = [
     ...first.map((entry) => (isSequence(entry.fault) ? { ...entry, extraMs: 0 } : entry)),
@@ -67,7 +69,10 @@ function has({ fault }: UnscheduledFault, effect: Effect): boolean {
   return fault.effects?.includes(effect) === true;
 }
 
-/** A goal may name a node that a change of members removes. The last fault shows what all others have left on the disks. */
+/**
+ * Changes of members come late, because they may remove a node that a goal names. A fault on all nodes comes last,
+ * because it reveals what the earlier faults have left on the disks.
+ */
 function stageOf(entry: UnscheduledFault): number {
   const { fault } = entry;
   return [fault.isSlow === true, has(entry, 'changes-members'), fault.reach === 'all'].lastIndexOf(true);

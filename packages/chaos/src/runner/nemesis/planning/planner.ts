@@ -74,10 +74,10 @@ import type { UnscheduledFault } from './windows.ts';
 
 export interface GoalOptions {
   readonly leadership: KnownLeadership;
-  /** Set if the test lists its faults. Such a plan has few, so none of them is reserved for the first node. */
+  /** Set if the test lists its faults. Such a plan has few faults, so none of them is reserved for the first node. */
   readonly listsFaults?: boolean;
   readonly application?: Application | undefined;
-  /** Lists of kinds, each of which comes once before anything else is chosen. */
+  /** The kinds that the test asks for, as lists in order of priority. Each kind is chosen once before anything else. */
   readonly named: readonly (readonly Fault[])[];
   readonly policy: Policy;
   readonly rounds?: Rounds | undefined;
@@ -88,7 +88,7 @@ export type PlannerOptions = TimetableOptions & GoalOptions;
 /** How many kinds of fault an open-ended run of a cluster adds beyond its goals. The seed chooses them. */
 const FURTHER_KINDS = 2;
 
-/** The faults that can hit the nodes of a goal, the most exact first. */
+/** For each target of a goal, the values of `reach` that can hit it, with the best match first. */
 const REACHES: Readonly<Record<Exclude<Goal['on'], object | 'any node'> | 'one node', readonly Reach[]>> = {
   'the leader': ['leader', 'node', 'minority'],
   'one node': ['node', 'minority'],
@@ -96,7 +96,7 @@ const REACHES: Readonly<Record<Exclude<Goal['on'], object | 'any node'> | 'one n
   'all nodes': ['all'],
 };
 
-/** As many faults as the duration has time for, in their order. */
+/** Chooses as many faults as fit into the duration, and returns them in the order in which they will run. */
 export function chooseForDuration(
   faults: readonly Fault[],
   options: PlannerOptions,
@@ -133,7 +133,7 @@ export function timeForGoals(faults: readonly Fault[], options: PlannerOptions):
   return 1000 * Math.ceil((LEAD_MS + sum(needed.map((entry) => costOf(entry, options))) + TAIL_MS) / 1000);
 }
 
-/** What serves the goals, and of the other kinds a few or all. */
+/** Chooses the faults that serve the goals, and a few of the other kinds, or all of them if `everyKind` is set. */
 export function chooseForOpenRun(
   faults: readonly Fault[],
   options: PlannerOptions,
@@ -147,7 +147,10 @@ export function chooseForOpenRun(
   return choose(needed, Infinity, (entry) => costOf(entry, options));
 }
 
-/** The first faults that fit into the time. If the kinds that the test names do not fit one by one, they overlap as far as it allows. */
+/**
+ * Chooses the faults of the highest priority that fit into the time. If the kinds that the test names do not fit one
+ * after another, they overlap as far as the option `overlap` allows.
+ */
 function firstRound(
   unscheduled: readonly UnscheduledFault[],
   withinMs: number,
@@ -209,7 +212,7 @@ function rankByPriority(
     faults.filter((fault) => !ofGoals.some((entry) => entry.fault === fault)),
     random,
   );
-  // A kind that finds no time may still join another one, unless it overlaps with none.
+  // A kind for which no time is left may still overlap another fault, so the kinds that cannot overlap go first.
   const mayJoin = (fault: Fault): number => Number(faults.some((other) => mayOverlap(fault, other)));
   const all = [...ofGoals, ...others.sort((a, b) => mayJoin(a) - mayJoin(b)).map(asUnscheduled)];
   const firsts = all.filter((entry) => all.find(({ fault }) => fault === entry.fault) === entry);
@@ -224,7 +227,7 @@ function chooseForGoal(goal: Goal, faults: readonly Fault[], random: Random): Un
   const able = faults.filter(({ effects = [] }) => effects.includes(effect));
   const single = able.filter((fault) => !isSequence(fault));
   if (on === 'any node') {
-    // Sequences have little in common, so none stands for another.
+    // Sequences have little in common, so one cannot replace another, and the goal gets all of them.
     const kinds = effect === 'interrupts-recovery' ? able : shuffle(single, random).slice(0, 1);
     return kinds.map((fault) => ({
       ...asUnscheduled(fault),
@@ -253,7 +256,7 @@ function chooseForGoal(goal: Goal, faults: readonly Fault[], random: Random): Un
   }));
 }
 
-/** The first faults that fit into the time. Of two that differ only in their length, the longer one stays. */
+/** Takes faults in order as long as they fit into the time. Of two that differ only in length, it keeps the longer. */
 function choose(
   unscheduled: readonly UnscheduledFault[],
   withinMs: number,
@@ -271,8 +274,8 @@ function choose(
 }
 
 /**
- * Starts with the lowest-priority fault, since replicas may not have caught up by then, and no failover can be expected. The
- * early faults follow it.
+ * Sorts faults from mild to harsh. The mild fault of the lowest priority goes first, because the replicas may not have
+ * caught up by then, so no failover can be expected. The faults with `isEarly` follow it.
  */
 export function fromMildToHarsh(
   unscheduled: readonly UnscheduledFault[],
@@ -280,7 +283,7 @@ export function fromMildToHarsh(
 ): UnscheduledFault[] {
   const stages = [
     (fault: Fault) => fault.isSlow !== true,
-    // A goal may name a node that a change of members removes.
+    // Slow faults come after the quick ones, because a change of members may remove a node that a goal names.
     (fault: Fault) => !isSequence(fault) && !reachesMajority(fault),
     (fault: Fault) => !reachesMajority(fault),
     isSequence,

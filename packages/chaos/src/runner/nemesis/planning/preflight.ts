@@ -5,12 +5,12 @@ import type { LeftOutFault } from '../interface/fault-plan.ts';
 import type { Fault } from '../interface/fault.ts';
 import { lacking, neverApplies } from '../interface/lacking.ts';
 
-/** Outside this computer, these are tried out inside the nodes, which must run for that. */
+/** Except for local processes, support for these faults is tested inside the nodes, so the nodes must be running. */
 const TRIED_IN_NODES = faultsNamed(['network', 'bit-flip', 'truncate', 'cpu-starve', 'clock-shift']);
 
 /**
- * The built-in ones among `faults` that cannot be injected, as far as that shows before the nodes start. It is for the
- * user alone: the plan asks every fault again once they run.
+ * Lists the built-in faults among `faults` that cannot be injected, as far as that is known before the nodes start. The
+ * result only informs the user: the planner checks every fault again once the nodes are running.
  */
 export async function preflight(faults: readonly Fault[], environment: Environment): Promise<LeftOutFault[]> {
   const asked = FAULTS.filter(

@@ -17,12 +17,15 @@ interface RoundFacts {
   readonly run: RunParameters | undefined;
   readonly options: PlannerOptions;
   readonly selection: FaultSelection;
-  /** The faults of the run, less the default ones that do not suit the system. */
+  /** The faults of the run, without the default faults that do not suit the system. */
   readonly suitable: readonly Fault[];
 }
 
 interface RoundsOfRun {
-  /** `suitable`, in which a listed `random-round` can now be planned, or says why not. */
+  /**
+   * The same faults as `suitable`, except that a listed `random-round` is replaced by a version that can be planned, or
+   * that reports why it is unsupported.
+   */
   readonly faults: readonly Fault[];
   /** Undefined if no rounds fill the time of the run. */
   readonly rounds: Rounds | undefined;
@@ -31,10 +34,10 @@ interface RoundsOfRun {
 export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
   const { environment, run, options, selection, suitable } = facts;
   const { policy, listsFaults = false } = options;
-  // A test that demands a share of successful operations has measured that share with one fault at a time.
+  // If a test demands a share of successful operations, that share was chosen for one fault at a time.
   const fills = policy.hasRandomRounds && selection.allowsRounds && run?.demandsAvailability !== true;
   if (!fills && !suitable.includes(randomRound)) return { faults: suitable, rounds: undefined };
-  // A fault of the test's own may have the name of a built-in one.
+  // Compare by identity, because a user's own fault may have the name of a built-in one.
   const parts = (listsFaults ? selection.partsOfRounds : suitable).filter(
     (part) => FAULTS.some(({ fault }) => fault === part) && hasNodesFor(part, options),
   );
@@ -44,7 +47,7 @@ export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
     allowed: selection.partsOfRounds,
     fitting: parts.filter(({ name }) => !unsupported.has(name)),
     keepsMajority: policy.keepsMajority !== undefined,
-    // A run with a list of faults does not tell the planner of its application.
+    // If the test lists its faults, the run does not pass its application to the planner, so it is looked up here.
     application: run?.application ?? run?.withUnseenWork ?? (await findApplication(environment)),
     hasUnseenWork: run?.withUnseenWork !== undefined,
   });

@@ -1,4 +1,4 @@
-// The way from the goals of a run to the times of its faults.
+// Runs the steps that turn the goals of a run into faults with start and stop times.
 import { SeededRandom } from '@seaworthy/core';
 
 import type { ScheduledFault } from '../interface/fault-plan.ts';
@@ -15,7 +15,7 @@ import { joinEverySecond, type Window } from './windows.ts';
 
 export const NOT_CHOSEN = 'no goal needs this fault, and the seed chose other faults instead';
 
-/** Which of these faults to inject when; the same options give the same plan. */
+/** Decides which of these faults to inject, and when. The same options give the same plan. */
 function planFromGoals(among: readonly Fault[], options: PlannerOptions): ScheduledFault[] {
   const { schedule, hasEveryKind } = options.policy;
   const random = new SeededRandom(options.seed);
@@ -51,15 +51,16 @@ export function scheduleFromGoals(among: readonly Fault[], options: PlannerOptio
   );
   return {
     faults,
-    // An application gets only what its goals need, so no seed would have the other kinds.
+    // An application gets only what its goals need, whatever the seed, so its other kinds are not reported as left out.
     leftOut: listLeftOut(among, options, options.application === undefined ? unplanned : [], NOT_CHOSEN),
     durationMs: 1000 * Math.ceil(endMs / 1000),
   };
 }
 
 /**
- * It is not less than that of `options`. The default faults get the time to serve every goal. A test that lists its faults has
- * chosen what to test, and gets only the time in which each kind comes once.
+ * The duration of a spread plan, which is at least `options.durationMs`. The default faults get enough time to serve
+ * every goal. A test that lists its faults has chosen what to test, so it gets only enough time for each kind to come
+ * once.
  */
 function durationOfSpread(planner: Planner, among: readonly Fault[], options: PlannerOptions): number {
   const { choosesDuration, hasEveryGoal, hasEveryKind } = options.policy;

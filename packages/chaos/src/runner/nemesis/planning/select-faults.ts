@@ -13,15 +13,17 @@ import { servicesOf } from './services-of.ts';
 /** The faults that the options of a nemesis stand for. */
 export interface FaultSelection {
   readonly faults: readonly Fault[];
-  /** Those that the test lists one by one. */
+  /** The faults that the test names individually. */
   readonly named: readonly Fault[];
-  /** Those of each group that it lists. `single` is planned like the default, and is not among these. */
+  /**
+   * The faults of each group that the test lists. The group `single` is planned like the default, and is not included.
+   */
   readonly groups: readonly (readonly Fault[])[];
-  /** The default faults that a correct system may not feel, or not recover from by itself. */
+  /** The default faults that may have no effect on a correct system, or from which it may not recover without help. */
   readonly harsh: readonly Fault[];
-  /** False if the test excludes random rounds, or a sequence, whose steps a round may make by chance. */
+  /** False if the test excludes random rounds or any sequence, since a round may take a sequence's steps by chance. */
   readonly allowsRounds: boolean;
-  /** The faults from which random rounds are made: the other ones, or the default faults if the test lists only the rounds. */
+  /** The faults that random rounds may use: the test's other faults, or the default faults if it lists only rounds. */
   readonly partsOfRounds: readonly Fault[];
 }
 
@@ -55,7 +57,7 @@ export function selectFaults(
   }
   const names = given.map((each) => (typeof each === 'string' ? each : each.name));
   const listed = readFaults(given).filter((fault) => !excepted.includes(fault));
-  // What the test names stays, be it a fault or a whole group.
+  // An indirect match with `except` never removes a fault that the test names, nor the whole of a group that it names.
   const groups = given.map((name) => {
     const members = listed.filter((fault) => FAULTS.some((one) => one.fault === fault && one.group === name));
     return members.some(isAllowed) ? members.filter(isAllowed) : members;
@@ -75,7 +77,7 @@ export function selectFaults(
   };
 }
 
-/** By each effect on a process: those that include it. */
+/** For each effect on a process, the effects that include it. */
 const INCLUDING: Partial<Record<Effect, readonly Effect[]>> = {
   stops: ['stops', 'restarts', 'shuts-down'],
   pauses: ['pauses'],
@@ -108,8 +110,9 @@ function readFaults(given: readonly (string | ListedFault)[]): Fault[] {
 }
 
 /**
- * The default faults that suit the system. A cluster has none of an application's, and an application has those for a leader or a
- * majority only if a service is a cluster. Without `application`, any replicas may be one.
+ * The default faults that suit the system. A cluster does not get the faults that are meant for applications. An
+ * application gets the faults on a leader or a majority only if one of its services is a cluster. Without
+ * `application`, any service with replicas is assumed to be a cluster.
  */
 export function suitedTo(
   environment: Environment,
@@ -131,7 +134,7 @@ export function suitedTo(
   );
 }
 
-/** The faults without those that only stand in for another one that can be injected here. */
+/** Removes each fallback fault whose preferred fault can be injected in this environment. */
 export async function withoutFallbacks(
   faults: readonly Fault[],
   environment: Environment,

@@ -6,8 +6,9 @@ import { isReplicated, type Application, type Dependency, type Service } from '.
 type Shape = Pick<Environment, 'nodes' | 'system' | 'fixedAddresses'>;
 
 /**
- * The services of an application. Undefined for a cluster: its nodes have one role, or all take clients, or it has a leader and
- * replicas of every role, as Redis with its sentinels has.
+ * Returns the services of an application, or undefined if the system is a cluster. It is a cluster if its nodes have a
+ * single role, or if all roles take clients, or if it has a leader and replicas in every role, like Redis with its
+ * sentinels.
  */
 export function servicesOf({ nodes, system, fixedAddresses = [] }: Shape): Service[] | undefined {
   const roles = [...new Set(nodes.flatMap(({ role }) => role ?? []))];
@@ -38,7 +39,7 @@ export function servicesOf({ nodes, system, fixedAddresses = [] }: Shape): Servi
   return isCluster ? undefined : services;
 }
 
-/** The services with what each needs, as far as that is declared or their traffic has shown so far. */
+/** Finds the services and their dependencies, as far as these are declared or the traffic has shown them so far. */
 export async function findApplication(environment: Environment): Promise<Application | undefined> {
   const services = servicesOf(environment);
   if (services === undefined) return undefined;
@@ -54,7 +55,8 @@ export async function findApplication(environment: Environment): Promise<Applica
   const callers = (await environment.linkRules?.callers?.().catch(() => undefined)) ?? [];
   const calls = (a: Service, b: Service): boolean =>
     declares(a, b) || callers.some(({ from, to }) => a.nodes.includes(from) && b.nodes.includes(to));
-  // Where no connection is open now, requests are taken to go from workers, which have no port, and from the clients' services.
+  // If no open connection shows who calls whom, assume that requests go from workers (which have no port) to the
+  // services that take clients, and from both to the remaining services.
   const depthOf = (service: Service): number => {
     if (nodesOf(service).every(({ ports }) => ports !== undefined && Object.keys(ports).length === 0))
       return 0;

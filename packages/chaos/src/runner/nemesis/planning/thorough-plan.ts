@@ -26,7 +26,8 @@ export function thoroughWindows(faults: readonly Fault[], options: PlannerOption
   const everyKind = options.application === undefined || options.listsFaults === true;
   const pass = windowsOf(chooseForOpenRun(faults, options, everyKind, random), faults, options, random);
   const windows = pass.map((together) => slowedDown(together, faults));
-  // The plan has the least times, so it has enough fillers for the quickest system. The player drops those that come too late.
+  // The plan uses the shortest possible times, so it has enough fillers even for the quickest system. The player drops
+  // the fillers that would come too late.
   let leftMs = thoroughDuration(options) - leastMsOf(windows, options);
   for (const filler of fillers(faults, options, random)) {
     if (leftMs <= 0) break;

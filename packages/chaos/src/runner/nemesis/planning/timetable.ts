@@ -1,5 +1,5 @@
-// Gives times to the faults that a planner has chosen, and lets each decide its own parameters. The result is JSON, so a run
-// can be repeated from it, and shrunk.
+// Gives times to the faults that a planner has chosen, and lets each fault draw its own parameters. The result is JSON,
+// so that a run can be repeated from it, and the plan can be shrunk.
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { definedOf } from '../../../util/defined-of.ts';
 import type { Random } from '../../../util/random.ts';
@@ -19,9 +19,11 @@ export interface TimetableOptions {
   readonly overlap?: number;
   /** Multiplies the length of faults and gaps. Default 1. */
   readonly stretch?: number;
-  /** The time between two faults of a paced plan, if the system needs more than the least. */
+  /** The time between two faults of a paced plan, if the system needs more than the minimum. */
   readonly gapMs?: number | undefined;
-  /** Whether the first isolation gets time from the other faults, if no long one fits. */
+  /**
+   * Whether to prolong one isolation at the expense of the other faults if the plan has no time for a long isolation.
+   */
   readonly hasUnevenLengths?: boolean;
 }
 
@@ -30,11 +32,16 @@ export interface Slot {
   readonly together: Window;
   readonly lengthMs: number;
   readonly gapMs: number;
-  /** A fault is in force alone for this long before and after one that overlaps it, and so has evidence of its own. */
+  /**
+   * An outer fault is active alone for this long before and after a fault nested in it, so that it has its own
+   * evidence.
+   */
   readonly nestingMs: { readonly before: number; readonly after: number };
 }
 
-/** Quiet at the beginning, so that there is something to disturb, and at the end, so that recovery is seen. */
+/**
+ * A plan begins with a quiet period, so that there is activity to disturb, and ends with one, so that recovery is seen.
+ */
 export const LEAD_MS = 1500;
 export const TAIL_MS = 2500;
 
@@ -93,7 +100,7 @@ export function decide(
   }
 }
 
-/** Refuses what a stored plan would silently lose. */
+/** Rejects values that would be lost silently when the plan is stored as JSON. */
 function onlyJson(key: string, value: unknown): unknown {
   const isLost = typeof value === 'number' ? !Number.isFinite(value) : typeof value === 'function';
   if (isLost || value instanceof Map || value instanceof Set)

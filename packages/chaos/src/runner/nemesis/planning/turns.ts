@@ -3,7 +3,10 @@ import type { Target } from '../interface/fault.ts';
 
 type Action = ScheduledFault['action'] & { readonly target?: Target; readonly order?: readonly string[] };
 
-/** Lets the faults of each kind visit the nodes in turn where their target leaves a choice, since a defect may sit on any one. */
+/**
+ * Makes the faults of each kind visit the nodes in turn, unless their target already names a node, since a defect may
+ * affect only one of the nodes.
+ */
 export function takeTurns(faults: readonly ScheduledFault[], nodes: readonly string[]): ScheduledFault[] {
   const turns = new Map<string, number>();
   return faults.map((fault) => {
@@ -15,7 +18,9 @@ export function takeTurns(faults: readonly ScheduledFault[], nodes: readonly str
   });
 }
 
-/** The same action for the node that is `steps` further on: a retry on the same node would fail in the same way. */
+/**
+ * Aims the same action at the node `steps` positions later, since a retry on the same node would fail in the same way.
+ */
 export function laterTurn(action: Action, nodes: readonly string[], steps: number): Action {
   const { target, order = [] } = action;
   const isOrder = Array.isArray(action.order) && order.every((node) => nodes.includes(node));

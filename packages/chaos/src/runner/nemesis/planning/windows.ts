@@ -1,4 +1,4 @@
-// Which of the chosen faults are in force together.
+// Decides which of the chosen faults are active together.
 import type { Random } from '../../../util/random.ts';
 import type { ScheduledFault } from '../interface/fault-plan.ts';
 import type { Fault, PlanContext, Target } from '../interface/fault.ts';
@@ -16,14 +16,14 @@ export interface UnscheduledFault {
   readonly extraMs?: number;
   /** The name of the goal that it serves. */
   readonly goal?: string;
-  /** As its goal says. */
+  /** This field and the next four are copied from the fault's goal. */
   readonly isEarly?: boolean;
   readonly isFirst?: boolean;
   readonly stage?: Goal['stage'];
   readonly isInMidWork?: boolean | undefined;
   readonly isSlowedDown?: boolean | undefined;
   readonly isFiller?: ScheduledFault['isFiller'];
-  /** The faults that overlap it because they have no time of their own. */
+  /** The faults that must overlap this one, because the run has no separate time for them. */
   readonly joined?: readonly Fault[];
 }
 
@@ -44,8 +44,9 @@ export function joinAll(unscheduled: readonly UnscheduledFault[], most: number):
 }
 
 /**
- * Joins every second fault that can overlap with others, up to `overlap` faults, the outermost first. The rest stay
- * alone, since a system that is never available shows few bugs, unless a kind that is not in the plan can join them.
+ * Adds overlapping faults to every second fault that can have any, up to `overlap` faults in a window. The other faults
+ * stay alone, since a system that is never available shows few bugs. The exception is a fault that can be joined by a
+ * kind which the plan would otherwise lack. Each window lists its outermost fault first.
  */
 export function joinEverySecond(
   unscheduled: readonly UnscheduledFault[],
@@ -64,7 +65,7 @@ export function joinEverySecond(
     const isDue =
       eligible++ % 2 === 0 || (unscheduled.length > 2 * unplanned.size && [...unplanned].some(fits));
     if (!isDue) return together;
-    // The least used fault first, so that few windows have many pairs.
+    // Prefer the least used fault, so that a few windows cover many different pairs of faults.
     const rank = (fault: Fault): number => (unplanned.has(fault) ? -1 : (uses.get(fault) ?? 0));
     const candidates = shuffle(faults, random).sort((a, b) => rank(a) - rank(b));
     for (const fault of candidates) if (together.length < overlap && fits(fault)) together.push({ fault });

@@ -7,8 +7,8 @@
 // container that owns the network namespace of a service, so that addresses and packet filters survive restarts.
 //
 // Three invariants hold. A run starts with new volumes and writes to none of the user's files. A service reaches
-// nothing outside the run unless it is listed in `allowOutside`. Everything that a run creates, except built images,
-// carries the run's label and is removed by that label.
+// nothing outside the run unless it is listed in `allowOutside`. Every container, network and named volume of a run
+// carries the run's label, and is removed by that label.
 //
 // Start with this file, which implements `Environment`, and with `compose-project.ts`, which prepares, starts and
 // removes the copy. Then read the folders in this order:
@@ -152,21 +152,24 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   readonly hostPorts: ComposeProject['hostPorts'];
   doubts: readonly string[] = [];
   lateSetUps: readonly string[] = [];
-  /** The cuts cover every address of every node. Missing if another service runs, which may relay their messages. */
+  /**
+   * Reports no bypasses, because the cuts cover every address of every node. It is left undefined if a service that is
+   * not a node is running, since that service might relay the nodes' messages.
+   */
   bypasses?: () => Promise<readonly Bypass[]>;
   routes: readonly Route[] = [];
-  /** Missing with Podman, where it has not been shown that published ports follow a container to a new address. */
+  /** Undefined with Podman, where it has not been shown that published ports follow a container to a new address. */
   readonly changeAddress?: (node: string) => Promise<AddressChange>;
   readonly #addresses: NodeAddresses;
   readonly #outages = new Outages();
   readonly #restarts = new Restarts(this.#outages, (node) => this.#dependenciesOf(node));
   readonly #volumes: Map<string, readonly Mount[]>;
-  /** By node. The start removes those that turn out to be jobs. */
+  /** The ports of each node. The start removes the nodes that turn out to be one-time jobs. */
   readonly #ports: Map<string, NodePorts>;
   readonly #parts: Parts;
   readonly #project: ComposeProject;
   protected readonly network = new PacketNetwork();
-  /** By their texts. */
+  /** Keyed by text, so that each caveat is reported once. */
   readonly #caveats = new Map<string, Caveat>();
   #reportLastExits = (): Promise<void> => Promise.resolve();
   #nodes: readonly ComposeNode[] = [];
@@ -380,7 +383,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.#warnOf(await this.#project.caveats());
   }
 
-  /** `guesses` has a sentence for each node. Decided once, so that clients and faults see the same nodes throughout. */
+  /**
+   * Treats the nodes whose guessed port never opened as having no port. `guesses` has a warning for each of them. This
+   * is decided only once, so that clients and faults see the same nodes throughout the run.
+   */
   #giveUpPorts(guesses: ReadonlyMap<string, string>): void {
     for (const [id, text] of guesses) {
       this.node(id).giveUpPort();
@@ -389,7 +395,10 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     }
   }
 
-  /** Decided once, so that a later exit with 0 counts as a crash, and no fault runs a job again. */
+  /**
+   * Removes the nodes that have turned out to be one-time jobs. This is decided only once, so that a later exit with
+   * code 0 counts as a crash, and no fault runs a job again.
+   */
   async #dropFinishedJobs(): Promise<void> {
     for (const id of await findFinishedJobs(this.#parts, this.#nodes)) {
       this.#ports.delete(id);
@@ -444,7 +453,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       );
       const lateExits = await describeLateExits(daemons).catch(() => new Map<string, string>());
       this.lateSetUps = [...lateExits.keys()];
-      // Those that have exited refuse the kill.
+      // The kill fails for containers that have already exited, which is harmless.
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
       const logs = Promise.allSettled(

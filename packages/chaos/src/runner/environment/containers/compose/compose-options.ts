@@ -4,9 +4,15 @@ import type { EnvironmentOptions } from '../../environment.ts';
 import type { SystemUnderTest } from '../../system.ts';
 
 export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
-  /** A compose file, or several that are merged. `nodes` are names of its services; none means all but the set-ups. */
+  /**
+   * A compose file, or several that are merged. `nodes` names services of the file. If `nodes` is empty, all services
+   * except the set-up services are nodes.
+   */
   readonly compose: string | readonly string[];
-  /** Adds `status`, and names of ports if all nodes have the same. Its `command` and `setUp` are not used. Default: a system without a leader. */
+  /**
+   * Supplies `status`, and the names of the ports if all nodes have the same ports. The system's `command` and `setUp`
+   * are not used. Default: a system without a leader.
+   */
   readonly system?: SystemUnderTest | undefined;
   /** The port for clients inside the containers. Default: the first that the system, the file or the image names. */
   readonly port?: number | undefined;
@@ -14,9 +20,9 @@ export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
   readonly clientNodes?: readonly string[];
   /** The services that may reach outside the run: by the network, sockets, devices and privileges. Default: none. */
   readonly allowOutside?: readonly string[] | undefined;
-  /** The services that prepare the system and then exit. All others go on running. Default: a guess. */
+  /** The services that prepare the system and then exit. All others are expected to keep running. Default: a guess. */
   readonly setUpServices?: readonly string[] | undefined;
-  /** Cuts links through a helper container, also where the runner could enter the nodes' namespaces itself. */
+  /** Cuts links through a helper container, even where the runner could enter the nodes' namespaces itself. */
   readonly useHelper?: boolean | undefined;
 }
 

@@ -38,7 +38,7 @@ export interface ProjectOptions extends Pick<EnvironmentOptions, 'signal' | 'onW
   readonly files: readonly string[];
   readonly engineVersion: string;
   readonly setUpServices: readonly string[] | undefined;
-  /** If empty: all services that can be nodes, but the set-ups. */
+  /** If empty, the nodes are all services that can be nodes, except the set-up services. */
   readonly nodes: readonly string[];
   readonly allowOutside: readonly string[];
   readonly runId: string;
@@ -46,8 +46,9 @@ export interface ProjectOptions extends Pick<EnvironmentOptions, 'signal' | 'onW
 }
 
 /**
- * A private copy of the user's compose project: its own name, networks, volumes and ports. Compose runs on a rewritten model and
- * not on an override file, since an override can add to a file but, in version 1, remove nothing.
+ * A private copy of the user's compose project, with its own name, networks, volumes and ports. Compose is given a
+ * rewritten model and not an override file, because in Compose version 1 an override can add settings but cannot remove
+ * any.
  */
 export class ComposeProject {
   /** What Compose will run. It may be changed until {@link ComposeProject.up}. */
@@ -63,7 +64,7 @@ export class ComposeProject {
   readonly #cli: ComposeCli;
   readonly #folder: string;
   readonly #name: string;
-  /** The settings and mounts that each service has lost. */
+  /** The settings and mounts that the runner has removed from each service. */
   readonly #withheld = new Map<string, string[]>();
   #folders: readonly FolderVolume[] = [];
   /** The values of the secrets that included files take from their own variables. */
@@ -74,7 +75,10 @@ export class ComposeProject {
   /** The holders that have an egress filter. */
   #confined: readonly ServiceContainer[] = [];
   #images = new Map<string, ImageConfig>();
-  /** Outside the run's folder, which gets shared: the model holds the contents of `.env`. */
+  /**
+   * A temporary folder outside the run's folder, because users share that folder and the model contains the values of
+   * `.env`.
+   */
   #scratch: TemporaryFolder | undefined;
   readonly #removalRounds: number;
   readonly #cancelRemovals: (() => void)[] = [];
@@ -166,7 +170,7 @@ export class ComposeProject {
     addAliases(model, this.#replicas, ownName);
   }
 
-  /** Undefined unless the file or the test says whether the service runs once. */
+  /** Undefined unless the file or the test declares whether the service is a set-up service. */
   isSetUp(service: string): boolean | undefined {
     return isDeclaredSetUp(this.replicaOf(service).service, this.#declared, this.#options.setUpServices);
   }
@@ -177,7 +181,7 @@ export class ComposeProject {
     return this.#options.nodes.flatMap((name) => ids.filter((id) => this.replicaOf(id).service === name));
   }
 
-  /** What a service of the model is in the user's file. */
+  /** The service of the user's file, and the replica of it, that a service of the model stands for. */
   replicaOf(service: string): Replica {
     return this.#replicas.get(service) ?? { service, number: 1, count: 1 };
   }
@@ -276,7 +280,7 @@ export class ComposeProject {
       text: `the service ${service} runs without ${what.join(', ')}, which could give it access outside the run; ${howToAllow(service)}`,
       doubts: 'a violation',
     }));
-    // Many programs look for updates or send statistics.
+    // A blocked connection casts no doubt on the verdict, since many programs check for updates or send statistics.
     const blocked = (await describeBlocked(this.#confined, this.#subnets, this.hasMovedService)).map(
       (text): Caveat => ({
         text,
@@ -310,12 +314,12 @@ export class ComposeProject {
     });
   }
 
-  /** Ends a start that is still under way. */
+  /** Aborts a start that is still in progress. */
   abort(): void {
     this.#cli.abort();
   }
 
-  /** Removes by the run's label, and never by `down`, which goes by names. */
+  /** Removes everything by the run's label. `docker compose down` is never used, because it selects by name. */
   async remove(): Promise<void> {
     for (let round = 1; round < this.#removalRounds; round++)
       await removeRun(this.#options.runId).catch(() => undefined);

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 
 import { prepareImage } from '../docker/image.ts';
 
-/** `src` is published beside `dist`, and holds the only copy. */
+/** The Dockerfile exists only in `src`, which is published beside `dist`. */
 const FOLDER = fileURLToPath(
   new URL('../../../../../src/runner/environment/containers/compose/helper', import.meta.url),
 );

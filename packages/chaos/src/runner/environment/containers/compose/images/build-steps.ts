@@ -12,7 +12,7 @@ export function readBuildStep(line: string): string | undefined {
   return `step ${position}: ${text.length > SHOWN_LENGTH ? `${text.slice(0, SHOWN_LENGTH)}…` : text}`;
 }
 
-/** Runs a build, and tells `onStep` its current step at intervals, so that the steps which the cache serves are left out. */
+/** Runs a build and reports its current step to `onStep` at intervals, so that quick, cached steps are not reported. */
 export async function followBuild(
   build: (onLine: (line: string) => void) => Promise<unknown>,
   onStep: (step: string) => void,

@@ -1,5 +1,5 @@
-// A run builds its images under names of its own, so that the user's tags stay as they are. Whatever names such an image must
-// follow, or it would get the one that the user built earlier, from older sources.
+// A run builds its images under names of its own, so that the user's tags stay as they are. Every reference to such an
+// image must be renamed too. Otherwise it would resolve to the image that the user built earlier, from older sources.
 import { createHash } from 'node:crypto';
 import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -25,7 +25,10 @@ export interface BuildOptions {
   onCaveat(caveat: Caveat): void;
 }
 
-/** Renames the built images in the model. Returns one service for each, in rounds that need only the images of earlier ones. */
+/**
+ * Renames the built images in the model. Returns one service for each image, grouped into rounds. The builds of a round
+ * need only images from earlier rounds.
+ */
 export function planBuilds({ services }: ComposeModel, options: BuildOptions): string[][] {
   const { builders, names } = nameBuilds(services, options.project);
   const rename: Rename = (image) => names.get(fullName(image));
@@ -60,7 +63,7 @@ export function planBuilds({ services }: ComposeModel, options: BuildOptions): s
   return inRounds(needs);
 }
 
-/** Names each image after how it is built, so that the next run finds the layers. */
+/** Names each image by a hash of its build settings, so that the next run finds the cached layers. */
 function nameBuilds(
   services: Readonly<Record<string, Service>>,
   project: string,
@@ -70,7 +73,7 @@ function nameBuilds(
     const { build } = service;
     if (build === undefined) continue;
     const given = [service.image ?? [`${project}-${name}`, `${project}_${name}`], build.tags ?? []].flat();
-    // These name places to which the result is written.
+    // These fields would write the result to the user's own tags or caches.
     for (const field of ['tags', 'cache_to', 'x-bake']) Reflect.deleteProperty(build, field);
     const hash = createHash('sha256').update(JSON.stringify([build, service.platform]));
     service.image = `seaworthy-compose:${hash.digest('hex').slice(0, 12)}`;
@@ -84,7 +87,10 @@ function fullName(image: string): string {
   return (/:[^/]*$/.test(image) ? image : `${image}:latest`).replace(/^(docker\.io\/)?(library\/)?/, '');
 }
 
-/** Returns whether the Dockerfile could be read. If it has to change, the build gets `copy`. */
+/**
+ * Makes a build use the renamed images. If its Dockerfile has to change, the changed version is written to `copy`.
+ * Returns whether the Dockerfile could be read.
+ */
 function redirect(build: Build, copy: string, rename: Rename): boolean {
   const {
     context = '.',

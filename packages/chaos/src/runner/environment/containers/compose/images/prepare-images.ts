@@ -9,7 +9,7 @@ import { followBuild } from './build-steps.ts';
 import { planBuilds, type BuildOptions } from './plan-builds.ts';
 
 const PULL_TIMEOUT_MS = 600_000;
-/** How often the step of a build is shown: through `onWaiting`, and without that on the standard error. */
+/** How often the current step of a build is shown: `told` through `onWaiting`, or else `printed` on standard error. */
 const STEP_MS = { told: 1000, printed: 5000 };
 
 /** What an image declares. */
@@ -19,7 +19,7 @@ export interface ImageConfig {
   readonly Volumes?: Readonly<Record<string, unknown>> | null;
 }
 
-/** The values of `pull_policy` with which Compose may pull an image that is there. */
+/** The values of `pull_policy` with which Compose may pull an image that already exists locally. */
 const REFRESHING = /^(always|refresh|daily|weekly|every_)/;
 
 interface ImageOptions extends BuildOptions, Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
@@ -28,8 +28,8 @@ interface ImageOptions extends BuildOptions, Pick<EnvironmentOptions, 'signal' |
 }
 
 /**
- * Builds or pulls the image of every service, and leaves no `build` in the model. Returns what they declare, by service. Throws
- * `environment_unavailable` if one cannot be had.
+ * Builds or pulls the image of every service, and removes `build` from the model. Returns the configuration of each
+ * service's image. Throws `environment_unavailable` if an image can be neither built nor pulled.
  */
 export async function prepareImages(
   model: ComposeModel,

@@ -2,7 +2,7 @@ import type { Subnet } from '../network/create-networks.ts';
 
 const CHAIN = 'SEAWORTHY_EGRESS';
 const TABLE = 'seaworthy';
-/** `hashlimit` limits nothing here. It is the one match that keeps a list of addresses with their ports. */
+/** `hashlimit` limits nothing here. It is used because no other iptables match records addresses with their ports. */
 const RECORD =
   `-m hashlimit --hashlimit-name ${TABLE} --hashlimit-mode dstip,dstport --hashlimit-upto 1/sec ` +
   '--hashlimit-htable-size 64 --hashlimit-htable-max 256 --hashlimit-htable-expire 2000000000';
@@ -12,8 +12,8 @@ iptables -w -S OUTPUT >/dev/null 2>&1 || v4=iptables-legacy v6=ip6tables-legacy`
 const ANSWERS = ['-o lo', '-p tcp ! --syn', '-m conntrack --ctstate ESTABLISHED,RELATED --ctdir REPLY'];
 
 /**
- * A script after which a network namespace can open connections only to the containers in `subnets`. A gateway is the
- * engine's machine, and so lies outside. The script fails unless the filter is in force.
+ * Returns a script that lets a network namespace open connections only to the containers in `subnets`. A gateway
+ * belongs to the engine's machine, and so counts as outside. The script fails if the filter cannot be installed.
  */
 export function egressScript(subnets: readonly Subnet[]): string {
   const filter = (tables: string, inside: readonly string[]): string => `
@@ -62,6 +62,6 @@ export function readBlocked(listed: string, subnets: readonly Subnet[]): string[
     return port === '0' ? host : `port ${port} of ${host}`;
   });
   if (destinations.length > 0) return [...new Set(destinations)].sort();
-  // A kernel without `hashlimit` still counts.
+  // A kernel without `hashlimit` records no destinations, but still counts the refused packets.
   return new RegExp(`^\\[[1-9].* -A ${CHAIN}_DENY `, 'm').test(listed) ? ['an address'] : [];
 }

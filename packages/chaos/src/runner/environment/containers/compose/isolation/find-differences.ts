@@ -1,12 +1,17 @@
-// Most fields of a service pass to Compose as they are. The runner makes networks and volumes itself, and withholds the
-// fields that it does not know. What is lost by that stands beside the verdict.
+// Most fields of a service are passed to Compose unchanged. However, the runner creates networks and volumes itself,
+// and removes the fields that it does not know. This file lists the settings that are lost in this way, so that they
+// can be shown with the verdict.
 import type { Caveat } from '../../../environment.ts';
 import type { ComposeModel } from '../model/compose-model.ts';
 import { isInMemory } from '../storage/isolate-mounts.ts';
 import { howToAllow } from './allow-outside.ts';
 import { isKnownField } from './withhold-access.ts';
 
-/** `works`: as in Compose, or without any effect on the services. A list names the values that work, and others cast doubt on a violation. */
+/**
+ * How a run treats each field. `works`: the field acts as in Compose, or has no effect on the services. A list: these
+ * values work, and any other value casts doubt on a violation. Otherwise the field is dropped, and the entry says what
+ * that casts doubt on.
+ */
 type Fields = Readonly<Record<string, Caveat['doubts'] | 'works' | readonly unknown[]>>;
 
 const working = (...fields: string[]): Fields => Object.fromEntries(fields.map((field) => [field, 'works']));

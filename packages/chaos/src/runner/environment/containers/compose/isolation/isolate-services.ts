@@ -14,7 +14,7 @@ export interface ServiceOptions {
   readonly logging: Logging;
   /** The services that may reach outside the run. */
   readonly allowOutside: readonly string[];
-  /** Called for each setting that another service loses. */
+  /** Called for each setting that is removed from a service which is not in `allowOutside`. */
   onWithheld(service: string, what: string): void;
 }
 

@@ -4,8 +4,8 @@ import { NETWORK_FIELDS } from '../network/network-holders.ts';
 const words = (text: string): string[] => text.split(/\s+/);
 
 /**
- * The fields that act only inside the run, or that the runner rewrites. Every other field is withheld, so that one which
- * a later Compose adds opens no way out.
+ * The fields that act only inside the run, or that the runner rewrites. Every other field is removed, so that a field
+ * added by a later version of Compose cannot give a service access to the outside.
  */
 const CONFINED_FIELDS = new Set([
   ...NETWORK_FIELDS,
@@ -17,13 +17,16 @@ const CONFINED_FIELDS = new Set([
     storage_opt sysctls tmpfs tty ulimits user volumes volumes_from working_dir`),
 ]);
 
-/** Docker's defaults, and those that act on the container's own processes. NET_ADMIN could remove the egress filter. */
+/**
+ * The allowed capabilities: Docker's defaults, and those that act only on the container's own processes. NET_ADMIN is
+ * not allowed, because it could remove the egress filter.
+ */
 const CAPABILITIES =
   words(`AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL MKNOD NET_BIND_SERVICE NET_RAW SETFCAP
   SETGID SETPCAP SETUID SYS_CHROOT IPC_LOCK IPC_OWNER LEASE NET_BROADCAST SYS_NICE SYS_PTRACE SYS_RESOURCE`);
 const OWN_NAMESPACE = /^(none|private|shareable|service:.*)$/;
 
-/** The fields that are confined with some values. */
+/** The fields that act only inside the run if their value matches the pattern. */
 const CONFINED_VALUES = new Map<string, RegExp>([
   ...words('network_mode pid ipc uts cgroup').map((field) => [field, OWN_NAMESPACE] as const),
   ['userns_mode', /^(keep-id|auto|nomap)/],
@@ -31,7 +34,7 @@ const CONFINED_VALUES = new Map<string, RegExp>([
   ['security_opt', /^(no-new-privileges|seccomp|apparmor|label)\b/],
 ]);
 
-/** The remaining fields of the specification. Without them a service can do less, but nothing else. */
+/** The remaining fields of the Compose specification. Removing one only takes a permission or resource away. */
 const ACCESS_FIELDS =
   words(`annotations cgroup_parent credential_spec device_cgroup_rules devices external_links gpus models
   privileged provider use_api_socket`);

@@ -8,7 +8,7 @@ import { ProcessTree } from '../../../process/process-tree.ts';
 import { LOCAL_SHELL, runIn } from '../../../shell.ts';
 
 const PLUGIN = ['docker', 'compose'];
-/** Of version 1 or 2. */
+/** The standalone program, which may be version 1 or 2. */
 const SEPARATE_PROGRAM = ['docker-compose'];
 const ERROR_LINES = 6;
 /** Progress and warnings, which would hide the cause of a failure. */
@@ -31,7 +31,10 @@ export class ComposeCli {
     this.#command = command;
   }
 
-  /** The plugin, or else the separate program. That is not tried yet, since version 1 takes a second to start. */
+  /**
+   * Prefers the plugin, and falls back on the standalone program. The fallback is not tested here, since version 1
+   * takes a second to start.
+   */
   static async find(): Promise<ComposeCli> {
     return new ComposeCli((await works(PLUGIN)) ? PLUGIN : SEPARATE_PROGRAM);
   }
@@ -73,7 +76,10 @@ export class ComposeCli {
     for (const tree of this.#running) tree.killNow();
   }
 
-  /** Left to itself, Compose would go on creating containers after the runner has removed them. */
+  /**
+   * Tracks a Compose process so that it can be killed. Otherwise it would keep creating containers after the runner has
+   * removed them.
+   */
   #track(pid: number): () => void {
     const tree = ProcessTree.of(pid);
     const cancelRemoval = removeAtExit({ kind: 'processes', tree: tree.record });

@@ -59,7 +59,7 @@ export interface Hook {
   privileged?: boolean;
   working_dir?: string;
   environment?: Record<string, string | null>;
-  /** These two are of `pre_start`. */
+  /** `image` and `per_replica` exist only in `pre_start`. */
   image?: string;
   per_replica?: boolean;
 }
@@ -105,7 +105,7 @@ export interface Volume {
   labels?: Record<string, string>;
 }
 
-/** A text as a value of the model. */
+/** Escapes a text for use as a value in the model, where `$` would begin a variable. */
 export function escapeDollars(text: string): string {
   return text.replaceAll('$', '$$$$');
 }

@@ -4,8 +4,8 @@ import { dependenciesOf, type ComposeModel } from './compose-model.ts';
 export type Condition = 'started' | 'healthy';
 
 /**
- * The nodes that `node` needs by `depends_on` or `links`, also through services that are no nodes. Each has the condition that
- * the last service on the way to it declares.
+ * The nodes that `node` needs through `depends_on` or `links`, directly or through services that are not nodes. Each
+ * has the condition declared by the last service on the path to it.
  */
 export function nodeDependencies(
   { services }: ComposeModel,

@@ -3,7 +3,10 @@ import { basename, dirname, join, resolve } from 'node:path';
 
 import type { ComposeCli } from './compose-cli.ts';
 
-/** The name that the project has when the user starts it. `cli` is given for version 2, which prints that name. */
+/**
+ * The name that the project has when the user starts it. `cli` is passed only for Compose version 2, which prints that
+ * name.
+ */
 export async function ownProjectName(files: readonly string[], cli: ComposeCli | undefined): Promise<string> {
   const folder = dirname(resolve(files[0] ?? ''));
   const printed = await cli?.run([...files.flatMap((file) => ['--file', file]), 'config']).catch(() => '');

@@ -1,6 +1,9 @@
 const PROXY_IMAGE = /^(?:.*\/)?(?:nginx|haproxy|traefik|caddy)(?:[:@][^/]*)?$/;
 
-/** Whether a service runs the image of a reverse proxy as it is. By its connections alone, an API before a connection pool looks the same. */
+/**
+ * Whether a service runs the unmodified image of a reverse proxy. Connections alone cannot identify a proxy, because an
+ * API in front of a connection pool looks the same.
+ */
 export function hasProxyImage({
   image,
   build,

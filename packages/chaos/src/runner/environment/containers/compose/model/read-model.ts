@@ -6,7 +6,7 @@ import { ChaosError, messageOf } from '../../../../../errors.ts';
 import type { ComposeCli } from './compose-cli.ts';
 import { dependenciesOf, type ComposeModel, type Service } from './compose-model.ts';
 
-/** How a Compose that is older than `include` refuses it. */
+/** The errors with which older versions of Compose reject `include`. */
 const NO_INCLUDE = /'include'.* do(es)? not match|services? 'include' must|property include is not allowed/i;
 
 /** The services that `docker compose up` would start, and the nodes. Throws if the files are missing, invalid or lack a node. */
@@ -49,8 +49,8 @@ export async function readModel(
 }
 
 /**
- * A number that would not be written as it was read stays text. Version 1 prints YAML 1.1, where `089` and `12e3` are strings
- * and need no quotes; and a long number would lose digits.
+ * Parses the model, and keeps a number as text if converting it would change its spelling. Compose version 1 prints
+ * YAML 1.1, where `089` and `12e3` are strings without quotes. A long number would also lose digits.
  */
 function parseModel(text: string): Partial<ComposeModel> {
   const document = parseDocument(text);

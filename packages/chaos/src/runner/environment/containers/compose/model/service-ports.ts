@@ -2,7 +2,7 @@ import type { PortSpec } from '../../../system.ts';
 import type { ImageConfig } from '../images/prepare-images.ts';
 import type { Service } from './compose-model.ts';
 
-/** Each port costs a process of the engine. */
+/** The engine starts a process for each published port, so their number is limited. */
 const MAX_PORTS = 32;
 const SHORT_FORM = /(?:^|:)(?:([\d-]+):)?(\d+(?:-\d+)?)(?:\/(tcp|udp))?$/;
 

@@ -13,11 +13,11 @@ export interface PublishedPort extends PortSpec {
 }
 
 export interface NodePorts {
-  /** Those that the test knows, the clients' first. Empty for a node such as a worker. */
+  /** The ports that the test knows by name, with the clients' port first. Empty for a node such as a worker. */
   readonly named: readonly (PublishedPort & { readonly name: string })[];
-  /** Followed by the others of the file and the image, since a node may advertise any. */
+  /** The named ports, followed by the other ports of the file and the image, since a node may advertise any of them. */
   readonly all: readonly PublishedPort[];
-  /** Set if only the image names the clients' port, so that the node may never listen on it. */
+  /** Set if only the image declares the clients' port, in which case the node might never listen on it. */
   readonly isGuessed?: boolean;
 }
 

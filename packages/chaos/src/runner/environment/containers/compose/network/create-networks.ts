@@ -71,7 +71,7 @@ async function createIn(
   { subnet = '', gateway: given, ip_range: range }: { subnet?: string; gateway?: string; ip_range?: string },
   flags: readonly string[],
 ): Promise<Subnet> {
-  // The engine's own choice, made here because not every engine reports it.
+  // This is the gateway that the engine would choose. It is computed here because not every engine reports it.
   const gateway = given ?? toAddress(Math.max(rangeOf(subnet).first + 1, rangeOf(range ?? subnet).first));
   const more = ['--gateway', gateway, ...(range ? ['--ip-range', range] : [])];
   await docker(['network', 'create', '--subnet', subnet, ...more, ...flags]);
@@ -79,8 +79,9 @@ async function createIn(
 }
 
 /**
- * The engine chooses the subnet, since access rules such as `pg_hba.conf` expect one of its pools. It allows fixed addresses only
- * in a subnet that was asked for, so the network is created twice.
+ * Lets the engine choose the subnet, since access rules such as `pg_hba.conf` expect an address from the engine's
+ * pools. The engine allows fixed addresses only in an explicitly requested subnet, so the network is created, removed,
+ * and created again with that subnet.
  */
 async function createInFreeSubnet(flags: readonly string[]): Promise<Subnet> {
   for (let attempt = 1; ; attempt++) {
@@ -96,7 +97,9 @@ async function createInFreeSubnet(flags: readonly string[]): Promise<Subnet> {
   }
 }
 
-/** From the top of the subnet, since the engine gives the other containers theirs from the bottom. */
+/**
+ * Yields free addresses from the top of the subnet, since the engine assigns those of other containers from the bottom.
+ */
 export function* highestAddresses(subnet: string, taken: readonly unknown[]): Generator<string, undefined> {
   const { first, size } = rangeOf(subnet);
   for (let host = first + size - 2; host > first + 1; host--) {

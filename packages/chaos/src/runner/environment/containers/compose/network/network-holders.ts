@@ -50,7 +50,10 @@ export function holdersOf(model: ComposeModel, image: string, labels: Record<str
   };
 }
 
-/** The model with each service in the namespace of its holder. Only Docker passes a holder's host name on by itself. */
+/**
+ * Returns the model with each service in the namespace of its holder. Docker passes on the holder's host name
+ * automatically, but Podman does not.
+ */
 export function joinHolders(
   model: ComposeModel,
   holders: readonly ServiceContainer[],

@@ -28,8 +28,8 @@ export function nodeRoutes(
 }
 
 /**
- * All routes, with `fresh` ones for a node that has changed its addresses. Its former addresses keep their routes, without names,
- * because the test's clients were given them at the start.
+ * Returns all routes, with the `fresh` ones of a node whose addresses have changed. The node's former addresses keep
+ * their routes, without names, because the test's clients were given these addresses at the start.
  */
 export function replaceRoutes(routes: readonly Route[], node: string, fresh: readonly Route[]): Route[] {
   const isReplaced = (route: Route): boolean => fresh.some(({ address }) => address === route.address);

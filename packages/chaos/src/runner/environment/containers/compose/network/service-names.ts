@@ -11,7 +11,7 @@ export function addAliases(
     const { networks = {}, hostname, domainname } = model.services[id] ?? {};
     const names = [
       service,
-      // Version 1 joins by underscores.
+      // Compose version 1 joins the parts of a container's name with underscores.
       ...['-', '_'].map((separator) => [project, service, number].join(separator)),
       ...(hostname ? [hostname] : []),
       ...(hostname && domainname ? [`${hostname}.${domainname}`] : []),

@@ -35,15 +35,21 @@ export interface ComposeNodeOptions {
   readonly network: PacketNetwork;
   readonly outages: Outages;
   readonly holder: Holder;
-  /** Whether its health check says when it is up. That of an image may not suit the file's command. */
+  /**
+   * Whether the node counts as up only once its health check passes. A check that only the image defines may not suit
+   * the command in the compose file.
+   */
   readonly usesHealthCheck: boolean;
   readonly isPodman: boolean;
   readonly graceMs: number;
-  /** Compose runs these, and not the engine, so the runner must when it stops or starts the container. */
+  /**
+   * These hooks are run by Compose and not by the engine, so the runner must run them when it stops or starts the
+   * container.
+   */
   readonly hooks: Pick<Service, 'post_start' | 'pre_stop'>;
 }
 
-/** The container of a node. Its network namespace, with the cuts in it, outlasts its restarts. */
+/** The container of a node. Its network namespace, including the cuts, survives restarts of the container. */
 export class ComposeNode {
   readonly id: string;
   readonly container: Container;
@@ -76,7 +82,7 @@ export class ComposeNode {
     });
   }
 
-  /** With the addresses that it has now. */
+  /** The node's host, with its current addresses. */
   get host(): NodeHost {
     return {
       id: this.id,
@@ -95,12 +101,12 @@ export class ComposeNode {
     return this.runs && !this.#isPaused;
   }
 
-  /** Follows the container to its present start, if it has exited or restarted by itself. */
+  /** Reads the container's state, and catches up with any exit or restart that the runner did not cause. */
   async refresh(): Promise<ContainerState> {
     return await this.container.enqueue(() => this.#refresh());
   }
 
-  /** Keeps following it, since its restart policy may start it again. */
+  /** Keeps watching the container, since its restart policy may start it again. */
   watch(): void {
     const { signal } = this.#closed;
     const follow = async (): Promise<void> => {
@@ -121,7 +127,7 @@ export class ComposeNode {
     });
   }
 
-  /** The engine takes a kill as a stop by hand, so a restart policy does not undo it. */
+  /** The engine treats a kill as a manual stop, so a restart policy does not undo it. */
   async kill(): Promise<void> {
     await this.container.enqueue(async () => {
       this.#isKilled = true;
@@ -171,10 +177,13 @@ export class ComposeNode {
     this.#isPaused = false;
   }
 
-  /** The engine pauses by the freezer of the cgroup, which no process's state shows, and reports it once all are frozen. */
+  /**
+   * The engine pauses a container with the cgroup freezer, which does not show in the state of a process. It reports
+   * the pause once all processes are frozen, so its report is used instead.
+   */
   async processes(): Promise<ProcessCount> {
     const { pids, isPaused } = await this.container.enqueue(() => this.#list());
-    // The watch learns of a crash late. After this look, neither `listens` nor `restart` may act on what it last knew.
+    // The watch notices a crash only after a delay, so `listens` and `restart` must not rely on the cached state now.
     this.#hasListened = false;
     if (pids.length === 0 && this.runs) await this.#awaitExit();
     return isPaused ? { running: 0, stopped: pids.length } : { running: pids.length, stopped: 0 };
@@ -191,19 +200,19 @@ export class ComposeNode {
     return listens;
   }
 
-  /** From now on it is up while its container runs. */
+  /** From now on, the node counts as up whenever its container is running. */
   giveUpPort(): void {
     this.#clientPort = undefined;
   }
 
-  /** Whether it listens and is healthy, or else has exited for good. */
+  /** Whether the node listens and is healthy, or else has exited permanently. */
   async hasFinishedStarting(signal: AbortSignal): Promise<boolean> {
     if (!this.runs && isStopped(await this.refresh())) return true;
     if (!(await this.listens())) return false;
     return !this.#options.usesHealthCheck || (await passesHealthCheck(this.container.name, signal));
   }
 
-  /** Ends the watch, waits for what is under way, and reports the last exits. */
+  /** Ends the watch, waits for pending operations, and reports the last exits. */
   async close(): Promise<void> {
     this.#closed.abort();
     await this.container
@@ -215,8 +224,9 @@ export class ComposeNode {
   }
 
   /**
-   * The engine doubles its pause after each failed start, up to a minute. A node whose starts failed for lack of another would
-   * stay down long after that one is back, and the system would seem not to recover.
+   * Restarts the container at once. The engine doubles its delay after each failed start, up to a minute. A node that
+   * failed to start because another node was down would otherwise stay down long after the other one is back, and the
+   * system would seem not to recover.
    */
   async #skipBackOff(failedStart: string): Promise<void> {
     await this.container.enqueue(async () => {
@@ -247,7 +257,7 @@ export class ComposeNode {
     }
   }
 
-  /** The engine takes a container for running until a moment after its last process has ended. */
+  /** The engine still reports a container as running for a moment after its last process has ended. */
   async #awaitExit(): Promise<void> {
     const startedAt = this.#startedAt;
     const hasExited = (): Promise<boolean> => this.refresh().then(() => this.#startedAt !== startedAt);

@@ -5,7 +5,7 @@ import { poll } from '../../../../../util/retry.ts';
 import type { Outages } from '../../../process/exits/outages.ts';
 import type { Condition } from '../model/node-dependencies.ts';
 
-/** A restart waits at most this long for its dependencies, which leaves it time within the 60 s that a call may take. */
+/** A restart waits at most this long for its dependencies, so that it can finish within the 60 s allowed for a call. */
 const DEPENDENCIES_MS = 40_000;
 /** A node that is not up after this long has a problem of its own. */
 const UP_MS = 60_000;
@@ -84,7 +84,7 @@ export class Restarts {
   }
 
   async #awaitDependencies(node: string): Promise<void> {
-    // The restarts of the same batch are asked for before this continues.
+    // Yield first, so that all restarts requested together are registered before the dependencies are looked up.
     await Promise.resolve();
     const waits = [...this.#dependenciesOf(node)].flatMap(
       ([other, condition]) => this.#recoveries.get(other)?.[condition] ?? [],

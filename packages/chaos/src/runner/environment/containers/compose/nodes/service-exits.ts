@@ -9,8 +9,9 @@ import type { ServiceContainer } from '../model/compose-model.ts';
 const POLL_MS = 3000;
 
 /**
- * Reports the exits of services that are no nodes, from their first start on. As with a node, it ends the back-off of one whose
- * starts have failed during an outage. Returns the function that reports the last exits.
+ * Reports the exits of the services that are not nodes, from their first start on. If such a service failed to start
+ * during an outage, it is restarted as soon as the outage ends, without the engine's back-off, just as a node is.
+ * Returns a function that ends the watch and reports the last exits.
  */
 export function watchServiceExits(
   services: readonly ServiceContainer[],

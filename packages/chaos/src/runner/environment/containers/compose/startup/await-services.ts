@@ -50,7 +50,10 @@ export async function awaitNodes(
   return portless;
 }
 
-/** Waits for those of the `others`, which are no nodes, that may prepare the system. Returns what it has guessed. */
+/**
+ * Waits for the services in `others`, which are not nodes, that may be preparing the system. Returns a caveat for each
+ * guess that it made.
+ */
 export async function awaitSetUps(
   start: Start,
   { others, holders }: Readonly<Record<'others' | 'holders', readonly ServiceContainer[]>>,
@@ -83,7 +86,7 @@ function mayBeJob({ project, ports, areNodesGuessed }: Start, node: string): boo
   return areNodesGuessed && (named.length === 0 || isGuessed) && project.isSetUp(node) === undefined;
 }
 
-/** Tells the user the names of those that are left. */
+/** Waits for all promises, and keeps telling the user which ones are still pending. */
 async function awaitAll<Result>(
   { onWaiting }: Start,
   waits: Map<string, Promise<Result>>,

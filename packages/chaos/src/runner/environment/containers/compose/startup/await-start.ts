@@ -11,7 +11,9 @@ import { IdleWatch } from './idle-watch.ts';
 
 const LISTEN_MS = 60_000;
 const POLL_MS = 250;
-/** The engine doubles its pause from 100 ms, so this many restarts take six seconds: time for a peer to come up. */
+/**
+ * The engine doubles its delay from 100 ms, so this many restarts take six seconds, which gives a peer time to start.
+ */
 const MAX_RESTARTS = 6;
 const RESTART_MS = 3000;
 
@@ -20,17 +22,21 @@ type Outcome = 'listens' | 'runs' | 'finished';
 export interface AwaitedNode {
   readonly node: ComposeNode;
   readonly port: number;
-  /** Whether the compose file gives it a health check. That of an image may not suit the file's command. */
+  /**
+   * Whether the compose file gives the node a health check. A check that only the image defines may not suit the
+   * command in the file.
+   */
   readonly hasHealthCheck: boolean;
   /** Whether it may be a job that runs once, so that an exit with 0 is no failure. */
   readonly mayFinish: boolean;
-  /** Set if the port is a guess. It answers undefined while the port must not be given up. */
+  /** Set if the port is a guess. The function returns undefined as long as the port must not be given up. */
   readonly patience?: (() => Patience | undefined) | undefined;
 }
 
 /**
- * Waits until the node listens, and its health check has a result. Resolves with `runs` if it has given up a guessed port. Throws
- * `environment_failed` if the node exits, or never listens on another port.
+ * Waits until the node listens and its health check has a result. Resolves with `runs` if the runner has given up
+ * waiting for a guessed port. Throws `environment_failed` if the node exits, or never listens on a port that was not
+ * given up.
  */
 export async function awaitStart(
   { node, port, hasHealthCheck, mayFinish, patience }: AwaitedNode,
@@ -60,7 +66,7 @@ export async function awaitStart(
   return await poll(check, { timeoutMs: Infinity, intervalMs: POLL_MS });
 }
 
-/** A sentence about the first of the containers that has failed for good. */
+/** Describes the first container that has failed and will not be restarted, if there is one. */
 export async function findFailure(containers: readonly ServiceContainer[]): Promise<string | undefined> {
   const failures = containers.map(async ({ service, id }) => {
     const state = await containerState(id);
@@ -71,7 +77,7 @@ export async function findFailure(containers: readonly ServiceContainer[]): Prom
   return (await Promise.all(failures)).find((failure) => failure !== undefined);
 }
 
-/** Whether the container has exited with 0, and its restart policy leaves it so. */
+/** Whether the container has exited with code 0, and its restart policy does not start it again. */
 export async function hasSucceeded(container: string): Promise<boolean> {
   const state = await containerState(container);
   return state.exitCode === 0 && (await staysDown(container, state));

@@ -13,7 +13,10 @@ const RETRY_MS = 250;
 /** `InSegs` in /proc/net/snmp, when it is not 0. */
 const HAS_RECEIVED = /^Tcp:( -?\d+){9} [1-9]/m;
 
-/** Throws `environment_unavailable` unless a published port leads to its holder, in which nothing may have run yet. */
+/**
+ * Throws `environment_unavailable` unless a connection to a published port arrives in its holder. The check counts
+ * received packets, so it must run before anything else uses the holder.
+ */
 export async function checkPublishedPorts(
   { services }: ComposeModel,
   holders: readonly ServiceContainer[],

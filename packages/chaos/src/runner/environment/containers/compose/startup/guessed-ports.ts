@@ -49,7 +49,7 @@ export class GuessedPorts {
     if (siblings.some((id) => programOf(services[id]) === programOf(services[node]))) return PATIENCE.server;
     const isPortOfOther = siblings.some((id) => this.#ports.get(id)?.isGuessed !== true);
     if (this.#isNeeded(node)) return isPortOfOther ? PATIENCE.unknown : PATIENCE.server;
-    // An API behind a proxy seldom declares its port, but has been seen to listen on it.
+    // An API behind a proxy seldom declares its port, so it is enough that a sibling has been seen to listen on it.
     const isWorker = isPortOfOther || (siblings.length > 0 && !this.#clientNodes.includes(node));
     return isWorker ? PATIENCE.worker : PATIENCE.unknown;
   }

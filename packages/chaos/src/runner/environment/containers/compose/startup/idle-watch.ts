@@ -8,7 +8,10 @@ async function listProcesses(container: string): Promise<string[]> {
   return lines(await dockerQuietly(['top', container, '-o', 'pid,stat,time,args'])).slice(1);
 }
 
-/** Tells for how long the processes of a container have only waited. A server that starts computes, or runs other programs. */
+/**
+ * Measures how long the processes of a container have been idle. A server that is still starting is not idle: it
+ * computes, or runs other programs.
+ */
 export class IdleWatch {
   readonly #container: string;
   readonly #list: typeof listProcesses;
@@ -21,13 +24,13 @@ export class IdleWatch {
     this.#list = list;
   }
 
-  /** Looks at the processes again. */
+  /** Samples the processes again, and returns how long they have been idle. */
   async idleMs(): Promise<number> {
     const all = (await this.#list(this.#container)).map((line) => {
       const [pid = '', state = '', time = '', ...words] = line.trim().split(/\s+/);
       return { pid, time, isBusy: /^[RD]/.test(state) || SHORT_SLEEP.test(words.join(' ')) };
     });
-    // A process that only one look sees may be a health check.
+    // Ignore a process that appears in only one sample, since it may be a health check.
     const lasting = all.filter(({ pid }) => this.#pids.includes(pid));
     const work = lasting.map(({ pid, time }) => `${pid} ${time}`).join();
     if (work !== this.#work || lasting.some(({ isBusy }) => isBusy)) this.#idleSince = performance.now();

@@ -8,7 +8,10 @@ import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer 
 import { readMappings } from '../model/service-ports.ts';
 import { commandsOf, listens, recentExits } from './service-activity.ts';
 
-/** How long a supposed set-up is awaited once all nodes listen, and how long the processes of a worker stay the same. */
+/**
+ * `namedMs` and `otherMs`: how long the runner waits for a possible set-up service once all nodes listen, depending on
+ * whether it is expected to finish. `steadyMs`: how long a service must run the same processes to count as a worker.
+ */
 const DEADLINES = { namedMs: 180_000, otherMs: 60_000, steadyMs: 3000 };
 const POLL_MS = 500;
 const SET_UP_NAME =
@@ -26,7 +29,10 @@ type Engine = typeof ENGINE;
 export interface OtherService extends ServiceContainer {
   /** As the user wrote it. */
   readonly declared: Service;
-  /** False if the file or the test says that it runs once. One that is declared to go on running is not awaited. */
+  /**
+   * False if the file or the test declares the service as a set-up service. A service that is declared to keep running
+   * is not awaited at all.
+   */
   readonly isGuessed: boolean;
   /** Set if it has finished during the workload of an earlier run. */
   readonly wasLate?: boolean;
@@ -34,7 +40,10 @@ export interface OtherService extends ServiceContainer {
   readonly holder: string | undefined;
 }
 
-/** Whether a service runs once, as far as that is declared. `setUps` are those that the test names. */
+/**
+ * Whether a service is declared to run once, or undefined if nothing is declared. `setUps` is the test's
+ * `setUpServices`.
+ */
 export function isDeclaredSetUp(
   name: string,
   services: ComposeModel['services'],
@@ -54,8 +63,8 @@ function isExpectedToFinish({ service, isGuessed, wasLate = false }: OtherServic
 }
 
 /**
- * Waits until a service has ended, or seems to go on running. Returns a sentence if that is a guess. Throws `environment_failed`
- * only for a declared set-up that keeps failing.
+ * Waits until a service has finished, or looks like it will keep running. Returns a warning if that conclusion is a
+ * guess. Throws `environment_failed` only for a declared set-up service that keeps failing.
  */
 export async function awaitSetUp(
   other: OtherService,
@@ -96,7 +105,10 @@ export async function awaitSetUp(
   return undefined;
 }
 
-/** By name, a sentence for each of the supposed `daemons` that has turned out to run once after all, by exiting during the workload. */
+/**
+ * Finds the supposed `daemons` that exited during the workload, and so may have been set-up services after all. Returns
+ * a warning for each, by service.
+ */
 export async function describeLateExits(
   daemons: readonly ServiceContainer[],
   engine: Pick<Engine, 'containerState'> = ENGINE,
@@ -113,7 +125,10 @@ export async function describeLateExits(
 /** `done`: it has ended, idles, listens or is healthy. `works`: it runs the same programs all the time. */
 type Activity = 'done' | 'works';
 
-/** Returns a function that looks at a running service, and answers undefined while that may still prepare the system. */
+/**
+ * Returns a function that inspects a running service. It returns undefined while the service may still be preparing the
+ * system.
+ */
 function activityOf(
   other: OtherService,
   steadyMs: number,

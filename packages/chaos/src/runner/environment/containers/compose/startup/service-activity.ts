@@ -1,4 +1,4 @@
-// What a service that is no node is seen to do, from outside its container.
+// Observes what a service that is not a node is doing, from outside its container.
 import { dockerQuietly, lines } from '../../docker/docker-cli.ts';
 
 /** A line of /proc/net/tcp or tcp6 in the state LISTEN, unless on the loopback, as the engine's resolver or a debugger is. */

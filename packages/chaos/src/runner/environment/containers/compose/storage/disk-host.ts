@@ -4,7 +4,10 @@ import { besideContainer, containerTail } from '../../docker/container-disks.ts'
 import { helperImage } from '../helper-image.ts';
 import type { ComposeNode } from '../nodes/compose-node.ts';
 
-/** `node` is asked only once its container exists. Without a disk, only `directory`, that of its first volume, is reached. */
+/**
+ * `node` is a function because the container does not exist yet. If the node has no disk of its own, faults reach only
+ * `directory`, the path of its first volume.
+ */
 export function diskHostOf(node: () => ComposeNode, directory: string | undefined, runId: string): DiskHost {
   const plain = async (): Promise<PlainDirectory | undefined> =>
     directory === undefined

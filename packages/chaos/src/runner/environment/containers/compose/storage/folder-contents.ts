@@ -78,7 +78,7 @@ export function selectContents(folder: string, purpose: Purpose): FolderContents
   };
   const visitFolder = (parent: string, inData: boolean): void => {
     const entries = list(join(folder, parent));
-    // The engine can read a folder of keys that is closed to the runner's user.
+    // The engine can copy a folder of keys even if the runner's user may not read it.
     if (entries === undefined && !inData && (parent === '.' || INPUT_FOLDER.test(parent)))
       contents.trees.push(parent);
     else if (entries === undefined || isStore(entries)) contents.leftOut.push(parent);
@@ -111,7 +111,7 @@ function isStore(entries: readonly Dirent[] = []): boolean {
   return has(STORE_MARKER) && !has(PROJECT_FILE);
 }
 
-/** Undefined for a folder that is closed to the runner's user, as a store's own may be. */
+/** Returns undefined for a folder that the runner's user may not read, which is common for a database's folder. */
 function list(folder: string): Dirent[] | undefined {
   try {
     return readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !PLACEHOLDER.test(name));
@@ -120,7 +120,7 @@ function list(folder: string): Dirent[] | undefined {
   }
 }
 
-/** By its first bytes, since some filesystems show every file as executable. */
+/** Recognizes a program by its first bytes, since some filesystems show every file as executable. */
 function isProgram(file: string): boolean {
   const start = Buffer.alloc(4);
   let descriptor: number | undefined;
@@ -135,7 +135,7 @@ function isProgram(file: string): boolean {
   }
 }
 
-/** None outside a repository, or without Git. */
+/** The files that Git tracks. The set is empty outside a repository, or if Git is not installed. */
 function trackedFiles(folder: string): Set<string> {
   const { stdout, error } = runCommandSync(['git', '-C', folder, 'ls-files', '-z'], { timeoutMs: 10_000 });
   return new Set(error === undefined ? stdout.split('\0') : []);

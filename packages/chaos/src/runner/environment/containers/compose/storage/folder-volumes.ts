@@ -19,7 +19,7 @@ export interface FolderVolume {
   /** Its key among the volumes of the model. */
   readonly key: string;
   readonly path: string;
-  /** The path for people. */
+  /** The path as messages show it. */
   readonly shown: string;
   readonly contents: FolderContents;
 }

@@ -78,7 +78,8 @@ export function isolateMounts(
       const copy = join(scratch, key);
       copyFileSync(path, copy);
       if (process.getuid?.() === 0) chownSync(copy, stats.uid, stats.gid);
-      // Otherwise the copy has another owner. Only the runner's user can enter its folder.
+      // Without root, the copy cannot keep its owner, so it is opened to all. Only the runner's user can enter its
+      // folder.
       else if (stats.uid !== process.getuid?.()) chmodSync(copy, stats.mode | 0o666);
       return { ...mount, source: escapeDollars(copy) };
     }
@@ -156,7 +157,7 @@ export function isolateMounts(
   return { notes: sentences, folders: [...folders.values()] };
 }
 
-/** Other options lead to a folder or a server that holds data. */
+/** Whether the volume is a tmpfs. Any other `driver_opts` refer to a folder or a server that may hold data. */
 export function isInMemory(volume: Volume | null): boolean {
   const { type, o = '' } = volume?.driver_opts ?? {};
   return type === 'tmpfs' && !/(^|,)r?bind(,|$)/.test(o);

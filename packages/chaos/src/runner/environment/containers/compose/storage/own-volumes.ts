@@ -11,8 +11,8 @@ import type { Mount } from '../model/compose-model.ts';
 const COPY_MS = 60_000;
 
 /**
- * The volumes in which a node can keep data: those that it can write to and no other node mounts, and those that only its
- * image declares. All of them are new and belong to the run; see `isolate-mounts.ts`.
+ * The volumes in which a node can keep data: the writable volumes that no other node mounts, and the volumes that only
+ * its image declares. All of them are new and belong to the run; see `isolate-mounts.ts`.
  */
 export function ownVolumes(project: ComposeProject, node: string, nodes: readonly string[]): Mount[] {
   const { services, volumes } = project.model;

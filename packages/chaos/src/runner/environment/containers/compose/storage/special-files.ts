@@ -1,7 +1,10 @@
 import { readdirSync, realpathSync, statSync, type Dirent } from 'node:fs';
 import { join, posix } from 'node:path';
 
-/** Known by name, since the engine may run in a virtual machine, whose files the runner does not see. */
+/**
+ * The host's system folders and sockets. They are recognized by name, since the engine may run in a virtual machine
+ * whose files the runner does not see.
+ */
 const OF_THE_MACHINE = /^\/+((var|run|var\/run)\/?|(proc|sys)(\/.*)?|dev(\/(?!shm\/.).*)?)?$|\.sock(\.raw)?$/;
 const HARMLESS_DEVICE = /^\/dev\/(null|zero|u?random)$/;
 
@@ -23,7 +26,7 @@ export function specialFilesIn(folder: string): string[] {
   });
 }
 
-/** None for a file, or for a folder that is closed to the runner's user. */
+/** Returns no entries for a file, or for a folder that the runner's user may not read. */
 function entriesOf(folder: string): Dirent[] {
   try {
     return readdirSync(folder, { withFileTypes: true });
