@@ -35,14 +35,14 @@ describe('without an engine', () => {
     directory,
   });
 
-  it('takes processes, and says why', async () => {
+  it('the runner chooses local processes, and says why', async () => {
     made = await chooseEnvironment('auto', options());
     expect(made.name).toBe('local');
     expect(made.description).toMatch(/no Docker engine answers/);
     expect(made.description).not.toContain('\n');
   });
 
-  it('insists on containers if told to', async () => {
+  it('the runner does not fall back to processes if containers were requested', async () => {
     await expect(chooseEnvironment('docker', options())).rejects.toMatchObject({
       code: 'environment_unavailable',
       retryable: false,
@@ -86,7 +86,7 @@ describe('without an engine', () => {
     });
   });
 
-  it('takes processes for a system that runs in no container', async () => {
+  it('the runner chooses local processes for a system that has no container', async () => {
     made = await chooseEnvironment('auto', { ...options(), system: standIn() });
     expect(made.description).toMatch(/because the test names no image for stand-in/);
     await expect(chooseEnvironment('docker', { ...options(), system: standIn() })).rejects.toMatchObject({

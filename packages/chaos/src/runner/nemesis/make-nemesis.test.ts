@@ -107,7 +107,7 @@ describe('nemesis()', () => {
     }
   });
 
-  it('has every class of fault in the first minute, from mild to harsh, and then repeats what finds most', async () => {
+  it('plans every class of fault in the first minute, from mild to harsh, and then repeats the most effective ones', async () => {
     const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
     expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(
       /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-all partition-one (sequence-\w+ ){3}.* kill-majority$/,
@@ -147,7 +147,7 @@ describe('nemesis()', () => {
     expect(await planNamed('crash')).toContain('kill: the leader');
   });
 
-  it('takes a group for the kinds that fit, unless none does', async () => {
+  it('reduces a group to the kinds that fit, unless none of them fits', async () => {
     const { required } = await planOf({ faults: ['partition', 'network'] }, threeNodes('none'));
     expect(required).toEqual(expect.arrayContaining(['partition-one', 'latency']));
     expect(required).not.toContain('partition-leader');
@@ -165,7 +165,7 @@ describe('nemesis()', () => {
       expect(victims(plan, kind).slice(0, 3).sort()).toEqual(plan.nodes);
   });
 
-  it.each([1, 2, 3])('isolates every node for long if it cannot tell the leader: seed %i', async (seed) => {
+  it.each([1, 2, 3])('gives every node a long isolation if the leader is unknown: seed %i', async (seed) => {
     const plan = await planOf({}, threeNodes('none'), 90, seed, OPEN);
     expect(victims(plan, 'partition-one', 12_000).sort()).toEqual(plan.nodes);
     expect(victims(plan, 'kill').slice(0, 3).sort()).toEqual(plan.nodes);
@@ -263,7 +263,7 @@ describe('nemesis()', () => {
     ).toBe(excluded);
   });
 
-  it('overlaps only faults that occupy different things, the kill innermost', async () => {
+  it('overlaps only faults that occupy different resources, and nests the kill innermost', async () => {
     const faults = [
       'partition-one',
       'partition-halves',

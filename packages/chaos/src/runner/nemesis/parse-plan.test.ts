@@ -102,7 +102,7 @@ describe('parseFaultPlan', () => {
     { kind: 'partition-one-way', target: TARGET },
     { kind: 'latency', on: 'all', shape: { delayMs: 50 } },
     { kind: 'partition-links', on: [{ from: 'n1', to: 'n2' }] },
-  ])('accepts an edited $kind without the fields that it can do without', (action) => {
+  ])('accepts an edited $kind without its optional fields', (action) => {
     const plan = planWith(action);
     expect(parseFaultPlan('plan', plan)).toEqual(plan);
     expect(parseFaultPlan('plan', plan, [])).toEqual(plan);

@@ -1,4 +1,5 @@
-// A test that scripts its faults names their nodes or links, where a run would draw them. The faults are the same.
+// A scripted test names the nodes or links of its faults, whereas a run chooses them at random. Both use the same
+// faults.
 import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../../errors.ts';
@@ -38,7 +39,10 @@ const targetSchema = z.union([
   z.strictObject({ from: z.string(), to: z.string() }),
 ]);
 
-/** A run samples its clients' traffic to choose a node for these. A test names the node, and gets the plain fault on its link. */
+/**
+ * For these faults, a run samples its clients' traffic to choose a node. A scripted test names the node, and gets the
+ * ordinary network fault on its link to that node.
+ */
 const ON_THE_TESTS_LINK: ReadonlyMap<Fault, Fault> = new Map<Fault, Fault>([
   [clientPartition, partition({ name: clientPartition.name })],
   [clientLatency, latency({ name: clientLatency.name, ms: 100 })],
@@ -145,7 +149,7 @@ function linksOfTest({ name }: Fault, target: FaultTarget | undefined, environme
   throw new ChaosError('bad_arguments', `${name} needs a target: add the name of a node (${ids.join(', ')})`);
 }
 
-/** A test should not depend on a node that chance has picked. */
+/** A test should not depend on a randomly chosen node. */
 function unaimed(fault: Fault): Fault {
   return {
     ...fault,
@@ -201,7 +205,7 @@ function atLinks(fault: Fault, links: readonly Link[]): Fault {
   const nodes = nodesOf(links);
   return {
     ...fault,
-    // The proxies of the test need nothing of the environment.
+    // A fault on the test's own proxies needs no support from the environment.
     ...(links.every(endsAtTest) && { minNodes: 1, unsupported: () => undefined }),
     prepare: async (plan, context): Promise<FaultState & { readonly links?: unknown }> => {
       const state = await fault.prepare(takesLinks(plan) ? { ...plan, on: links } : plan, {

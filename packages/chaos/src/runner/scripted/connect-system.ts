@@ -128,7 +128,7 @@ class ConnectedSystem implements RunningSystem {
     return this.stop();
   }
 
-  /** As for a system of this process, there is nothing to heal after the end. */
+  /** After the end there is nothing to heal, just as for a system that this process has started. */
   async #heal(which: { readonly injection?: number }): Promise<void> {
     await this.#call({ method: 'heal', ...which }).catch((error: unknown) => {
       if (!this.#socket.destroyed) throw error;

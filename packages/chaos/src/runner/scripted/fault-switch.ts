@@ -47,7 +47,10 @@ export class FaultSwitch {
     }
   }
 
-  /** Stops those that are active, the last first, but dependencies before the nodes that need them. Returns the nodes that should now answer again. */
+  /**
+   * Stops the injections that are active, in reverse order, except that dependencies come before the nodes that need
+   * them. Returns the nodes that should now answer again.
+   */
   async stop(injections: readonly Injection[]): Promise<string[]> {
     const cuts = Cuts.of(this.#environment);
     const restarted: string[] = [];

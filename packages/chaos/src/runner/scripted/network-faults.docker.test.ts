@@ -64,7 +64,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(await echo(open(system, 'n1'))).toEqual(ANSWERED);
     });
 
-    it('misses a server of this computer at a published port, of which the start warns', () => {
+    it('does not reach a server of this computer at a published port, and the start warns about that server', () => {
       expect(warnings.join().match(/localhost:\d+/g)).toEqual([`localhost:${takenPort}`]);
     });
 

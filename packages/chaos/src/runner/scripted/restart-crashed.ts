@@ -7,8 +7,9 @@ import { awaitNodes, fateOf, type AbsentNode } from '../run/monitoring/await-nod
 const POLL_MS = 100;
 
 /**
- * Waits until each of these nodes answers or has exited, and starts the latter again. A node that is crashing does neither for a
- * while. Returns the nodes that were down. Throws `environment_failed` for one that keeps running without an answer.
+ * Waits until each of these nodes answers or has exited, and restarts the nodes that have exited. A node that is
+ * crashing does neither for a while. Returns the nodes that were down. Throws `environment_failed` if a node keeps
+ * running without answering.
  */
 export async function restartCrashed(
   environment: Environment,

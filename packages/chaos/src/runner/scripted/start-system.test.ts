@@ -42,7 +42,7 @@ it.each([
   await expect(system.inject(fault)).rejects.toMatchObject({ code: 'bad_arguments', message });
 });
 
-it('reads a log through the environment where its file lags, also that of a service that is no node', async () => {
+it('reads a log through the environment if its file lags, including the log of a service that is not a node', async () => {
   const readLog = async (name: string): Promise<string> => {
     if (name === 'typo') throw new Error('no such container');
     return `${name} is up\n`;
@@ -106,7 +106,7 @@ it.each([false, true])('heals the network before it restarts a node; shared: %s'
   expect(atRestart).toEqual([0]);
 });
 
-it('gives no second start to a killed node that exits at its restart', async () => {
+it('does not start a killed node a second time if it exits at its restart', async () => {
   let [runs, starts] = [true, 0];
   const system = await startFake({
     system: { hasStatus: false, leadership: 'none' } as Environment['system'],

@@ -268,7 +268,9 @@ export class ScriptedSystem implements RunningSystem {
     });
   }
 
-  /** The next test must not find a node dead that a fault has made crash. Returns the nodes that were down. */
+  /**
+   * Restarts the nodes that a fault has caused to crash, so that the next test does not find them dead. Returns them.
+   */
   async #restartCrashed(except: readonly string[]): Promise<string[]> {
     if (this.#faults.active.size > 0) return [];
     const ids = idsOf(this.#environment).filter((id) => !except.includes(id));
@@ -317,7 +319,10 @@ export class ScriptedSystem implements RunningSystem {
   }
 }
 
-/** A poll would wait for ever. The fake timers of Vitest and Sinon mark their functions so. */
+/**
+ * With fake timers, a poll would wait forever. Vitest and Sinon mark their fake functions in a way that is detected
+ * here.
+ */
 function expectRealTimers(): void {
   if ('clock' in setTimeout)
     throw new ChaosError('bad_test', 'faults need real timers: turn fake timers off for this call');

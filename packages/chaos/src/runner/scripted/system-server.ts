@@ -1,5 +1,5 @@
-// Lets other processes use a system that this one has started. They send lines of JSON to a port of the loopback, each with
-// the secret of the address, so that other users of the computer cannot inject faults.
+// Lets other processes use a system that this process has started. They send lines of JSON to a loopback port. Each
+// line carries the secret from the shared address, so that other users of the computer cannot inject faults.
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';

@@ -10,7 +10,7 @@ import { readSocketTable } from '../environment/local/socket-table.ts';
  */
 export async function warnOfTakenPorts({ hostPorts = [] }: Environment): Promise<void> {
   if (hostPorts.length === 0) return;
-  // Where the kernel lists its sockets, that server is not touched.
+  // If the kernel lists its sockets, use that list, so that no connection is made to the other server.
   const listeners = readSocketTable('tcp')?.filter(({ remotePort }) => remotePort === 0);
   for (const { service, port } of hostPorts)
     if (listeners?.some(({ localPort }) => localPort === port) ?? (await accepts(port)))

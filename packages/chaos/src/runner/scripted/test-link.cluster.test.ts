@@ -27,7 +27,7 @@ beforeAll(async () => {
 afterEach(() => system.heal());
 afterAll(() => system.stop());
 
-describe("the fault that the guide names for Toxiproxy's", () => {
+describe('the replacements that the guide names for the toxics of Toxiproxy', () => {
   it('timeout holds the data, also before the first connection, and delivers it when healed', async () => {
     await system.inject('partition', LINK);
     const socket = open(system, 'n1');

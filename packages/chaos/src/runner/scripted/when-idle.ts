@@ -12,8 +12,8 @@ let allowExit: (() => void) | undefined;
 let hasExplained = false;
 
 /**
- * Calls `task` when the program has nothing left to do. A script that listens for a signal may be waiting for it, so that is kept
- * alive instead, although Node.js alone would exit. Returns the function that cancels this.
+ * Calls `task` when the program has nothing left to do. If the program listens for a signal, it may be waiting for that
+ * signal, so it is kept alive instead, although Node.js would normally exit. Returns a function that cancels this.
  */
 export function whenIdle(task: () => void): () => void {
   if (tasks.size === 0) process.on('beforeExit', onIdle).on('removeListener', releaseUnlessAwaited);
@@ -42,7 +42,7 @@ function releaseUnlessAwaited(): void {
   allowExit = undefined;
 }
 
-/** In a test, a listener is that of the code under test, and nobody will send its signal. */
+/** In a test, a signal listener belongs to the code under test, and nobody will send its signal. */
 function awaitedSignals(): NodeJS.Signals[] {
   return runsNodeTest() ? [] : SIGNALS.filter(isHandledByProgram);
 }

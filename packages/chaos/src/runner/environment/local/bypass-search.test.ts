@@ -60,7 +60,7 @@ function findIn(found: [] | undefined): Promise<unknown> {
 }
 
 describe('behind proxies', () => {
-  it('a Node.js program tells of its short direct connections', async () => {
+  it('a Node.js program reports its short direct connections', async () => {
     expect(await (await start('node', false)).bypasses?.()).toEqual([]);
     expect(await (await start('node', true)).bypasses?.()).toContainEqual(
       expect.objectContaining({ from: 'n1', to: 'n2', protocol: 'tcp' }),

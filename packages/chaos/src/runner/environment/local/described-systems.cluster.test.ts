@@ -87,7 +87,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
   });
 
   it.runIf(UID === 0)(
-    'a node runs as its user, also if that cannot reach the folder of the run',
+    'a node runs as its user, even if that user cannot access the folder of the run',
     async () => {
       const system = gossip({ ports: { only: 7000 }, user: 'nobody', runtime: 'node' });
       const { environment, directory, port } = await create(choice, system, true);
@@ -100,7 +100,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
     },
   );
 
-  it('what an action leaves running ends with the run', async () => {
+  it('a process that an action leaves running ends with the run', async () => {
     const { environment } = await create(choice, gossip({ ports: { only: 7000 } }));
     await environment.start();
     const pid = await environment.actions?.('n1').run(['sh', '-c', 'sleep 600 >/dev/null 2>&1 & echo $!']);
@@ -116,7 +116,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
       /setUp failed for n1: sh: no room/,
     ],
   ] satisfies [Partial<Parameters<typeof gossip>[0]>, RegExp][])(
-    'a bad start names its cause',
+    'a failed start names its cause',
     async (bad, cause) => {
       const { environment } = await create(choice, gossip({ ports: { only: 7000 }, ...bad }));
       const started = environment.start();
@@ -129,7 +129,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
 describe('UDP', () => {
   const system = gossip({ ports: { client: '53/udp', gossip: '7946/udp' } });
 
-  it.runIf(HAS_NAMESPACES)('is cut in one direction in namespaces, which `local` takes', async () => {
+  it.runIf(HAS_NAMESPACES)('is cut in one direction in namespaces, which `local` chooses', async () => {
     const { environment, port } = await create('local', system);
     expect(environment.description).toContain('in network namespaces');
     await start(environment);

@@ -10,7 +10,7 @@ import { environmentContract } from '../testing/environment-contract.test.suppor
 import { standIn } from '../testing/stand-in.test.support.ts';
 import { createLocalEnvironment } from './local-environment.ts';
 
-describe('local processes', () => {
+describe('the local environment', () => {
   let directory: string;
   let environment: Environment;
 
@@ -36,7 +36,7 @@ describe('local processes', () => {
     expect(log).toMatch(/1\. time\n.*2\. time\n/);
   });
 
-  it('tells what cannot be done to a program that is none for Node.js', async () => {
+  it('says which faults are unavailable for a program that does not run on Node.js', async () => {
     const native = { ...standIn(), runtime: 'native' } as const;
     const options = { system: native, nodes: ['n1'], runId: 'test', directory };
     const bare = await createLocalEnvironment(options);
@@ -45,7 +45,7 @@ describe('local processes', () => {
     await bare.stop();
   });
 
-  it('says so when a program is not there', async () => {
+  it('reports a program that is not installed', async () => {
     const missing = { ...standIn(), command: () => ({ argv: ['/nowhere/at-all'] }) };
     const options = { system: missing, nodes: ['n1'], runId: 'test', directory };
     const broken = await createLocalEnvironment(options);

@@ -145,7 +145,7 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
     ['a command that restricts Node.js', `"$NODE" ${restricted} -e "$SERVER"`, /permission keeps/],
     ['a script that restricts Node.js', '"$NODE" $RESTRICTED -e "$SERVER"', /started again without/],
   ] as const)(
-    'is left alone for %s, and the reason says what to install',
+    'is not controlled for %s, and the reason says what to install',
     async ([, line, reason], { skip }) => {
       skip(findProgram('perl', pathWithSbin()) === undefined);
       const { environment, ask } = await start(line, { RESTRICTED: restricted, SERVER });

@@ -90,7 +90,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     expect(other.pids().map(stateOf)).toEqual([expect.stringMatching(/^[RSD]$/)]);
   });
 
-  it('of two nodes that are paused together are all signalled before any is listed again', async () => {
+  it('are all signalled before any is listed again, if two nodes are paused together', async () => {
     const both = [await start(SERVER), await start(SERVER)];
     for (const { node } of both) node.pids();
     const [signals, listings] = [vi.spyOn(process, 'kill'), vi.spyOn(ProcessTree.prototype, 'members')];

@@ -165,7 +165,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     },
   );
 
-  it('a machine that hears nothing of the runner cleans up by itself, and the run fails', async () => {
+  it('a machine that loses contact with the runner cleans up on its own, and the run fails', async () => {
     const { call, create, ask } = startRunner();
     await create({ timeoutMs: 12_000 });
     await ask('n2');

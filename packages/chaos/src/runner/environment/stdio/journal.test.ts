@@ -26,7 +26,7 @@ async function textsIn(directory: string): Promise<string[]> {
   return texts;
 }
 
-it('gives long messages back whole, and keeps the lines of messages.tsv short', async () => {
+it('returns long messages in full, and keeps the lines of messages.tsv short', async () => {
   const directory = await record();
   expect(await textsIn(directory)).toEqual(MESSAGES.map(({ line }) => line));
   expect((await readFile(join(directory, JOURNAL_FILE), 'utf8')).length).toBeLessThan(1500);
@@ -35,7 +35,7 @@ it('gives long messages back whole, and keeps the lines of messages.tsv short', 
 it.each([
   ['missing', (path: string) => rm(path)],
   ['damaged', (path: string) => writeFile(path, 'no gzip')],
-])('gives the beginnings if the file of long messages is %s', async (_, spoil) => {
+])('returns the beginnings of long messages if their file is %s', async (_, spoil) => {
   const directory = await record();
   await spoil(join(directory, LONG_MESSAGES_FILE));
   expect((await textsIn(directory)).map((text) => text.endsWith('...'))).toEqual([

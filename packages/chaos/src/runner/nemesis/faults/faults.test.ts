@@ -74,14 +74,14 @@ describe('a fault on a share of the nodes', () => {
     ['kill-majority', ['n1', 'n5', 'n4'], 'a majority killed: n1 (the leader), n5, n4'],
     ['pause-minority', ['n1', 'n5'], 'a minority paused: n1 (the leader), n5'],
     ['pause-majority', ['n1', 'n5', 'n4'], 'a majority paused: n1 (the leader), n5, n4'],
-  ])('%s hits its target and the first others of five', async (kind, nodes, description) => {
+  ])('%s hits its target and the first of the other nodes in a cluster of five', async (kind, nodes, description) => {
     const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
     expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
       { status: 'installed', nodes, description },
     ]);
   });
 
-  it('counts only if it reached every one of them', async () => {
+  it('counts only if it reached every one of its nodes', async () => {
     const environment = new ScriptedEnvironment();
     environment.kill = async (node) => void (node !== 'n5' && environment.down.add(node));
     expect(await nest(environment, [{ kind: 'kill-majority', ...plan }])).toMatchObject([
@@ -106,7 +106,7 @@ describe('a partition', () => {
     ]);
   });
 
-  it('that flaps is no leak, and heals once even if its time is up', async () => {
+  it('that flaps is not mistaken for a leak, and heals once even if its time is up', async () => {
     const flap = async (cutMs: number, heals: number): Promise<unknown> => {
       const environment = new ScriptedEnvironment();
       const context = contextOf(environment, 'n1');
@@ -133,7 +133,7 @@ describe('a partition', () => {
     ]);
   });
 
-  it('speaks of no leader in a system that has none', async () => {
+  it('does not mention a leader in a system that has none', async () => {
     const oneWay = { kind: 'partition-one-way', target: LEADER, way: 'mute' };
     expect(await nest(withLeadership('none'), [oneWay])).toMatchObject([
       { description: 'n3 can receive but not send' },
@@ -168,7 +168,7 @@ describe('overlapping faults', () => {
     ]);
   });
 
-  it('do not blame a cut for a leader that stays while another node is down', async () => {
+  it('do not treat a cut as failed if the leader stays while another node is down', async () => {
     const [cut] = await nest(withLeadership('elected'), [{ kind: 'partition-leader' }, killN1]);
     expect(cut?.measured).not.toHaveProperty('leadsAsBefore');
   });

@@ -58,21 +58,24 @@ import {
 
 interface Listing {
   readonly fault: Fault;
-  /** A name for this fault together with others. */
+  /** The name of the group to which the fault belongs. */
   readonly group?: string;
-  /** Set for the single faults of a run that names none. They need no special set-up, and form the group `single`. */
+  /** Set for the default faults that need no special set-up. They form the group `single`. */
   readonly isSingle?: boolean;
-  /** Set for the harsher faults of such a run. */
+  /** Set for the harsher default faults. */
   readonly isHarsh?: boolean;
   /** Set for the faults that a thorough run adds. */
   readonly isOfThoroughRuns?: boolean;
   /** Set for the faults that Seaworthy's own runs add. A correct system need not promise to survive them. */
   readonly isOfOwnRuns?: boolean;
-  /** Of a sequence: its faults of links and clocks, whose effects do not tell them from others. It is left out with any of them. */
+  /**
+   * For a sequence: the link and clock faults among its steps, which cannot be identified by their effects. Excluding
+   * any of these faults excludes the sequence too.
+   */
   readonly steps?: readonly Fault[];
-  /** Such a run has it only if it cannot have this harsher fault. */
+  /** A default run gets this fault only if the harsher fault named here cannot be injected. */
   readonly fallbackFor?: Fault;
-  /** Such a run has it only if the system is an application. */
+  /** A default run gets this fault only if the system is an application. */
   readonly isOfApplications?: boolean;
 }
 
@@ -146,7 +149,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: randomRound },
 ];
 
-/** The name of the single faults together, which were the default of 0.2.0. */
+/** The name of the group of all faults with `isSingle`, which were the default in 0.2.0. */
 export const SINGLE = 'single';
 
 /** The names of all built-in faults and of their groups. */

@@ -4,9 +4,10 @@ import type { LiveRun } from './nemesis.ts';
 import { idsOf } from './nodes.ts';
 
 /**
- * The one wait for a write: until the system takes one that begins from now on. Otherwise `failed` if writes still failed towards
- * the end, `refused` if the system answered them, and `none` if none ended. A generator that writes seldom, or has ended, shows
- * nothing either way, so the wait also ends once no write has failed for a while.
+ * Waits until the system accepts a write that begins after this call. If none is accepted, the result says why:
+ * `failed` if writes were still failing towards the end, `refused` if the system answered them, and `none` if no write
+ * completed. A generator that writes seldom, or has ended, proves nothing either way, so the wait also ends once no
+ * write has failed for a while.
  */
 export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<WriteOutcome | 'none'> {
   const { writes, endedAt } = run.view.service;
@@ -21,8 +22,9 @@ export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<Write
 }
 
 /**
- * Whether, within `timeoutMs`, a write is taken through every node that took writes at first. Only a paced plan may rely on that: in a
- * system whose data is only in memory, a restarted node may forward writes while it still copies that data.
+ * Whether, within `timeoutMs`, a write is accepted through every node that accepted writes at first. Only a paced plan
+ * may treat this as a recovery: in a system whose data is only in memory, a restarted node may forward writes while it
+ * is still copying the data.
  */
 export async function awaitService(
   { run, environment }: Pick<FaultContext, 'run' | 'environment'>,

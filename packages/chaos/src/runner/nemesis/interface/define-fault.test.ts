@@ -76,7 +76,7 @@ describe('a fault that a test defines', () => {
     },
   );
 
-  it('is refused with a colour that is none, or a misspelt field', () => {
+  it('is refused if its colour is invalid or a field is misspelt', () => {
     expect(() => defineFault({ ...MINE, colour: 'red;}</style>' })).toThrow('fault.colour');
     expect(() => defineFault({ ...MINE, color: '#fff' } as FaultDefinition)).toThrow('"colour"');
   });

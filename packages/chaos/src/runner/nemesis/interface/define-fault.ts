@@ -8,11 +8,14 @@ import { EFFECTS } from '../../history/effects.ts';
 import type { Fault, FaultContext, FaultState, PlanContext, TargetPlan } from './fault.ts';
 import { indeterminate, type Evidence } from './injection.ts';
 
-/** The state of a fault without `prepare`: its plan, the node that the seed chose, and where clients reach it, and what `start` adds. */
+/**
+ * The state of a fault that has no `prepare`. It holds the fault's plan, the node that the seed chose, the endpoint at
+ * which clients reach that node, and any fields that `start` adds.
+ */
 export type NodeFaultState<Plan extends object = object> = Plan &
   FaultState & { readonly node: string; readonly endpoint: Endpoint } & Record<string, unknown>;
 
-/** A sentence that says what was seen at the system if it felt the fault, and `false` if it did not. */
+/** If the fault had an effect, a sentence that says what was observed. Otherwise `false`. */
 export type ShortEvidence = Evidence | string | false;
 
 /** A fault as a test writes it. Without `prepare`, it hits one node, which is the leader half of the time. */
@@ -25,7 +28,7 @@ export interface FaultDefinition<
   /** Picks the nodes when the fault is due. `plan.target` is drawn for it unless `plan` returns one. */
   prepare?(plan: Plan & TargetPlan, context: FaultContext): State | Promise<State>;
   start(state: State, context: FaultContext): unknown;
-  /** Whether the system felt the fault. Called at its end, before `stop`. */
+  /** Whether the fault had an effect on the system. Called when the fault ends, before `stop`. */
   evidence(state: State, context: FaultContext): ShortEvidence | Promise<ShortEvidence>;
   /** Undoes the fault. Also called after a `start` that failed, and a second time if it fails itself. */
   stop(state: State, context: FaultContext): unknown;
@@ -102,7 +105,7 @@ export function defineFault<Plan extends object = object, State extends FaultSta
   return fault;
 }
 
-/** Definitions also come from JavaScript; what is not clearly evidence never counts as such. */
+/** Definitions may come from untyped JavaScript, so a result that is not clearly evidence never counts as evidence. */
 function readEvidence(given: unknown): Evidence {
   if (given === false) return indeterminate('no effect was observed');
   if (typeof given === 'string' && given !== '')

@@ -11,7 +11,10 @@ export interface ScheduledFault {
   readonly goal?: string | undefined;
   /** Set if the run can be valid although it has no effect. */
   readonly isOptional?: boolean | undefined;
-  /** @internal Set if it only fills the time of the run, and is dropped if that is over. A stored plan has only those that began. */
+  /**
+   * @internal Set if the fault only fills the remaining time of the run, and is dropped once that time is over. A
+   * stored plan contains only the fillers that began.
+   */
   readonly isFiller?: boolean | undefined;
 }
 
@@ -19,7 +22,7 @@ export interface ScheduledFault {
 export interface LeftOutFault {
   readonly kind: string;
   readonly reason: string;
-  /** Set if a longer run would have it. */
+  /** Set if a longer run would include this kind. */
   readonly lacksTime?: boolean;
   /** @internal Set if a system of this shape cannot have it in any environment. */
   readonly neverApplies?: boolean;
@@ -46,12 +49,14 @@ export interface FaultToPlay extends Omit<ScheduledFault, 'isOptional'> {
 export interface Plan {
   readonly faults: readonly FaultToPlay[];
   readonly leftOut: readonly LeftOutFault[];
-  /** The kinds that the test asks for itself. They are required even if they were left out. */
+  /** The kinds that the test asks for explicitly. They are required even if they were left out. */
   readonly named: readonly string[];
   readonly durationMs?: number;
   /** The least time between two faults, if the policy has gaps of an interval. */
   readonly gapMs?: number | undefined;
-  /** Set if it was not drawn for this run. Each of its faults must then be injected, and for its whole length. */
+  /**
+   * Set for a stored plan, which was not drawn for this run. Each of its faults must be injected for its whole length.
+   */
   readonly isStored?: boolean;
 }
 

@@ -1,5 +1,5 @@
-// The interface of all faults, built in or not. `plan` makes the random choices before the run; the other functions act
-// during it. A fault counts toward a verdict only if its `evidence` shows that the system felt it.
+// The interface of all faults, built in or not. `plan` makes the random choices before the run, and the other functions
+// act during the run. A fault counts toward a verdict only if its `evidence` shows that it had an effect on the system.
 import type { Random } from '../../../util/random.ts';
 import type { Environment, Facility } from '../../environment/environment.ts';
 import type { Effect, Reach } from '../../history/effects.ts';
@@ -11,7 +11,7 @@ import type { LiveRun } from './nemesis.ts';
 export interface Target {
   readonly prefer: 'leader' | 'follower' | 'anybody';
   readonly draw: number;
-  /** The node whose turn it is. It is taken if it is among the eligible ones. */
+  /** The node whose turn it is. It is chosen instead of `draw` if it is among the eligible nodes. */
   readonly node?: string | undefined;
 }
 
@@ -51,11 +51,11 @@ export interface FaultContext extends DeprecatedFaultFields {
   readonly environment: Environment;
   /** Aborted when the run is interrupted. */
   readonly signal: AbortSignal;
-  /** The node that a target means now. `note` is ` (the leader)`, ` (the primary)` or empty. */
+  /** The node that a target refers to now. `note` is ` (the leader)`, ` (the primary)` or empty. */
   choose(target: Target): Promise<{ readonly node: string; readonly note: string }>;
   /** @internal Missing outside a run. */
   readonly run?: LiveRun | undefined;
-  /** Records the start of the fault now, for a `start` that goes on after the fault is in force. */
+  /** Records the start of the fault now. This is for a `start` that keeps working after the fault has taken effect. */
   begins(): void;
   /** Whether another fault has been in force together with this one so far. */
   overlapped(): boolean;
@@ -66,20 +66,23 @@ export interface FaultContext extends DeprecatedFaultFields {
 /** One injection of a fault. A fault may add fields of its own, which `start` fills for `evidence` and `stop`. */
 export interface FaultState {
   readonly nodes: readonly string[];
-  /** For people: "n2 separated from all others". */
+  /** The description that users see, such as "n2 separated from all others". */
   readonly description: string;
 }
 
 /** A kind of fault. `Plan` is what the seed decides before the run; it must be JSON. */
 export interface Fault<Plan extends object = object, State extends FaultState = FaultState> {
   readonly name: string;
-  /** What it does to its nodes. Default: what the calls of the environment in `start` show. */
+  /** What the fault does to its nodes. Default: inferred from the calls that `start` makes to the environment. */
   readonly effects?: readonly Effect[];
   /** @internal Default `node`. */
   readonly reach?: Reach;
   /** @internal How much longer than a usual fault it is planned for. */
   readonly extraMs?: number;
-  /** @internal Set if it finds enough bugs for a default run to inject it twice: the length of the second time. */
+  /**
+   * @internal Set if the fault finds enough bugs for a default run to inject it twice. The value is the length of the
+   * second injection.
+   */
   readonly repeatMs?: number;
   /** @internal Set for a sequence: the kinds of steps that shrinking may leave out. */
   readonly optionalSteps?: readonly OptionalStep[];
@@ -109,9 +112,11 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   prepare(plan: Plan, context: FaultContext): State | Promise<State>;
   /** Resolves when the fault is in force. Fails with `fault_refused` if the system rejected it and nothing changed. */
   start(state: State, context: FaultContext): Promise<void>;
-  /** @internal Resolves when a fault of several steps has made its last. What that has done stays in force. */
+  /**
+   * @internal Resolves when a fault of several steps has taken its last step. The effects of that step stay in force.
+   */
   finishSteps?(state: State): Promise<void>;
-  /** Whether the system felt the fault. Called at its end, before `stop`. */
+  /** Whether the fault had an effect on the system. Called when the fault ends, before `stop`. */
   evidence(state: State, context: FaultContext): Evidence | Promise<Evidence>;
   /** Undoes the fault. Also called after a `start` that failed, and a second time if it fails itself. */
   stop(state: State, context: FaultContext): Promise<void>;

@@ -10,7 +10,7 @@ export function lacking(environment: Environment, ...needs: readonly FaultClass[
   return undefined;
 }
 
-/** Whether the shape of the system rules a fault out, so that nothing is untested for lack of it. */
+/** Whether the fault cannot apply to a system of this shape. If so, its absence is not reported as untested. */
 export function neverApplies(
   { minNodes = 1, effects = [], reach }: Fault,
   { nodes, system }: Environment,

@@ -15,8 +15,8 @@ export interface NemesisContext {
   /** The current leader, as the nodes report it. */
   readonly leader: () => string | undefined;
   /**
-   * The nodes through which a write was taken that began after this time of the recorder. Undefined if the clients have
-   * tried none since, or choose their nodes themselves.
+   * The nodes that have accepted a write which began after `since`, in the recorder's time. Undefined if the clients
+   * have tried no write since then, or if they choose their nodes themselves.
    */
   readonly writers?: (since: number) => readonly string[] | undefined;
   /** To be called just before a fault is injected, so that the workload keeps what the fault could destroy. */
@@ -33,13 +33,16 @@ export interface NemesisContext {
   readonly feedback?: RunFeedback;
 }
 
-/** The waits for the jobs that a system has accepted. Each describes what is not done after a time without progress. */
+/**
+ * The waits for the jobs that a system has accepted. If there is no progress for too long, each resolves to a
+ * description of the work that is not done.
+ */
 export interface WorkWaits {
   /** Whether the runner can see which jobs are done. If not, it waits for none. */
   readonly isSeen: boolean;
-  /** Until some jobs that are accepted from now on are done. */
+  /** Waits until some of the jobs that are accepted from now on are done. */
   awaitNew(timeoutMs: number): Promise<string | undefined>;
-  /** Until all are done, if the run has the time for that. */
+  /** Waits until all accepted jobs are done, if the run has time for that. */
   awaitAll(): Promise<string | undefined>;
 }
 
@@ -52,7 +55,7 @@ export interface LiveRun {
   readonly policy: Policy;
   /** How long the system may take to recover. */
   readonly recoveryMs: number;
-  /** An operation has ended after this time, unless the generator gives none. */
+  /** Within this time, some operation completes, unless the generator produces none. */
   readonly idleMs: number;
   /** The time of the view. */
   now(): number;
@@ -60,7 +63,7 @@ export interface LiveRun {
   until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
   /** Called when no fault is in force. Waits if a write seems to be lost. False if it stays missing, which ends the faults. */
   awaitMissingData?(): Promise<boolean>;
-  /** Whether the run is to go on because too few operations have succeeded. */
+  /** Whether the run must continue because too few operations have succeeded. */
   lacksOperations(): boolean;
   /** These kinds turned out not to fit the system. */
   leaveOut(faults: FaultPlan['leftOut']): void;

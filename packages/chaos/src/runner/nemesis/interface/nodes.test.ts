@@ -29,7 +29,7 @@ it.each(['kill', 'partition-leader'] as const)(
   },
 );
 
-it('chooses a role that can lead while no node does', async () => {
+it('aims at a role that can lead if no node is the leader', async () => {
   const environment = new ScriptedEnvironment();
   environment.leader = undefined;
   environment.nodes = environment.nodes.map((node, at) => ({ ...node, role: at < 2 ? 'data' : 'sentinel' }));

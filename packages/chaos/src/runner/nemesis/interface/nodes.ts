@@ -6,7 +6,7 @@ import { pollRoles } from '../../environment/role-poller.ts';
 import type { FaultContext, Target } from './fault.ts';
 
 const LEADER_POLLS = 20;
-/** Restarted nodes are asked for about 15 s if they refuse at once, and for longer if they keep a request waiting. */
+/** Restarted nodes are polled for about 15 s if they refuse requests at once, and for longer if requests hang. */
 const RESTART = { pollMs: 75, polls: 200, mostMs: 40_000 };
 const POLL_MS = 250;
 
@@ -16,7 +16,7 @@ export function leaderTitle(environment: Environment): string {
   return environment.system.leadership === 'fixed' ? 'the primary' : 'the leader';
 }
 
-/** The node that a target means now. It is one of `busy` only if there is no other. */
+/** The node that a target refers to now. A node in `busy` is chosen only if there is no other. */
 export async function chooseNode(
   environment: Environment,
   target: Target,
@@ -45,7 +45,7 @@ export async function chooseNode(
   return { node, note: node === leader ? ` (${leaderTitle(environment)})` : '' };
 }
 
-/** The end of a fault would start the node again, and so hide that it had crashed. */
+/** Refuses a node that has exited. Healing the fault would start the node again, and so hide that it had crashed. */
 export async function refuseIfEnded(environment: Environment, node: string): Promise<void> {
   if ((await (environment.pool ?? environment).fate?.(node))?.runs === false)
     throw new ChaosError('fault_refused', `${node} is not running`);
@@ -61,10 +61,13 @@ export async function awaitLeader(context: FaultContext): Promise<string> {
   throw new ChaosError('fault_refused', `no node was ${leaderTitle(context.environment)}`);
 }
 
-/** The environments in which a wait for a guess of the leader was in vain. */
+/** The environments in which a wait for a guessed leader has already timed out. */
 const leaderless = new WeakSet<Environment>();
 
-/** A guess needs an election and then some heartbeats. Without one the fault goes on, and hits the node whose turn it is. */
+/**
+ * Waits until the runner can guess the leader, which takes an election and a few heartbeats. If no guess comes, the
+ * fault proceeds and hits the node whose turn it is.
+ */
 export async function awaitGuess(
   environment: Environment,
   { signal, wait }: Pick<FaultContext, 'signal' | 'wait'>,
@@ -77,7 +80,10 @@ export async function awaitGuess(
   leaderless.add(environment);
 }
 
-/** Waits until these nodes answer, by default all, so that the next fault finds a cluster. Otherwise says which ones do not. */
+/**
+ * Waits until these nodes (by default, all nodes) answer, so that the next fault finds a working cluster. If some do
+ * not, it returns a message that names them.
+ */
 export async function awaitAnswers(
   context: FaultContext,
   nodes?: readonly string[],

@@ -1,4 +1,5 @@
-// A fault consists of functions, so it cannot be sent to another process. The call of `faults` that made it can.
+// A fault consists of functions, so it cannot be sent to another process. A recipe describes the call of `faults` that
+// created the fault, and can be sent instead.
 export interface Recipe {
   /** The name of the function in `faults`. */
   readonly factory: string;

@@ -12,7 +12,7 @@ it.each<[string, boolean, string[], string[], string[]]>([
   ['an API that a worker needs too', true, [], ['worker>api'], ['pauses front']],
   ['a stateless service behind one that is no proxy', false, [], [], []],
 ])(
-  'the long faults that are left to a thorough run of %s',
+  'a default run leaves the expected long faults to a thorough run for %s',
   (_, hasProxy, withVolume, moreCalls, deferred) => {
     const application: Application = {
       services: NODES.map((name) => ({

@@ -28,7 +28,7 @@ function orderWith(kind: string, application: Application, target: Target): stri
 
 describe('with a single database', () => {
   it.each(['kill-all', 'power-loss-all', 'rolling-restart', 'kill-majority', 'kill-minority'])(
-    '%s comes before its faults, since it restarts workers whatever its target is',
+    '%s comes before the faults of the database, since it restarts workers whatever its target is',
     (kind) => {
       const target: Target = { prefer: 'anybody', draw: 0, node: 'db' };
       expect(orderWith(kind, shopOn(['db']), target)).toEqual([kind, 'kill']);
@@ -40,16 +40,16 @@ describe('with a cluster of databases', () => {
   const shop = shopOn(['db1', 'db2', 'db3']);
   const leader: Target = { prefer: 'leader', draw: 0 };
 
-  it.each(['kill-all', 'power-loss-all', 'rolling-restart'])('%s comes before its faults', (kind) => {
+  it.each(['kill-all', 'power-loss-all', 'rolling-restart'])('%s comes before the faults of the databases', (kind) => {
     expect(orderWith(kind, shop, leader)).toEqual([kind, 'kill']);
   });
 
-  it('a kill of its majority keeps its place among them', () => {
+  it("a kill of the databases' majority keeps its place among their other faults", () => {
     expect(orderWith('kill-majority', shop, leader)).toEqual(['kill', 'kill-majority']);
   });
 });
 
-it('restarts each service after those that need it, and one without known traffic after the workers', () => {
+it('restarts each service after the services that need it, and a service without known traffic after the workers', () => {
   const names = ['db', 'pool', 'queue', 'mail', 'worker'];
   const needs = (from: string, to: string) => ({ from, to, isDeclared: true, isSeen: true });
   const application = {

@@ -15,7 +15,7 @@ function untested(...faults: readonly (readonly [Effect, string, number])[]): st
   return describeUnmet(view);
 }
 
-it('does not miss what a single node with fixed members cannot suffer', () => {
+it('does not report goals that cannot apply to a single node with fixed members', () => {
   const { view } = recordedView({ nodes: ['n1'], hasFixedMembers: true });
   expect(describeUnmet(view).join()).not.toMatch(/isolation|link|members/);
 });
@@ -27,7 +27,7 @@ it('names the nodes that a class of fault missed, and the classes that were not 
   ]);
 });
 
-it('takes a pause of any node for that of a leader that is not known', () => {
+it('counts a pause of any node as a pause of the leader if no leader is known', () => {
   const { view, at } = recordedView({ nodes: ['n1', 'n2', 'n3'], leadership: 'none' });
   at(1).startFault(faultOf({ effects: ['pauses'], nodes: ['n3'] }));
   at(2).stopFault(faultOf({ effects: ['pauses'], nodes: ['n3'] }));

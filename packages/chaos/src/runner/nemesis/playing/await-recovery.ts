@@ -1,19 +1,22 @@
-// The wait between two faults. A later restart or election would repair a node that is stuck, and so hide it.
+// Waits for the system to recover between two faults. Without this wait, a later restart or election would repair a
+// stuck node, and so hide the bug.
 import { formatDuration } from '../../../util/temporal.ts';
 import { awaitWrite } from '../interface/await-write.ts';
 import { idsOf } from '../interface/nodes.ts';
 import type { InjectorOptions } from './injector.ts';
 
-/** Between faults, a node gets this many times the time for a recovery, since a run that ends early has tested less. */
+/**
+ * Between faults, a node gets this multiple of the usual recovery time, since a run that ends early has tested less.
+ */
 const RECOVERY_FACTOR = 2;
 
 /** What an application, or a system with jobs, adds to the wait. */
 export interface ServiceRecovery {
-  /** How much longer than usual it may take. */
+  /** How much longer than usual the recovery may take. */
   readonly extraMs: number;
-  /** Whether the work that it accepts from now on gets done. */
+  /** Whether the work that the system accepts from now on gets done. */
   awaitWork(timeoutMs: number): Promise<boolean>;
-  /** Of an application. `failing`: such as `the system took no write`. */
+  /** Set only for an application. `failing` is a phrase such as `the system took no write`. */
   reportFailures?(failing: string, timeoutMs: number): Promise<void>;
 }
 

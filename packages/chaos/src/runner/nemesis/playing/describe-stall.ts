@@ -4,7 +4,7 @@ import { displayText } from '../../history/display-text.ts';
 import type { Effect } from '../../history/effects.ts';
 import type { FaultRecord } from '../../history/event.ts';
 
-/** The first that a fault has describes it. */
+/** How a fault is described, by its effect. The first entry whose effect the fault has is used. */
 const EVENTS: readonly (readonly [Effect, (victim: string) => string])[] = [
   ['changes-address', (victim) => `${victim} came back at a new address`],
   ['abandons-connections', (victim) => `${victim} vanished without closing its connections`],
@@ -35,7 +35,7 @@ export function describeStall(
   const suspects = findSuspects(application, stall);
   const [victim = ''] = nodes;
   const phrase = nodes.length === 1 ? EVENTS.find(([effect]) => effects.includes(effect))?.[1] : undefined;
-  // A service that accepts the work may do it too, or leave it to one that is no node.
+  // A service that accepts the work may also do it, or may leave it to a service that is not a node.
   const isOpen =
     stall.of === 'work' && stall.silent.length === 0 && suspects.some(({ hasClients }) => hasClients);
   const subject = isOpen ? 'the work' : suspects.map(({ name }) => name).join(' or ');
@@ -43,7 +43,10 @@ export function describeStall(
   return { nodes: suspects.flatMap((one) => one.nodes), cause: `${subject} did not resume after ${event}` };
 }
 
-/** Set if even a correct service may be slow to notice the end of this fault: what to look for in one that never does. */
+/**
+ * If even a correct service may be slow to notice the end of this fault, returns advice on what to look for in a
+ * service that never notices.
+ */
 export function slowRecoveryHint({ effects = [], plannedMs }: Stall['fault']): string | undefined {
   if (effects.includes('abandons-connections'))
     return 'a connection that only waits for data needs TCP keepalive, a heartbeat or a timeout';

@@ -79,7 +79,7 @@ describe.each(['elected', 'none'] as const)('a fault in a system whose leadershi
     expect(await cluster(leadership, 10_000)('kill', 'n3')).toEqual({ lastedMs: 3000 });
   });
 
-  it('is held in vain only once', async () => {
+  it('is not held again once a wait for a failover has timed out', async () => {
     const play = cluster(leadership, Infinity);
     expect((await play('kill', 'n1')).lastedMs).toBe(leadership === 'none' ? 20_000 : 35_000);
     expect(await play('partition-one', 'n1')).toEqual({ lastedMs: 3000 });
@@ -97,7 +97,7 @@ it('a fault on the leader is held until the new one has taken a write, but not f
   expect((await cluster('elected', 4000, true, Infinity)('partition-leader', 'n1')).lastedMs).toBe(14_000);
 });
 
-it('only one isolation is held for a deposed leader that goes on claiming to lead', async () => {
+it('only one isolation is held for a deposed leader that keeps claiming to lead', async () => {
   const play = cluster('elected', 2000, false, 0, 'n1');
   expect((await play('partition-leader', 'n1')).lastedMs).toBe(15_000);
   expect((await play('partition-one', 'n1')).lastedMs).toBe(3000);
@@ -107,7 +107,7 @@ it('a fault is not held for a primary that never fails over', async () => {
   expect(await cluster('fixed', Infinity)('partition-leader', 'n1')).toEqual({ lastedMs: 3000 });
 });
 
-it('a retry goes on to the next node', () => {
+it('a retry aims at the next node', () => {
   const nodes = ['n1', 'n2', 'n3', 'n4'];
   const target = { prefer: 'anybody', draw: 0.75, node: 'n4' } as const;
   expect(laterTurn({ kind: 'kill', target }, nodes, 1)).toEqual({

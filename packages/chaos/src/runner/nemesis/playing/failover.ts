@@ -11,11 +11,14 @@ import { peersOf } from '../interface/nodes.ts';
 const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
 /** The new leader needs time to take writes that conflict with those of the old one. */
 const AFTER_FAILOVER_MS = 2000;
-/** The clients of a deposed leader mostly wait for their writes, so their stale reads are few. They get a multiple of the fault's length. */
+/**
+ * The clients of a deposed leader spend most of their time waiting for writes, so they make few stale reads. The fault
+ * is therefore held for a multiple of its length.
+ */
 const TWO_LEADERS = { lengths: 4, mostMs: 12_000 };
 /**
- * How long a new leader, and the drivers that must find it, get for their first write. Until then it may still fetch what only the
- * old one has, as MongoDB's does, and a heal would let it.
+ * How long a new leader, and the drivers that must find it, may take for their first write. Until that write, the new
+ * leader may still fetch data that only the old leader has, as in MongoDB, and healing the fault would allow that.
  */
 const FIRST_WRITE_MS = 8000;
 /** A failover within this many election timeouts, of at least a second each, is quick. */
@@ -42,14 +45,14 @@ export class FailoverWatch {
   readonly #run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>;
   readonly #seen = new Set<string>();
   #hasTimedOut = false;
-  /** Once is enough to see what a deposed leader answers. */
+  /** One such fault is enough to see what a deposed leader answers. */
   #hasSeenTwoLeaders = false;
 
   constructor(run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>) {
     this.#run = run;
   }
 
-  /** Called just before a fault begins. Undefined if no failover is to be expected of it. */
+  /** Called just before a fault begins. Returns undefined if the fault is not expected to cause a failover. */
   expect({ kind, nodes, reach }: Victims): Hold | undefined {
     const { environment, recorder, leader } = this.#run;
     const { leadership = 'elected', electionTimeoutMs } = environment.system;
@@ -60,7 +63,7 @@ export class FailoverWatch {
         return 2 * peers.filter((peer) => nodes.includes(peer)).length <= peers.length;
       });
     if (!mayFailOver) return undefined;
-    // One slow answer to `status` leaves the leader unknown, and the victim may then be the leader all the same.
+    // One slow answer to `status` leaves the leader unknown, although the victim may still be the leader.
     const known = leader();
     const hitsLeader = reach === 'leader' || nodes.includes(known ?? '');
     if (leadership === 'elected' && !hitsLeader && known !== undefined) return undefined;
@@ -73,7 +76,7 @@ export class FailoverWatch {
       : Math.min(PATIENCE[leadership] * electionTimeoutMs, PATIENCE.mostMs);
     return async (context, effects, plannedMs = Infinity): Promise<Measured> => {
       if (!removesNodes(effects) || (isKnown && elapsedMs() >= quickMs)) return {};
-      // A write that began as the fault did may still have got through.
+      // A write that began at the same time as the fault may still have succeeded.
       const isReplaced = (): Promise<boolean> => this.#isReplaced(nodes, begin + 1e9);
       const wasOver = await isReplaced();
       for (let isDone = wasOver; !isDone; isDone = await isReplaced()) {

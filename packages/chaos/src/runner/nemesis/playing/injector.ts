@@ -96,7 +96,7 @@ export class Injector {
     this.#unsupported = await findUnsupported(faults, this.#options.environment, this.#options.callTimeoutMs);
   }
 
-  /** Whether another attempt could be of use. */
+  /** Whether another attempt at this fault could succeed. */
   mayWork({ action: { kind } }: FaultToPlay): boolean {
     return !this.#unfit.has(kind) && !this.#unsupported.has(kind);
   }
@@ -195,7 +195,7 @@ export class Injector {
       signal,
       begins,
       choose: async (target) => {
-        // Under another fault no leader may appear, and that one would last longer than planned.
+        // Do not wait while another fault is active: no leader may appear, and that fault would last too long.
         if (target.prefer === 'leader' && this.active.length === 0)
           await awaitGuess(environment, { signal, wait: (milliseconds) => wait(milliseconds, signal) });
         return await chooseNode(environment, target, busy());

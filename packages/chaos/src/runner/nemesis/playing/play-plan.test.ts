@@ -81,7 +81,7 @@ describe('a nemesis', () => {
     });
   });
 
-  it('waits for a leader to cut off, and takes no other node for one', async () => {
+  it('waits for a leader to cut off, and does not cut off another node instead', async () => {
     const environment = new ScriptedEnvironment();
     const plan = one({ kind: 'partition-leader', target: LEADER });
     environment.leader = undefined;
@@ -108,7 +108,7 @@ describe('a nemesis', () => {
     });
   });
 
-  it('does not claim to have cut off a leader whom the others go on to follow', async () => {
+  it('does not claim to have cut off a leader that the other nodes still follow', async () => {
     const environment = new ScriptedEnvironment();
     environment.feels = false;
     const { lines } = await play(environment, one({ kind: 'partition-leader', target: LEADER }));
@@ -164,7 +164,7 @@ describe('a nemesis', () => {
     expect(environment.paused.size).toBe(0);
   });
 
-  it('goes on after a fault that could not be injected', async () => {
+  it('continues after a fault that could not be injected', async () => {
     const environment = new ScriptedEnvironment();
     environment.failing.add('kill n3');
     const plan = [
@@ -176,7 +176,7 @@ describe('a nemesis', () => {
     expect(lines[3]?.value).toMatchObject({ id: 'f2', status: 'installed' });
   });
 
-  it('keeps both cuts when two partitions overlap, and lifts each with its own end', async () => {
+  it('keeps both cuts when two partitions overlap, and heals each cut when its own partition ends', async () => {
     const environment = new ScriptedEnvironment();
     const first = { kind: 'partition-one-way', target: LEADER, way: 'mute' } as const;
     const second = { kind: 'partition-one-way', target: LEADER, way: 'deaf' } as const;
@@ -193,7 +193,7 @@ describe('a nemesis', () => {
     expect(environment.isWhole).toBe(true);
   });
 
-  it('cuts again what a node that starts anew would be free of', async () => {
+  it('applies the cuts again when a node restarts', async () => {
     const environment = new ScriptedEnvironment();
     let cuts = 0;
     const cut = environment.cut.bind(environment);
@@ -208,7 +208,7 @@ describe('a nemesis', () => {
     expect(cuts).toBe(2);
   });
 
-  it('shortens neither a fault nor the quiet before it when another one took longer', async () => {
+  it('shortens neither a fault nor the gap before it when another fault took longer', async () => {
     const environment = new ScriptedEnvironment();
     const plan: PlannedFault[] = [
       { id: 'a', startMs: 1000, stopMs: 4000, action: { kind: 'kill', target: LEADER } },
@@ -267,7 +267,7 @@ describe('a nemesis', () => {
     expect(environment.isWhole).toBe(true);
   });
 
-  it('rejects when the cluster could not be made whole', async () => {
+  it('rejects if the faults could not be healed', async () => {
     const environment = new ScriptedEnvironment();
     environment.failing.add('restart n3');
     const { outcome } = await play(environment, one({ kind: 'kill', target: LEADER }));

@@ -1,4 +1,5 @@
-// The one player of plans: inject, wait for the system's reaction, heal, wait for its recovery, take the next.
+// Plays a plan. For each fault, the player injects it, waits for the system's reaction, heals it, and waits for the
+// system to recover.
 import { pauseFor } from '../../../util/pause-for.ts';
 import type { FaultToPlay, Plan } from '../interface/fault-plan.ts';
 import { Injector, type InjectorOptions } from './injector.ts';
@@ -12,15 +13,18 @@ export interface PlayerOptions extends InjectorOptions, WaitOptions {
   readonly repeats?: number;
   /** A fault that could not end by this time is skipped. Default: there is no such time. */
   readonly untilMs?: number;
-  /** The plan ends with the faults that are in force at this time. */
+  /** No fault begins after this time, once the faults that are active then have ended. */
   readonly lastStartMs?: number;
   /** A filler that could not end by this time is dropped. */
   readonly fillsUntilMs?: number;
 }
 
-/** Between the end of a fault and the next one, at the least. A system may also accept later what it has just refused. */
+/**
+ * The minimum gap between two faults. It also gives a system time to become ready for a change that it has just
+ * refused.
+ */
 const QUIET_MS = 1000;
-/** Of a policy with short gaps, if the system serves again by then. */
+/** The gap under a policy with short gaps, provided that the system serves again by then. */
 const QUIET_IN_SERVICE_MS = 300;
 
 /**
@@ -70,7 +74,7 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
   }
 }
 
-/** A kind that the test names stays required. */
+/** Reports the kinds that the time limit has cut off as left out. A kind that the test names stays required. */
 function leaveOutRest({ plan, run }: PlayerOptions, { ended }: Injector): void {
   const rest = [...new Set(plan.faults.map(({ action }) => action.kind))].filter(
     (kind) => !plan.named.includes(kind) && ended.every((fault) => fault.kind !== kind),

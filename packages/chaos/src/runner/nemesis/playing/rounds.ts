@@ -1,4 +1,5 @@
-// What the player injects next. Each round is drawn only when the one before is over, and so depends on what it achieved.
+// Decides what the player injects next. Each batch of faults is chosen only after the previous batch is over, and so
+// depends on what that batch achieved.
 import { hasEffect } from '../../history/fault-record.ts';
 import { isPartition, showsNoTraffic } from '../faults/network/partition-evidence.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
@@ -11,8 +12,9 @@ import type { Injector } from './injector.ts';
 import type { PlayerOptions } from './play-plan.ts';
 
 /**
- * The plan, then one by one what has not taken effect or met its goal, and then mild faults while operations are lacking. If that
- * may have repaired a worker which the runner cannot watch, its dependencies fail once more.
+ * Yields the plan first. Then it retries, one by one, the faults that have not taken effect or met their goal. Then it
+ * adds mild faults while the run has too few operations. If a retry may have restarted a stuck worker whose jobs the
+ * runner cannot see, the faults of the dependencies are repeated at the end.
  */
 export function* roundsOf(options: PlayerOptions, injector: Injector): Generator<readonly FaultToPlay[]> {
   const { repeats = 0, run, environment, elapsedMs } = options;
@@ -65,7 +67,10 @@ export function findDropped({ plan }: PlayerOptions, { ended }: Injector): Fault
   return plan.isStored === true ? plan.faults.filter(({ id }) => !wasInjected(id)) : [];
 }
 
-/** Faults on the links do not fit nodes that never talk to each other, unless the test names them. Returns the other faults. */
+/**
+ * If the nodes never talk to each other, leaves out the faults on links, unless the test names them. Returns the
+ * remaining faults.
+ */
 function leaveOutUnfit({ plan, run }: PlayerOptions, { ended }: Injector): readonly FaultToPlay[] {
   const cuts = ended.filter(isPartition);
   const isTested = ended.some(({ status }) => status === 'installed');

@@ -1,5 +1,6 @@
-// What the player waits for in an application, and in any system whose workload declares `done`. Its clients may be served while a
-// worker has stopped for good, and the next restart of that worker would hide it.
+// The player's waits for an application, and for any system whose workload declares `done`. Such a system may keep
+// serving its clients although a worker has stopped permanently, and the next restart of that worker would hide the
+// bug.
 import { formatDuration } from '../../../util/temporal.ts';
 import { pollRoles } from '../../environment/role-poller.ts';
 import { dependentsOf, serviceOf, type Application } from '../../history/application.ts';
@@ -71,7 +72,8 @@ export class ServiceWaits {
       const service = serviceOf(this.#application, node);
       return service !== undefined && dependentsOf(this.#application, service).length > 0;
     });
-    // A worker that has lost its queue may work off what it finds there, and never ask again once the queue was empty.
+    // Wait twice, because a worker that has lost its queue may process the backlog, and then never poll again once the
+    // queue has been empty.
     const undone = (await awaitNew()) ?? (isNeeded ? await awaitNew() : undefined);
     if (undone !== undefined) await this.#stall({ fault, of: 'work' }, undone);
     return undone === undefined;

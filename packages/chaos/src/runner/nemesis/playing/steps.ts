@@ -18,8 +18,8 @@ export function stepsOf(faults: readonly FaultToPlay[]): Step[] {
 }
 
 /**
- * A slow step delays the later ones. Each fault keeps its length from when it is in force, a quiet period before it, and its
- * distance from the start of those that it overlaps.
+ * When a step is due. A slow step delays the later steps. Each fault keeps its length, counted from when it took
+ * effect, the quiet period before it, and its distance from the start of the faults that it overlaps.
  */
 export function dueMsOf(
   { atMs, fault, what }: Step,

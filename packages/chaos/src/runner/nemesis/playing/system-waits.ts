@@ -1,4 +1,5 @@
-// The system's speed sets the pace of the player. Each of these waits is given up for good once it has been in vain.
+// These waits let the system's speed set the pace of the player. Once a wait has timed out, it is skipped for the rest
+// of the run.
 import { formatDuration } from '../../../util/temporal.ts';
 import { reachesMajority } from '../../history/effects.ts';
 import type { RunView } from '../../view/run-view.ts';
@@ -17,7 +18,7 @@ export interface WaitOptions {
   readonly failover?: FailoverWatch | undefined;
   /** Whether the fault after a kill waits until the nodes answer again. Default false. */
   readonly awaitsRestart?: boolean;
-  /** That of the plan. */
+  /** The policy with which the plan was made. */
   readonly policy?: Policy;
   /** Called just before a fault is injected. */
   readonly beforeFault?: (() => void) | undefined;
@@ -28,12 +29,12 @@ export class SystemWaits {
   readonly #options: WaitOptions & InjectorOptions;
   readonly #injector: Injector;
   readonly #holds = new Map<string, Hold | undefined>();
-  /** The waits that have not been in vain. */
+  /** The waits that have not timed out yet. */
   readonly #awaits: Record<'load' | 'service' | 'restart', boolean>;
   /** Whether a node was restarted, perhaps during another fault, and has not been waited for. */
   #hasRestarted = false;
   readonly #services: ServiceWaits | undefined;
-  /** Of faults that overlap, the one that ended first, which is the harshest. */
+  /** Among overlapping faults, the one that ended first, which is the harshest. */
   #healed: ActiveFault | undefined;
 
   constructor(options: WaitOptions & InjectorOptions, injector: Injector) {
@@ -57,8 +58,8 @@ export class SystemWaits {
   }
 
   /**
-   * Waits for a write before and after a fault on a majority, so that the next one hits a system under load. If none comes
-   * and the fault is optional, the plan ends: by design, the system may wait for an operator.
+   * Waits for a write before and after a fault on a majority, so that the next fault hits a system under load. If no
+   * write succeeds and the fault is optional, the plan ends, since the system may be designed to wait for an operator.
    */
   async awaitLoad(fault: FaultToPlay): Promise<boolean> {
     const { run, policy } = this.#options;
@@ -87,7 +88,10 @@ export class SystemWaits {
     return held ?? {};
   }
 
-  /** A server may need longer to start than the gap between two faults, and the next ones would hit a cluster with nothing to lose. */
+  /**
+   * Waits for restarted nodes. A server may need longer to start than the gap between two faults, and the next faults
+   * would then hit a cluster that has nothing to lose.
+   */
   async awaitRestart({ planned, head, effects, context }: ActiveFault): Promise<boolean> {
     const { run } = this.#options;
     this.#hasRestarted ||= effects.includes('stops') || effects.includes('shuts-down');
@@ -117,7 +121,10 @@ export class SystemWaits {
   }
 }
 
-/** How many nodes the system may do without. A thorough run gives a cluster the time for that even if it promises nothing. */
+/**
+ * How many nodes the system should be able to lose. A thorough run waits for a cluster to survive the loss of a
+ * minority even if the test does not promise that.
+ */
 function mayTolerate({ run, application }: RunView): number {
   const isPatient = run?.depth === 'thorough' && application === undefined;
   return run?.tolerates ?? (isPatient ? Math.floor((run.nodes.length - 1) / 2) : 0);

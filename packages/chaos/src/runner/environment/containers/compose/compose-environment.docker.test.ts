@@ -76,7 +76,7 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
     await docker(['volume', 'rm', OWN]);
   });
 
-  it('runs beside what the user has, takes faults from outside, and leaves nothing', async () => {
+  it("runs beside the user's own project, gets faults from outside its containers, and leaves nothing behind", async () => {
     // The example's test enters the namespaces without a helper.
     const environment = await create(FILE, { nodes: ['a', 'b'], useHelper: true, keepData: true });
     const call = async (node: number, method: string): Promise<string> => {

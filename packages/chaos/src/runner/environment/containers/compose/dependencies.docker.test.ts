@@ -102,14 +102,14 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(await environment.readLog?.('migrate')).toBe('one\ntwo\nthree\n');
     });
 
-    it("gives up the image's port for the worker alone, and says so", () => {
+    it("stops waiting for the image's port only on the worker, and warns about it", () => {
       expect([node('worker').ports, Object.keys(node('db').ports ?? {})]).toEqual([{}, ['client']]);
       expect(environment.caveats?.map(({ text: said }) => said).join()).toContain(
         'worker does not listen on port 7000',
       );
     });
 
-    it('restarts a node after its dependency, and excuses the exits of one that declares none', async () => {
+    it('restarts a node after its dependency, and excuses the exits of a node that declares no dependency', async () => {
       const ids = environment.nodes.map(({ id }) => id);
       await run('db', ['touch', '/closed']);
       await Promise.all(ids.map((id) => environment.kill(id)));
@@ -126,7 +126,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(monitor.said()).toEqual(crashes);
     });
 
-    it('moves a node to new addresses, to which its names, ports and cuts follow', async () => {
+    it('moves a node to new addresses, and its names, ports and cuts follow it', async () => {
       const before = node('db');
       const devices = (): Promise<string> => run('db', ['ls', '/sys/class/net']);
       const [names, left] = [await devices(), new Set<string>()];

@@ -40,7 +40,7 @@ async function labelled(runId: string): Promise<string> {
 }
 
 // These tests take a minute and need an engine, so they are opt-in.
-describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWORTHY_TEST_DOCKER=1)', () => {
+describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('the Docker environment (SEAWORTHY_TEST_DOCKER=1)', () => {
   const runId = `test-${process.pid}`;
   let directory: string;
   let environment: Environment;
@@ -58,7 +58,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
     return environment;
   });
 
-  it('sets the wall clock, and no other, of a program that is none for Node.js', async () => {
+  it('sets only the wall clock of a program that does not run on Node.js', async () => {
     const native = { ...(await standInContainer()), runtime: 'native' } as const;
     const options = { system: native, nodes: ['n1'], runId: `${runId}-native`, directory };
     const single = await createDockerEnvironment(options);
@@ -164,7 +164,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
     expect(await labelled(options.runId)).toBe('');
   });
 
-  it('tells the exit code of a node that ends at once', async () => {
+  it('reports the exit code of a node that exits at once', async () => {
     const system = await standInContainer();
     const container = { ...(system.container as ContainerSpec), command: () => ({ argv: ['false'] }) };
     const options = { nodes: ['n1'], runId: `${runId}-ends`, directory };
@@ -178,7 +178,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('containers (SEAWO
   });
 
   it.runIf(process.platform === 'linux')(
-    'are removed with networks and volumes after SIGKILL of the runner',
+    'has its containers, networks and volumes removed after SIGKILL of the runner',
     async () => {
       const runner = await startRunner('docker');
       const ofRun = ['-q', '--filter', `label=seaworthy.chaos=${runner.runId}`];

@@ -63,7 +63,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('an engine that ot
     expect(await exists('image', usedId)).toBe(false);
   });
 
-  it('loses what a dead runner has left, but nothing of a live run with the same id', async () => {
+  it("has a dead runner's leftovers removed, but nothing of a live run with the same id", async () => {
     const image = await build(1);
     const live = await docker(['volume', 'create', ...labelFlags(id)]);
     const [volume = '', tag = ''] = (await run(...RUNNER, 'leave', id, image)).split(' ');
@@ -77,7 +77,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('an engine that ot
   });
 
   it.runIf(canUnshare)(
-    'loses nothing to a runner with the same host name and other process ids',
+    'has nothing removed by a runner with the same host name and other process ids',
     async () => {
       const live = await docker(['volume', 'create', ...labelFlags(id)]);
       await run('unshare', '--pid', '--fork', '--mount-proc', ...RUNNER, 'clean', id);

@@ -107,7 +107,7 @@ describe('clocks that a setting moves', () => {
     expect([clocks.wallNow() - host.wallNow(), clocks.monotonicNow()]).toEqual([2000, 3500]);
   });
 
-  it('ignore a setting that they have already', () => {
+  it('ignore a setting that is already applied', () => {
     const { clocks } = virtual();
     const setting = { ...HOST_CLOCK, offsetMs: 1000, sequence: 1, sinceMs: 0 };
     clocks.apply(setting);
@@ -160,7 +160,7 @@ describe('timers', () => {
     expect(host.timers).toBe(0);
   });
 
-  it('are cleared, by themselves and by number, and can be started over', () => {
+  it('can be cleared by object and by number, and can be restarted', () => {
     const { host, clocks } = virtual();
     let fired = 0;
     const timers = [1, 2, 3].map(() => clocks.setTimeout(() => (fired += 1), 100));
@@ -285,7 +285,7 @@ describe('a program with the shim preloaded', () => {
     expect(before.now).toBeLessThan(30_000);
   });
 
-  it('has timers of every kind fire when they fall due by a jump', async () => {
+  it('fires timers of every kind when a jump makes them due', async () => {
     await send('arm');
     await set({ offsetMs: 31_000, rate: 1, clocks: 'wall-and-monotonic' });
     const all = ['TimeoutError', 'import', 'promisify', 'setTimeout', 'timers/promises'];
@@ -308,7 +308,7 @@ describe('a program with the shim preloaded', () => {
       .trim();
   };
 
-  it('starts at the wrong time, with no uptime of its own', async () => {
+  it('starts with shifted clocks, while performance.now() still begins at zero', async () => {
     const code = `console.log(days(performance.timeOrigin - ${Date.now()}), days(performance.now()), days(1000 * (os.uptime() - ${uptime()})))`;
     expect(await printedBy(code)).toBe('1 0 1');
   });
@@ -335,7 +335,7 @@ describe('a program with the shim preloaded', () => {
     expect(await printedBy(code)).toBe('ann');
   });
 
-  it('keeps the context of a waiting timer that another request starts over', async () => {
+  it('keeps the context of a pending timer that another request restarts', async () => {
     const code = `const tenant = new async_hooks.AsyncLocalStorage();
       const timer = tenant.run('ann', () => setTimeout(() => console.log(String(tenant.getStore())), 1));
       tenant.run('bob', () => timer.refresh());`;
@@ -356,7 +356,7 @@ describe('a program with the shim preloaded', () => {
     );
   });
 
-  it('starts a worker with its own variables, though they have an option for whole processes', async () => {
+  it('starts a worker with its own environment variables, although they hold an option for whole processes', async () => {
     const code = `process.env.NODE_OPTIONS += ' --use-openssl-ca';
       new worker_threads.Worker('console.log(String(Date.now()))', { eval: true, env: process.env })`;
     expect(Number(await printedBy(code))).toBeGreaterThan(Date.now());
@@ -367,7 +367,7 @@ describe('a program with the shim preloaded', () => {
     expect(await printedBy(code)).toBe('A');
   });
 
-  it('finds Date and timers to be what they always were', async () => {
+  it('sees Date and the timers behave as they do without the shim', async () => {
     expect(await send('kinds')).toEqual({
       date: true,
       stat: true,

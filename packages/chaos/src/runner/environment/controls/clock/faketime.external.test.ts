@@ -22,7 +22,7 @@ async function runInFolder(script: string, prefix: readonly string[] = []) {
 }
 
 it.runIf(HAS_FAKETIME && CAN_MOUNT)(
-  'copies the library past a filesystem that forbids programs',
+  'copies the library to another folder if a filesystem forbids executing programs',
   async () => {
     const script = `cd "$1"; mkdir forbids allows; mount -t tmpfs -o noexec tmpfs forbids; mount -t tmpfs tmpfs allows
 sh -c "$2" sh "$1/forbids" ${LIBRARY} "$1/allows/copy"`;

@@ -174,7 +174,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
   });
 
   it.runIf(has('python3'))(
-    'counts only once the program has asked for the time; Python can still sleep',
+    'counts as moved only once the program has asked for the time, and Python can still sleep',
     async () => {
       const { environment, ask } = await startTimeServers(python, ['clock']);
       await ask(0);
@@ -213,7 +213,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.04);
   });
 
-  it.runIf(has('python3'))('leaves the deadline of a monotonic timer as it is in such a Python', async () => {
+  it.runIf(has('python3'))('leaves the deadline of a monotonic timer unchanged in a Python program that ignores PYTHONPATH', async () => {
     const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
     await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
     await until('the jump', async () => (await ask(0)).time * 1000 > Date.now() + DAY_MS / 2);
@@ -259,7 +259,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
       /n\d deadlocked with libfaketime/,
     ],
   ] as const)(
-    'is left alone for %s, which runs all the same',
+    'is not controlled for %s, which still runs',
     async ([, program, system, reason], { skip }) => {
       skip(!has(program));
       const { environment } = await startTimeServers(system, ['clock']);
@@ -274,7 +274,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     expect((await clockJump.unsupported?.(environment)) ?? 'jemalloc').toContain('jemalloc');
   });
 
-  it('is not touched without the facility', async () => {
+  it('is not touched if the run does not ask for the clock facility', async () => {
     const { environment, ask } = await startTimeServers();
     expect(await readFile(`/proc/${(await ask(0)).pid}/maps`, 'utf8')).not.toContain('faketime');
     expect(await clockJump.unsupported?.(environment)).toContain('asked for by name');

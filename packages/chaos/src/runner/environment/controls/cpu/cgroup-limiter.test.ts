@@ -24,7 +24,7 @@ function version2(controllers: string): { root: string; host: NodeHost } {
 }
 
 it.runIf(process.platform === 'linux')(
-  'in version 2, sets a quota below the nearest cgroup that passes cpu on',
+  'with cgroup version 2, sets a quota below the nearest cgroup that delegates the cpu controller',
   async () => {
     const { root, host } = version2('cpuset cpu memory\n');
     const { path, release } = await cgroupLimiter.limit(host, 0.05);
@@ -47,7 +47,7 @@ it.runIf(process.platform === 'linux')(
   },
 );
 
-it.runIf(process.platform === 'linux')('says what is needed if no cgroup passes cpu on', async () => {
+it.runIf(process.platform === 'linux')('says what is needed if no cgroup delegates the cpu controller', async () => {
   await expect(cgroupLimiter.check(version2('cpuset memory\n').host)).rejects.toThrow('needs root');
 });
 

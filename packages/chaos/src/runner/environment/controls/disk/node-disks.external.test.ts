@@ -80,7 +80,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     expect(contents).toEqual(['old', 'old', 'old']);
   });
 
-  it('tells whether a node has written to it since the start of the run', async () => {
+  it('reports whether a node has written to it since the start of the run', async () => {
     const { disks, file } = await makeDisk();
     writeFileSync(file('settings'), 'from the set-up');
     await disks.sync();
@@ -151,7 +151,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     expect(readdirSync(data)).toContain('state');
   });
 
-  it('comes back while another program holds on to the old filesystem', async () => {
+  it('is mounted again although another program still holds the old filesystem', async () => {
     const { disks, file } = await makeDisk();
     writeFileSync(file('a'), 'synced');
     await disks.sync();

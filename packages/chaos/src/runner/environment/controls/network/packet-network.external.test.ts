@@ -166,7 +166,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect((await arrivals('n2', 4)).map(({ number }) => number)).toEqual([0, 0, 1, 2]);
   });
 
-  it('that one shape held back do not count for the next', async () => {
+  it('are not counted for a new shape if an earlier shape held them back', async () => {
     await network.traffic.shape('first', [N1_N2], { delayMs: 60_000 });
     await cluster.send('n1', 'n2', 3);
     await until(

@@ -113,7 +113,7 @@ describe('a network of proxies', () => {
     expect(b.received).toEqual(['before', 'after']);
   });
 
-  it('loses the answers alone when only the way back is cut', async () => {
+  it('loses only the responses when only the reverse direction is cut', async () => {
     const socket = await open();
     network.cut([BA]);
     socket.send('heard');
@@ -159,7 +159,7 @@ describe('a network of proxies', () => {
     await until('the other side to learn of it', () => b.closed === 1);
   });
 
-  it('sends no reset through the cut that remains of two', async () => {
+  it('sends no reset while one of two cuts is still in force', async () => {
     const socket = await open();
     network.cut([AB, BA]);
     socket.send('lost');
@@ -181,7 +181,7 @@ describe('a network of proxies', () => {
     await ended(socket);
   });
 
-  it('tells whether a link is whole', () => {
+  it('reports whether a link is intact', () => {
     network.cut([AB]);
     expect([network.passes(AB), network.passes(BA)]).toEqual([false, true]);
     network.cut([]);

@@ -20,14 +20,14 @@ async function end(program: string, signal?: NodeJS.Signals): Promise<{ said: st
   return { said: running.stdout, how };
 }
 
-it('what a program started ends with it, however that ends', async () => {
+it('the processes that a program has started end with the program, however it ends', async () => {
   const waiting = 'setInterval(() => undefined, 1000);';
   expect(await end(waiting, 'SIGINT')).toEqual({ said: 'ready;tidied up;', how: [null, 'SIGINT'] });
   expect(await end('')).toEqual({ said: 'ready;tidied up;', how: [0, null] });
   expect(await end('cancel();')).toEqual({ said: 'ready;', how: [0, null] });
 });
 
-it('another listener of a signal decides what becomes of the program', async () => {
+it('if the program has its own listener for a signal, that listener decides whether it exits', async () => {
   const own = "process.on('SIGTERM', () => process.exit(3)); setInterval(() => undefined, 1000);";
   expect(await end(own, 'SIGTERM')).toEqual({ said: 'ready;tidied up;', how: [3, null] });
 });

@@ -60,7 +60,7 @@ describe.runIf(process.platform === 'linux')('the exits of a local node', () => 
     expect(crashes[0]?.log).toEqual(['panic 2']);
   });
 
-  it('include that of a daemon, but not that of its launcher', async () => {
+  it('include the exit of a daemon, but not the exit of its launcher', async () => {
     const { environment, said } = await start('(setsid "$@" &)');
     await tell(environment, 'n1', 'pid');
     await environment.kill('n1');
@@ -74,7 +74,7 @@ describe.runIf(process.platform === 'linux')('the exits of a local node', () => 
     expect(said()).toEqual(['n1 exited']);
   });
 
-  it('include that of a server which a loop starts again', async () => {
+  it('include the exit of a server that a loop starts again', async () => {
     const { crashes } = await start(IN_A_LOOP);
     await until('the report', async () => crashes.length > 0);
     expect(crashes[0]?.description).toMatch(/^the server of n1 on port \d+ exited inside the node$/);

@@ -173,7 +173,7 @@ describe('the quote of a log', () => {
   });
 
   it.each(['Error: peer refused', 'panic: of a worker'])(
-    'leaves out "%s" if the program went on',
+    'leaves out "%s" if the program kept running',
     (error) => {
       expect(lastLines(`${error}\n${work(70)}`)).toEqual(work(70).trimEnd().split('\n').slice(-8));
     },
@@ -198,7 +198,7 @@ describe('a log file', () => {
     expect(readLastLines(path)[0]).toBe('fatal error: concurrent map writes');
   });
 
-  it('gives each error to one exit only', () => {
+  it('attributes each error to only one exit', () => {
     const path = logFile('panic: first\n');
     const tail = new LogTail(path);
     expect(tail.take()).toEqual(['panic: first']);

@@ -22,7 +22,7 @@ function setUp(...nodes: string[]) {
   return { outages, comesUp, isExcused };
 }
 
-it('excuses a process that started while another node was not up, until soon after', () => {
+it('excuses the exit of a process that started while another node was down, until shortly after that outage', () => {
   const { comesUp, isExcused } = setUp('db');
   expect(isExcused('api', 21, 22)).toBe(true);
   comesUp('db', 30);
@@ -33,7 +33,7 @@ it('excuses a process that started while another node was not up, until soon aft
   ]);
 });
 
-it('does not excuse a process that ran before, the node itself, or an exit without a restart', () => {
+it('does not excuse a process that started before the outage, the node that was down, or an exit without a restart', () => {
   const { outages, isExcused } = setUp('db');
   expect(outages.explain({ node: 'api', description: '' })).not.toHaveProperty('lackedPeer');
   expect([isExcused('api', 5, 21), isExcused('db', 20, 21)]).toEqual([false, false]);
@@ -53,7 +53,7 @@ it('does not let two crash loops excuse each other', () => {
   expect([isExcused('api-1', 28, 29), isExcused('api-2', 28, 29)]).toEqual([false, false]);
 });
 
-it('tells when a new start may succeed', () => {
+it('reports when an outage has ended, so that a new start may succeed', () => {
   const { outages, comesUp } = setUp('db');
   expect(outages.hasEndedSince('api', 21_000)).toBe(false);
   comesUp('db', 30);

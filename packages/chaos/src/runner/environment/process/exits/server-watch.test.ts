@@ -51,7 +51,7 @@ it.each<[string, number, Poll[]]>([
 });
 
 it.runIf(process.platform === 'linux')(
-  'takes only the process that holds the socket for the server',
+  'treats only the process that holds the socket as the server',
   async () => {
     const server = createServer().listen(0, '127.0.0.1');
     onTestFinished(() => void server.close());

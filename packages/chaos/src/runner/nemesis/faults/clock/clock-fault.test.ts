@@ -85,7 +85,7 @@ describe('a clock fault', () => {
     expect(status).toHaveBeenCalledTimes(2);
   });
 
-  it('counts a drift that a busy node took up late', async () => {
+  it('counts a drift that a busy node applied late', async () => {
     const late: Report = (skewMs) => ({
       wallMs: Date.now() + skewMs,
       monotonicMs: performance.now() + Math.max(0, skewMs - 900),
@@ -96,7 +96,7 @@ describe('a clock fault', () => {
     });
   });
 
-  it('on the wall clock needs no monotonic clock', async () => {
+  it('needs no monotonic clock if it acts on the wall clock', async () => {
     const wallOnly: Report = (skewMs) => ({ wallMs: Date.now() + skewMs }) as NodeStatus['clock'];
     expect(await skew(JUMP, wallOnly)).toMatchObject({ status: 'installed' });
     expect(await skew(DRIFT, wallOnly)).toMatchObject(indeterminate(/found 3000 ms \(wall\) and 0 ms/));

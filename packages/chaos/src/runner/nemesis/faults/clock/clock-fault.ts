@@ -26,10 +26,13 @@ export const CLOCK_JUMP_MS = 120_000;
 const ATTEMPTS = 3;
 /** How far a clock may be from its setting, besides the uncertainty of the readings. */
 const TOLERANCE_MS = 100;
-/** A node takes up a new rate within this time. */
+/** A node applies a new rate within this time. */
 const RATE_DELAY_MS = 200;
 
-/** What clock faults share: they set a node's clocks, and measure by its own readings how far they moved against the host's. */
+/**
+ * The common part of the clock faults. They set a node's clocks, and use the node's own readings to measure how far
+ * these clocks moved relative to the host's.
+ */
 export const CLOCK_FAULT = {
   effects: ['moves-clocks'],
   occupies: ['clock'],
@@ -55,7 +58,7 @@ export const CLOCK_FAULT = {
     context.begins();
     state.atStart = await verify(state, environment);
   },
-  // A rate shows only with time, and a node that was too busy to answer may do so now.
+  // Measure again at the end: a drift needs time to show, and a node that was too busy may answer now.
   evidence: async (state, { environment }): Promise<Evidence> =>
     state.atStart?.status === 'installed' && state.setting.rate === 1
       ? state.atStart
@@ -126,7 +129,7 @@ function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: 
   const toleranceMs = Math.round(TOLERANCE_MS + reached.uncertaintyMs + Math.abs(rate - 1) * RATE_DELAY_MS);
   const measured = { ...measure(reached, clocks), expectedMs: Math.round(expected.wallMs), toleranceMs };
   const isNear = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= toleranceMs;
-  // A busy node takes up a rate late, and its monotonic clock does not make up for that. Half of the drift will do.
+  // A busy node applies a new rate late, and its monotonic clock does not catch up. So half of the drift is enough.
   const isReached = (foundMs: number, expectedMs: number): boolean =>
     Math.abs(foundMs - (expectedMs - driftMs / 4)) <= toleranceMs + Math.abs(driftMs) / 4;
   const format = ({ wallMs, monotonicMs }: typeof expected): string =>

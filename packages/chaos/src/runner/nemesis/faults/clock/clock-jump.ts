@@ -19,7 +19,10 @@ export const clockJump: Fault<ClockPlan, ClockState> = {
   },
 };
 
-/** Several times the election timeout; a monotonic clock goes forward only, a wall clock by up to minutes either way. */
+/**
+ * Chooses the size of a jump: several election timeouts. A monotonic clock only jumps forward, while a wall clock may
+ * jump by up to minutes in either direction.
+ */
 function jump(clocks: Clocks, electionMs: number, random: Random): number {
   if (clocks === 'wall-and-monotonic') return electionMs * (3 + 9 * random.fraction());
   const sign = random.fraction() < 0.5 ? -1 : 1;

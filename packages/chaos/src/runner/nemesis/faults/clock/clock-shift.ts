@@ -19,8 +19,8 @@ const NO_CONTROL =
 const SHIFTS_SECONDS = [60, 3600, 86_400, 25 * 86_400, 50 * 86_400];
 
 /**
- * A node is restarted with its monotonic clock ahead, and once more at the end without, as after a reboot. The kernel
- * does the shift, so it reaches Go and static programs too.
+ * Restarts a node with its monotonic clock ahead. When the fault ends, the node is restarted without the shift, as
+ * after a reboot. The kernel applies the shift, so it also works on Go programs and statically linked ones.
  */
 export const clockShift: Fault<ShiftPlan, ShiftState> = {
   name: 'clock-shift',

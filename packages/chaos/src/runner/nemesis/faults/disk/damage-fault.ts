@@ -109,7 +109,10 @@ export function damageFault(kind: DamageKind, options: DamageOptions): Fault<Dam
   };
 }
 
-/** By the square root of their data: a log is hit more often than a lock file, and small files still get their turn. */
+/**
+ * Picks a file with a weight of the square root of its data size. A log is hit more often than a lock file, but small
+ * files still get their turn.
+ */
 function pickFile(files: readonly DataFile[], draw: number): string | undefined {
   const weights = files.map(({ dataBytes }) => Math.sqrt(dataBytes));
   let rest = draw * weights.reduce((sum, weight) => sum + weight, 0);

@@ -102,7 +102,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
     expect(disks.damaged).toContain('n3');
   });
 
-  it('does not count if no file matches, and refuses a pattern that is none', async () => {
+  it('does not count if no file matches, and refuses a pattern that is not a regular expression', async () => {
     const { inject, environment } = makeCluster();
     expect(await inject(bitFlip({ files: /\.blk$/ }))).toMatchObject({ status: 'indeterminate' });
     expect(environment.isWhole).toBe(true);

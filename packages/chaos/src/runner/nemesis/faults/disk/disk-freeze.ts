@@ -1,7 +1,7 @@
 import type { Fault } from '../../interface/fault.ts';
 import { FREEZE_FAULT, type FreezePlan, type FreezeState } from './freeze-fault.ts';
 
-/** Every write of a node blocks until the end, while its other threads and its reads go on. */
+/** Every write of a node blocks until the fault ends, while the node's other threads and its reads continue. */
 export const diskFreeze: Fault<FreezePlan, FreezeState> = {
   ...FREEZE_FAULT,
   name: 'disk-freeze',

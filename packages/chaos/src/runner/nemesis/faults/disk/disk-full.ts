@@ -4,9 +4,12 @@ import { diskFault, disksOf } from './disks-of.ts';
 import { isRunning, restartIfExited } from './node-state.ts';
 
 const COMPLAINT = /no space|ENOSPC|(disk|storage)[ _-]?(is )?(full|space)|out of (disk )?space/i;
-/** A node that has written within this time before the fault counts as one that writes. */
+/** A node that has written within this time before the fault is considered to be actively writing. */
 const RECENT_SECONDS = 2;
-/** The disk stays full for longer until the node reacts: some programs look at the free space only now and then. */
+/**
+ * The disk stays full for up to this many extra rounds until the node reacts, because some programs check the free
+ * space only occasionally.
+ */
 const MAX_ROUNDS = 8;
 const ROUND_MS = 1500;
 
@@ -15,7 +18,7 @@ interface State extends FaultState {
   before?: { readonly ran: boolean; readonly wrote: boolean; readonly complaints: readonly string[] };
 }
 
-/** A node's disk has no free block, for root neither. Space that the node has allocated before stays usable. */
+/** A node's disk has no free blocks, not even for root. Space that the node has already allocated stays usable. */
 export const diskFull: Fault<TargetPlan, State> = {
   ...diskFault('device'),
   name: 'disk-full',

@@ -14,7 +14,7 @@ export interface FreezeState extends FaultState {
   readonly cycle: FreezeCycle | undefined;
 }
 
-/** A fault that freezes a node's filesystem: all of it but the plan. */
+/** The common part of the faults that freeze a node's filesystem: everything except the name and the plan. */
 export const FREEZE_FAULT: Omit<Fault<FreezePlan, FreezeState>, 'name' | 'plan'> = {
   ...diskFault('device'),
   prepare: async ({ target, cycle }, context) => {

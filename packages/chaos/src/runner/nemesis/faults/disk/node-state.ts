@@ -6,13 +6,13 @@ const SETTLE_MS = 30_000;
 const RESPONSE_TIMEOUT_MS = 2000;
 const POLL_MS = 200;
 
-/** Whether the node has a process. True where that cannot be seen. */
+/** Whether the node has a process. Returns true if the environment cannot list processes. */
 export async function isRunning({ environment }: FaultContext, node: string): Promise<boolean> {
   const count = await environment.processes?.(node);
   return count === undefined || count.running + count.stopped > 0;
 }
 
-/** Waits until the node answers or has exited; a node that is starting, or shutting down, does neither at once. */
+/** Waits until the node answers or has exited. A node that is starting or shutting down does neither for a while. */
 export async function awaitOutcome(context: FaultContext, node: string): Promise<'up' | 'exited' | 'silent'> {
   const { environment, signal } = context;
   const address = environment.nodes.find(({ id }) => id === node);

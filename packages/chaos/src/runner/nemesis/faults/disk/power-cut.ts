@@ -13,7 +13,7 @@ export interface PowerCutState extends FaultState {
   losses?: readonly (PowerLoss & { readonly ran: boolean })[];
 }
 
-/** A power loss on the nodes of a fault: all of it but the choice of these nodes. */
+/** The common part of the power losses: everything except the choice of the nodes. */
 export const POWER_CUT: Omit<Fault<object, PowerCutState>, 'name' | 'plan' | 'adapt' | 'prepare'> = {
   ...diskFault('device'),
   effects: ['stops', 'loses-unsynced-data'],
@@ -29,8 +29,8 @@ export const POWER_CUT: Omit<Fault<object, PowerCutState>, 'name' | 'plan' | 'ad
 };
 
 /**
- * All nodes are stopped before the first is killed, so that none reacts to the end of another. The disks go last, so
- * that no process sees an I/O error, and no sync is in flight.
+ * All nodes are paused before the first is killed, so that no node reacts to the death of another. The disks are shut
+ * down last, so that no process sees an I/O error, and no sync is in flight.
  */
 async function start(state: PowerCutState, context: FaultContext): Promise<void> {
   const { environment } = context;
@@ -40,7 +40,8 @@ async function start(state: PowerCutState, context: FaultContext): Promise<void>
     return await Promise.all(results);
   };
   const ran = await onAll((node) => isRunning(context, node));
-  // Listing processes blocks the clients, and a server that syncs a few times a second has nothing to lose after that.
+  // Wait for a fresh write. Listing the processes has blocked the clients, so a server that syncs a few times a second
+  // would have no unsynced data to lose.
   if (context.run !== undefined) await awaitWrite(context.run, WRITE_MS);
   // Where a pause fails, the kill alone is still a power loss.
   await onAll((node) => environment.pause(node).catch(() => undefined));

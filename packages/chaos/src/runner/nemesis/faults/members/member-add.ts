@@ -17,7 +17,7 @@ interface AddPlan {
   /** In [0, 1); picks the members through which the node joins. */
   readonly draw: number;
   readonly stays: boolean;
-  /** No node stays in a cluster of this size, which would otherwise grow throughout a long run. */
+  /** The new node does not stay if the cluster already has this size. Otherwise it would keep growing in a long run. */
   readonly maxNodes?: number;
 }
 

@@ -5,7 +5,9 @@ import type { Environment, NodePool } from '../../../environment/environment.ts'
 import type { ClusterMember, MemberOperations } from '../../../environment/system.ts';
 
 const POLL_MS = 100;
-/** The deadline of a list doubles whenever it expires, since on a busy machine no attempt may be quick enough. */
+/**
+ * The deadline for listing the members doubles whenever it expires, since on a busy machine every attempt may be slow.
+ */
 const LIST_MS = { least: 2000, most: 8000 };
 /** The cluster may wait for another change to finish, and for a new node to respond. */
 const CHANGE_MS = 15_000;
@@ -45,7 +47,7 @@ export class MemberAdmin {
     return this.#signal.aborted;
   }
 
-  /** Why the latest list failed; undefined if it succeeded. */
+  /** Why the latest attempt to list the members failed; undefined if it succeeded. */
   get listFailure(): string | undefined {
     return this.#listFailure;
   }

@@ -61,7 +61,7 @@ describe('a member fault', () => {
     },
   );
 
-  it('puts a new node in the place of a dead one, which has to see that it is out', async () => {
+  it('replaces a dead node by a new one, and the old node must notice that it was removed', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-replace', target: ANYBODY }));
     expect(admin.calls).toEqual(['add n6 by nobody', 'replace n2 by n6', 'release n2']);
@@ -70,7 +70,7 @@ describe('a member fault', () => {
     expect(admin.down.size).toBe(0);
   });
 
-  it('counts on a change that the cluster agreed to, though the run ends before it is seen', async () => {
+  it('counts if the cluster agreed to the change, although the run ends before the change is seen', async () => {
     const admin = new ScriptedMembers();
     admin.isSlow = true;
     const end = new AbortController();

@@ -13,7 +13,7 @@ const VOTE_MS = 45_000;
 /** A node that was unreachable during its removal learns of it late. */
 export const END_MS = 15_000;
 export const SPARE_MS = 5000;
-/** Until a node that was just started listens. */
+/** How long a node that was just started may take to listen. */
 const INACTIVE_MS = 10_000;
 
 const NAMES_TO_SPARE = 3;
@@ -40,7 +40,7 @@ export const MEMBER_FAULT = {
   evidence: ({ proof }: MemberState): Evidence => proof ?? indeterminate('no effect was observed'),
 };
 
-/** The state of a fault that hits the member that `target` means now. */
+/** Chooses the member that `target` refers to now, and returns the state of a fault on it. */
 export async function chooseMember(
   { target }: TargetPlan,
   context: FaultContext,
@@ -100,7 +100,7 @@ export async function requestReplacement(
   if (answered === undefined || failure !== undefined) throw failure;
 }
 
-/** Waits until a node votes, and, if it has a predecessor, until that one is out. */
+/** Waits until a node is a voter and its predecessor, if it has one, is no longer a member. */
 export async function proveVote(
   admin: MemberAdmin,
   node: string,
@@ -146,7 +146,7 @@ export async function isOut(
   return out === true;
 }
 
-/** Waits until a node has ended by itself, and gives its exit code. */
+/** Waits until a node has exited on its own, and returns its exit code. */
 export async function awaitExit(admin: MemberAdmin, node: string): Promise<number | undefined> {
   return await admin.until(END_MS, async () => (await admin.pool.fate(node)).exitCode);
 }

@@ -13,7 +13,9 @@ import {
   type MemberState,
 } from './member-fault.ts';
 
-/** A member is removed, and has to end by itself. At the end, a node of its name comes back without data. */
+/**
+ * Removes a member, which must then exit on its own. When the fault ends, a node with the same name and no data joins.
+ */
 export const memberRemove: Fault<TargetPlan, MemberState> = {
   ...MEMBER_FAULT,
   name: 'member-remove',

@@ -4,14 +4,16 @@ import { warn } from '../../../../util/unknown-names.ts';
 import type { Bypass, Environment } from '../../../environment/environment.ts';
 
 const MIN_PAUSE_MS = 250;
-/** Keeps the searches below a tenth of the time, where they are slow. */
+/** If searches are slow, the pauses between them keep their share of the time below a tenth. */
 const PAUSE_PER_SEARCH = 10;
 
 /** What is known about paths that bypass a cut. */
 export interface BypassFindings {
-  /** One that was seen at any time in the run: nodes that have found a way round one cut can take it round any other. */
+  /**
+   * A bypass that was seen at any time in the run. Nodes that have found a way around one cut can use it for any other.
+   */
   readonly seen?: Bypass | undefined;
-  /** Why a search during this partition could not rule one out. */
+  /** Why a search during this partition could not rule out a bypass. */
   readonly uncertainty?: string | undefined;
   /** False in an environment without `bypasses`. */
   readonly wasSearched: boolean;

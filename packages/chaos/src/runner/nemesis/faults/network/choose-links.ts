@@ -21,7 +21,7 @@ export interface TrafficFaultOptions {
   readonly on?: 'node' | 'link' | 'all' | readonly Link[];
   /** Only the traffic to and from this port: its name, or the number on which the node itself listens. */
   readonly port?: number | string;
-  /** For a run with several faults of one kind. */
+  /** A name that distinguishes this fault if a run has several faults of the same kind. */
   readonly name?: string;
 }
 
@@ -54,7 +54,7 @@ export interface LinkPlan {
 export interface ChosenLinks {
   readonly links: readonly PortLink[];
   readonly nodes: readonly string[];
-  /** For people: "to and from n2". */
+  /** The links as messages describe them, such as "to and from n2". */
   readonly where: string;
 }
 
@@ -127,7 +127,7 @@ export function nodesOf(links: readonly Link[]): string[] {
   return [...new Set(links.flatMap(({ from, to }) => [from, to]))].filter((end) => end !== TEST);
 }
 
-/** The links of which an end has the port, with its number there. */
+/** The links that have the port at one of their ends, each with the port's number at that end. */
 async function onPort(
   links: readonly Link[],
   port: number | string,
@@ -161,7 +161,10 @@ async function onPort(
   );
 }
 
-/** Where a node listens, by the names and numbers of its description. Behind proxies it listens on other numbers than those. */
+/**
+ * The ports of a node, with the names and numbers that the system declares. Behind proxies, the node actually listens
+ * on other numbers.
+ */
 function declaredPorts({ nodes, routes = [], system }: Environment, node: string): Map<string, number> {
   const own = routes.filter((route) => route.node === node);
   const named = nodes

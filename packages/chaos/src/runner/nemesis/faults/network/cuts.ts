@@ -70,7 +70,9 @@ export class Cuts {
     return this.#byFault.size > 0;
   }
 
-  /** The traffic up to the last change of the cuts: since the start, and since the change before that. */
+  /**
+   * The traffic up to the latest change of the cuts: `before` counts from the start, `recent` from the previous change.
+   */
   get past(): Pick<PartitionTraffic, 'before' | 'recent'> {
     return { before: this.#total, recent: this.#recent };
   }

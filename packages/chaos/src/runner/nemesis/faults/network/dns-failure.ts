@@ -16,14 +16,17 @@ import {
 import { addRule, countRule, removeRule, ruleObstacle } from './link-controls.ts';
 
 interface NameState extends FaultState {
-  /** From the end that looks a name up to the node that has it. */
+  /** Each link leads from the end that looks up a name to the node that has the name. */
   readonly links: readonly Link[];
   readonly names: Readonly<Record<string, readonly string[]>>;
 }
 
 const schema = trafficOptionsSchema.omit({ port: true });
 
-/** The names of nodes do not resolve, by default those of all. A link leads from the end that asks. Throws `bad_arguments`. */
+/**
+ * Makes the names of nodes fail to resolve, by default the names of all nodes. In a link, `from` is the end that looks
+ * the name up. Throws `bad_arguments`.
+ */
 export function dnsFailure(options: Omit<TrafficFaultOptions, 'port'> = {}): Fault {
   parseDefinition('dnsFailure', schema, options);
   const { name = 'dns-failure', on = 'all' } = options;
@@ -55,7 +58,7 @@ export function dnsFailure(options: Omit<TrafficFaultOptions, 'port'> = {}): Fau
     },
     start: async ({ links, names }, { id, environment, run }) => {
       await addRule(environment, id, { action: 'hide-name', links, names });
-      // A program that keeps its connections looks nothing up. A scripted test decides by itself whether to reset them.
+      // Reset the connections, or the program would never look a name up. A scripted test decides that for itself.
       if (run === undefined || (await ruleObstacle(environment, 'reset-open')) !== undefined) return;
       await addRule(environment, `${id} reset`, { action: 'reset-open', links });
     },

@@ -20,7 +20,7 @@ const isSymmetric = (cut: readonly Link[]): boolean =>
   cut.every(({ from, to }) => cut.some((other) => other.from === to && other.to === from));
 
 describe('majorities-ring', () => {
-  it('lets every node see a majority, no two the same, both ways', () => {
+  it('lets every node see a different majority, over links that work in both directions', () => {
     fc.assert(
       fc.property(cluster(3), (nodes) => {
         const cut = majoritiesRing(nodes);
@@ -33,7 +33,7 @@ describe('majorities-ring', () => {
     );
   });
 
-  it('is, of five nodes, a ring in which each sees its neighbours alone', () => {
+  it('with five nodes, is a ring in which each node sees only its neighbours', () => {
     const nodes = ['a', 'b', 'c', 'd', 'e'];
     expect(hears(nodes, majoritiesRing(nodes), 'a')).toEqual(['a', 'b', 'e']);
     expect(hears(nodes, majoritiesRing(nodes), 'c')).toEqual(['b', 'c', 'd']);
@@ -41,7 +41,7 @@ describe('majorities-ring', () => {
 });
 
 describe('halves', () => {
-  it('leaves a majority whole and the rest apart from it', () => {
+  it('keeps a majority connected, and separates the other nodes from it', () => {
     fc.assert(
       fc.property(cluster(2), (nodes) => {
         const cut = halves(nodes);
@@ -56,13 +56,13 @@ describe('halves', () => {
 });
 
 describe('isolation', () => {
-  it('leaves a node with itself alone', () => {
+  it('cuts a node off from all other nodes', () => {
     const nodes = ['a', 'b', 'c'];
     expect(hears(nodes, isolate(nodes, ['b']), 'b')).toEqual(['b']);
     expect(hears(nodes, isolate(nodes, ['b']), 'a')).toEqual(['a', 'c']);
   });
 
-  it('goes one way: deaf or mute', () => {
+  it('can cut one direction only, so that the node cannot receive or cannot send', () => {
     const nodes = ['a', 'b', 'c'];
     expect(hears(nodes, oneWay(nodes, 'b', 'deaf'), 'b')).toEqual(['b']);
     expect(hears(nodes, oneWay(nodes, 'b', 'deaf'), 'a')).toEqual(nodes);

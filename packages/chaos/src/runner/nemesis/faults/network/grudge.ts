@@ -18,7 +18,7 @@ export function isolate(nodes: readonly string[], group: readonly string[]): Lin
   );
 }
 
-/** The first half of `order`, rounded down, against the rest, which is a majority. */
+/** Separates the first half of `order`, rounded down, from the rest, which is a majority. */
 export function halves(order: readonly string[]): Link[] {
   return isolate(order, order.slice(0, Math.floor(order.length / 2)));
 }
@@ -32,14 +32,14 @@ export function oneWay(nodes: readonly string[], node: string, way: OneWay): Lin
 }
 
 /**
- * Every node sees a majority, itself included, and no two see the same one: the nodes stand in a ring, and each sees
- * only its nearest neighbours. Of three nodes, which all are neighbours, the one in the middle sees all. Needs at
- * least three.
+ * Every node sees a majority, itself included, and no two nodes see the same majority. The nodes form a ring, and each
+ * sees only its nearest neighbours. With three nodes, which are all neighbours, only the middle node sees both others.
+ * Needs at least three nodes.
  */
 export function majoritiesRing(order: readonly string[]): Link[] {
   const size = order.length;
   if (size === 3) return between(order.slice(0, 1), order.slice(2));
-  // A majority has floor(size / 2) others in it; as many on the left as on the right.
+  // A node needs floor(size / 2) other nodes for a majority, and sees equally many on its left and on its right.
   const reach = Math.ceil(Math.floor(size / 2) / 2);
   return order.flatMap((from, i) =>
     order

@@ -1,5 +1,5 @@
-// A fault names links, and need not know what carries them: the environment those between nodes, and the proxies of the
-// runner those that end at the test.
+// A fault names links, and need not know what carries them. The environment controls the links between nodes, and the
+// runner's proxies control the links that end at the test.
 import { ChaosError } from '../../../../errors.ts';
 import type { ClientLinks } from '../../../environment/controls/network/client-link.ts';
 import {
@@ -47,7 +47,7 @@ export async function removeRule(
   if (!links.every(endsAtTest)) await environment.linkRules?.remove(id);
 }
 
-/** What shapes these links, each with its share of them. Throws `fault_unsupported`. */
+/** The traffic controls that shape these links, each with the links that it handles. Throws `fault_unsupported`. */
 export function shapersFor(environment: Environment, links: readonly PortLink[]): Share<TrafficControl>[] {
   const [ofNodes, obstacle] = [environment.traffic, NO_TRAFFIC_CONTROL];
   return share(environment, links, { ofNodes, obstacle, ofClients: ({ traffic }) => traffic });

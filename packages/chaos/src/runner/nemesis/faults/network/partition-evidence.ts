@@ -10,7 +10,7 @@ export type Traffic = ReadonlyMap<string, LinkTraffic>;
 
 /** What was seen of the nodes' own traffic around one partition. */
 export interface PartitionTraffic {
-  /** The links of the partition, less those of nodes that were down. */
+  /** The links of the partition, except the links of nodes that were down. */
   readonly cut: readonly Link[];
   /** The links that no fault cut, between nodes that ran. */
   readonly intact: readonly Link[];
@@ -31,8 +31,9 @@ export const includes = (links: readonly Link[], link: Link): boolean =>
   links.some(({ from, to }) => from === link.from && to === link.to);
 
 /**
- * A partition is installed if the nodes' own traffic flowed on a cut link before and was lost there during the fault,
- * none arrived there, and the intact links that were in use went on carrying it.
+ * A partition is installed if three conditions hold. The nodes' own traffic flowed on a cut link before the fault, and
+ * was dropped there during it. No traffic arrived over a cut link. The intact links that were in use kept carrying
+ * traffic.
  */
 export function judgeTraffic(traffic: PartitionTraffic): Evidence {
   const { cut, intact, before, during } = traffic;
@@ -57,7 +58,7 @@ export function judgeTraffic(traffic: PartitionTraffic): Evidence {
   return { status: 'indeterminate', ...objection, ...evidence, measured };
 }
 
-/** Where the runner carries every message, a cut is its own evidence: a system may be right to send nothing. */
+/** If the runner relays every message, the cut needs no further evidence, since a correct system may send nothing. */
 export function describeRelayedCut(cut: readonly Link[], during: Traffic = new Map()): Evidence {
   const bytesLost = lost(during, cut);
   const evidence = `the runner dropped ${size(bytesLost)} of messages on ${nameLinks(cut)}`;
@@ -132,7 +133,7 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
  * intact link remains to check.
  */
 function findSilence({ cut, intact, recent, during }: PartitionTraffic): Inconclusive | undefined {
-  // The way back of a one-way cut may carry only answers, which stop with the requests.
+  // The reverse direction of a one-way cut may carry only responses, which stop when the requests stop.
   const expected = intact.filter((link) => arrived(recent, [link]) > 0 && !includes(cut, reverse(link)));
   if (expected.length === 0 || arrived(during, intact) > 0) return undefined;
   const reason = `no messages arrived on the intact links either (${nameLinks(expected)}); see the nodes' logs, or make the fault longer if these links are often idle`;

@@ -60,7 +60,7 @@ export const partitionFlapping: Fault<TargetPlan & Rhythm, FlappingState> = {
   },
 };
 
-/** Always ends with the links cut, so that the traffic of each healed period is known and is not taken for a leak. */
+/** Always ends with the links cut, so that the traffic of each healed period is known and not mistaken for a leak. */
 async function flap(
   state: FlappingState,
   { id, environment, signal: interrupted }: FaultContext,
@@ -68,7 +68,7 @@ async function flap(
   const { signal } = state.end;
   const cuts = Cuts.of(environment);
   await pauseFor(state.cutMs, signal, { ref: false });
-  // On a busy machine the probes may take all of the fault's time, so it goes on until it has healed once.
+  // On a busy machine the probes may use up the fault's time, so the loop runs until it has healed at least once.
   do {
     await cuts.set(id, []);
     const { before } = cuts.past;

@@ -7,7 +7,9 @@ import { PARTITION, type PartitionState } from './partition.ts';
 
 interface RingPlan {
   readonly order: readonly string[];
-  /** Of three nodes, the one in the middle keeps its links. If it leads, the others may not notice the cut. */
+  /**
+   * With three nodes, the middle node keeps its links. If that node is the leader, the others may not notice the cut.
+   */
   readonly hitsLeader?: boolean;
 }
 

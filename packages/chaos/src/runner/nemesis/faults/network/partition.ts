@@ -33,7 +33,10 @@ export interface PartitionState extends FaultState {
   between?: Traffic;
 }
 
-/** What all partitions share. Where the nodes' own traffic is counted, only that can prove one, and probes can only disprove one. */
+/**
+ * The common part of all partitions. If the environment counts the nodes' own traffic, only that traffic can prove a
+ * partition. Probes can then only disprove it.
+ */
 export const PARTITION = {
   minNodes: 2,
   effects: ['cuts-links'],
@@ -119,7 +122,7 @@ async function judgePartition(
     during: combine(counted, between, -1),
     // What a link lost before another fault killed one of its ends still counts.
     cut: links.filter(bothEndsRun(probes)),
-    // The links between the tiers of an application fall silent when a cut stops the requests before them.
+    // In an application, the links between later tiers fall silent when a cut stops the requests earlier on.
     intact: uncut
       .filter(bothEndsRun([...probes, ...lateProbes]))
       .filter(({ from, to }) => peersOf(environment, from).includes(to)),
@@ -177,7 +180,10 @@ function countProbes(probes: readonly Probe[], cut: readonly Link[]): Measured {
   };
 }
 
-/** A link to a killed or paused node cannot be probed. Where no link can be, that says nothing about the nodes. */
+/**
+ * A link to a killed or paused node cannot be probed. But if no link at all can be probed, that does not mean that the
+ * nodes are down.
+ */
 function bothEndsRun(probes: readonly Probe[]): (link: Link) => boolean {
   const unprobed = probes.filter(({ passes }) => passes === undefined);
   if (unprobed.length === probes.length) return () => true;
@@ -185,9 +191,8 @@ function bothEndsRun(probes: readonly Probe[]): (link: Link) => boolean {
 }
 
 /**
- * An isolated leader that stays the only one may have bypassed the cut, or be a primary that never fails
- * over. It counts as such a primary only if `isSealed`: all its links in use lost traffic, and no bypass was
- * found.
+ * An isolated leader that remains the only leader has either bypassed the cut, or is a primary that never fails over.
+ * It counts as such a primary only if `isSealed`: all its links in use lost traffic, and no bypass was found.
  */
 async function judgeLeader(
   context: FaultContext,

@@ -30,12 +30,12 @@ interface TrafficState extends FaultState {
 interface TrafficKind {
   readonly name: string;
   readonly colour: string;
-  /** A shape that needs the same support as those of `plan`. */
+  /** An example shape for checking support. It needs the same support as the shapes that `plan` returns. */
   readonly sample: LinkShape;
   plan(context: PlanContext): LinkShape;
   /** Such as "a delay of 200 ms". */
   describe(shape: LinkShape): string;
-  /** What the packets suffered; undefined if nothing. */
+  /** Describes what happened to the packets; undefined if they were not affected. */
   effect(traffic: ShapedTraffic): string | undefined;
   /** Why packets may have passed untouched, and what to do. */
   readonly advice: string;

@@ -32,7 +32,7 @@ export const vanish: Fault<TargetPlan, VanishState> = {
     const links = isolate(idsOf(context.environment), state.nodes);
     return { ...state, links, description: `${state.node} vanished without closing its connections` };
   },
-  // A peer with a request under way would send it again, and so learn of the loss.
+  // A peer with a request in flight would retransmit it, and so learn that the connection is gone.
   start: (state, context) => whileIdle(context, () => start(state, context)),
   evidence,
   stop: async (state, context) => {
@@ -43,7 +43,7 @@ export const vanish: Fault<TargetPlan, VanishState> = {
   },
 };
 
-/** The cut alone would not do: the kernel outlives the process, and would send its FIN again once the cut is healed. */
+/** A cut alone is not enough: the kernel outlives the process, and would resend its FIN once the cut is healed. */
 async function start(state: VanishState, context: FaultContext): Promise<void> {
   const { id, environment } = context;
   const { node, links } = state;

@@ -5,7 +5,7 @@ import type { Fault, FaultState, TargetPlan } from '../../interface/fault.ts';
 import { indeterminate } from '../../interface/injection.ts';
 
 interface StarvePlan extends TargetPlan {
-  /** How much the node gets of the processor time that it used just before. */
+  /** The fraction of its recent processor usage that the node is allowed. */
   readonly fraction: number;
 }
 
@@ -22,7 +22,7 @@ export const cpuStarve: Fault<StarvePlan, StarveState> = {
   name: 'cpu-starve',
   colour: '#b5651d',
   facilities: ['cpu'],
-  // The quota holds the processes that exist, so none may be started meanwhile.
+  // The quota covers only the existing processes, so no process may be started during the fault.
   effects: [],
   occupies: ['cpu', 'process'],
   unsupported: async ({ cpu, nodes }) => {

@@ -8,7 +8,10 @@ import { awaitAnswers, awaitHealth, orderNodes, refuseIfEnded } from '../../inte
 import { shuffle } from '../../interface/shuffle.ts';
 import { ProcessWatch } from './process-fault.ts';
 
-/** Between the first answer of a restarted node and the stop of the next, unless the plan is paced and all nodes take writes sooner. */
+/**
+ * The time between the first answer of a restarted node and the stop of the next node. A paced plan continues sooner if
+ * all nodes accept writes.
+ */
 const READY_MS = 1000;
 
 interface RollingPlan {
@@ -23,7 +26,7 @@ interface DeploymentState extends FaultState {
 
 const DEPLOYMENT = {
   colour: '#5b7f3a',
-  // The grace periods are the system's own.
+  // The system sets its own grace periods, which may be long.
   timeoutMs: 3_600_000,
   unsupported: (environment) => {
     if (environment.name === 'local' && process.platform === 'win32')

@@ -2,15 +2,15 @@ import type { Fault, FaultContext, TargetPlan } from '../../interface/fault.ts';
 import { lacking } from '../../interface/lacking.ts';
 import { ProcessWatch, type ProcessState } from './process-fault.ts';
 
-/** How long the clients wait before the kill of an idle node. */
+/** How long the clients are held back before the kill, so that the node is idle. */
 const IDLE_MS = 700;
 
 interface Timing {
-  /** Set if the kill is to find the node without work, and those that need it waiting for some. */
+  /** Set if the node should be idle when it is killed, and the services that need it should be waiting for work. */
   readonly isIdle?: boolean | undefined;
 }
 
-/** SIGKILL for every process of a node, and a start on the old data at the end. */
+/** Sends SIGKILL to every process of a node. When the fault ends, the node restarts with its old data. */
 export const kill: Fault<TargetPlan & Timing, ProcessState & Timing> = {
   name: 'kill',
   effects: ['stops'],

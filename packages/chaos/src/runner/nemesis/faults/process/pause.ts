@@ -2,7 +2,9 @@ import type { Fault, TargetPlan } from '../../interface/fault.ts';
 import { lacking } from '../../interface/lacking.ts';
 import { ProcessWatch, type ProcessState } from './process-fault.ts';
 
-/** SIGSTOP for every process of a node, and SIGCONT at the end: the node neither runs nor notices that it did not. */
+/**
+ * Sends SIGSTOP to every process of a node, and SIGCONT when the fault ends. The node is not told that it was paused.
+ */
 export const pause: Fault<TargetPlan, ProcessState> = {
   name: 'pause',
   effects: ['pauses'],

@@ -64,7 +64,7 @@ describe('a kill', () => {
     [[false, false, false], { status: 'indeterminate', reason: 'n3 did not listen before the kill either' }],
     [[true, true, false], { status: 'indeterminate', reason: 'n3 still listens after the kill' }],
     [[true, false, true], { status: 'indeterminate', reason: 'n3 still listens after the kill' }],
-  ])('is judged by the port without processes and status: %j', async (open, expected) => {
+  ])("is judged by the node's port if there is neither a process list nor a status: %j", async (open, expected) => {
     const environment = new ScriptedEnvironment();
     environment.system = { ...environment.system, hasStatus: false };
     Object.assign(environment, { processes: async () => undefined, listens: async () => open.shift() });
@@ -74,7 +74,7 @@ describe('a kill', () => {
     expect(await watch.evidence()).toMatchObject(expected);
   });
 
-  it('needs an answer before it where processes cannot be listed', async () => {
+  it('counts only if the node answered before the kill, where processes cannot be listed', async () => {
     expect(await inject('kill', [])).toMatchObject({
       status: 'installed',
       evidence: expect.stringContaining('cannot be listed') as string,

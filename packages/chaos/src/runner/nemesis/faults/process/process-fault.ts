@@ -14,8 +14,8 @@ interface Victim {
 }
 
 /**
- * What was seen of a node before a fault: its processes or, where the environment cannot list them, whether it answered
- * or, without `status`, whether its port was open.
+ * What was seen of a node before a fault. Normally this is its processes. If the environment cannot list processes, it
+ * is whether the node answered `status`. If there is no `status` either, it is whether the node's port was open.
  */
 type Before = ProcessCount | { readonly answered: boolean } | { readonly listened: boolean };
 
@@ -27,9 +27,9 @@ type Finding = { readonly measured: Measured } & ({ readonly reason: string } | 
 type Phase = 'start' | 'end';
 
 /**
- * Watches a node through a kill or a pause. The fault is installed if the processes show it, and a `status` request that
- * stays open for the whole fault gets no answer. An answer comes from a process that the fault did not reach, however
- * slow that process is.
+ * Watches a node during a kill or a pause. The fault is installed if the node's processes show it, and a `status`
+ * request that stays open for the whole fault gets no answer. Any answer, however late, comes from a process that the
+ * fault did not reach.
  */
 export class ProcessWatch {
   readonly #victim: Victim;
@@ -66,7 +66,7 @@ export class ProcessWatch {
     this.#atStart = await this.#judge('start');
   }
 
-  /** The end cannot make up for a start without evidence. */
+  /** If there was no evidence at the start of the fault, evidence at its end does not count. */
   async evidence(): Promise<Evidence> {
     return this.#atStart.status === 'installed' ? await this.#judge('end') : this.#atStart;
   }
@@ -154,7 +154,7 @@ function isAsked({ environment: { system, nodes }, node }: Victim): boolean {
 /** Never settles if `status` does not. */
 async function answers({ environment, node }: Victim, signal: AbortSignal): Promise<boolean> {
   const address = environment.nodes.find(({ id }) => id === node);
-  // Without `status`, an open port is no answer: the kernel keeps it open for a paused process.
+  // Without `status`, an open port does not count as an answer, since the kernel keeps it open for a paused process.
   if (address === undefined || !hasStatus(environment.system, address)) return false;
   try {
     await environment.system.status(address.clientUrl, signal, address);

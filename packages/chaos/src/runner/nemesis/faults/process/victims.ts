@@ -28,7 +28,7 @@ export function shareOfNodes(share: Share, happens: string): Victims<SharePlan> 
       const { environment } = context;
       const chosen = await context.choose(target);
       const ordered = orderNodes(order, environment);
-      // One or two nodes have no minority, so a larger role is hit in their place.
+      // A role with one or two nodes has no minority, so the fault hits a larger role instead.
       const node =
         [chosen.node, ...ordered].find((one) => peersOf(environment, one).length >= 3) ?? chosen.node;
       const note = node === chosen.node ? chosen.note : '';

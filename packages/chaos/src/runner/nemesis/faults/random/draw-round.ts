@@ -1,4 +1,5 @@
-// Draws the plan of a random round. All chance is used here, so a stored round strikes in the same way when it is replayed.
+// Draws the plan of a random round. All random choices are made here, so a stored round strikes in the same way when it
+// is replayed.
 import type { Random } from '../../../../util/random.ts';
 import type { CrashPoint } from '../../../environment/controls/disk/disks.ts';
 import type { OptionalStep, PlanContext, Target, TargetPlan } from '../../interface/fault.ts';
@@ -7,7 +8,7 @@ import type { RoundGroup, RoundScope } from './round-scope.ts';
 export const KINDS = ['kill', 'pause', 'partition', 'delay', 'clock'] as const;
 export type StrikeKind = (typeof KINDS)[number];
 
-/** How a partition cuts its node off. `links` cuts links of the whole group by lot. */
+/** How a partition cuts its node off. `links` cuts randomly chosen links of the whole group. */
 export const SHAPES = ['both', 'deaf', 'mute', 'links'] as const;
 export type Shape = (typeof SHAPES)[number];
 
@@ -17,13 +18,13 @@ export interface Strike {
   readonly afterMs: number;
   readonly lengthMs: number;
   readonly target: Target;
-  /** Of a kill: how many nodes it hits, if more than one. */
+  /** For a kill: how many nodes it hits, if more than one. */
   readonly share?: 'majority' | 'all';
   readonly losesPower?: boolean;
-  /** Of a kill: the moment in the node's writes for which it waits. */
+  /** For a kill: the moment in the node's writes for which it waits. */
   readonly crashPoint?: CrashPoint;
   readonly shape?: Shape;
-  /** Of a delay: how late the node receives. Of a clock: how far it jumps. */
+  /** For a delay: how long messages to the node are delayed. For a clock: how far it jumps. */
   readonly byMs?: number;
 }
 

@@ -1,7 +1,7 @@
-// Plays one random round. Each kind of strike has a loop of its own, which does not wait for the others.
-//
-// Two rules keep the loops from disturbing each other's bookkeeping. A node belongs to at most one kill or pause at a time. And the
-// calls that change the environment take turns, since a cut may fail on a container that is being killed.
+// Plays one random round. Each kind of strike has its own loop, which does not wait for the other loops. Two rules keep
+// the loops from disturbing each other's bookkeeping. First, a node belongs to at most one kill or pause at a time.
+// Second, the calls that change the environment run one at a time, since a cut may fail on a container that is being
+// killed.
 import { SeededRandom } from '@seaworthy/core';
 
 import { pauseFor } from '../../../../util/pause-for.ts';
@@ -177,7 +177,9 @@ export class RoundPlayer {
     await act().finally(endTurn);
   }
 
-  /** Resolves, once all earlier changes are over, to the function that ends this one. */
+  /**
+   * Acquires the lock on the environment once all earlier changes are over. Resolves to the function that releases it.
+   */
   async #takeTurn(): Promise<() => void> {
     const earlier = this.#lastChange;
     let endTurn = (): void => undefined;

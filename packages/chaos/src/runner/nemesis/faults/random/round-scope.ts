@@ -7,10 +7,10 @@ import type { Fault } from '../../interface/fault.ts';
 import { peersOf, targetsOf } from '../../interface/nodes.ts';
 import type { Shape, StrikeKind } from './draw-round.ts';
 
-/** The nodes of one role, named by one of them. */
+/** The nodes of one role, identified by one of these nodes. */
 export interface RoundGroup {
   readonly node: string;
-  /** `node`: a service of an application that is no cluster, and so has no majority to lose. */
+  /** `node` is for a service of an application that is not a cluster, and so has no majority to lose. */
   readonly reach: 'node' | 'minority' | 'majority';
 }
 
@@ -27,7 +27,7 @@ export interface ScopeFacts {
   readonly environment: Environment;
   /** The faults that the test allows. */
   readonly allowed: readonly Fault[];
-  /** Those of them that can be injected. */
+  /** The allowed faults that can be injected here. */
   readonly fitting: readonly Fault[];
   readonly keepsMajority: boolean;
   readonly application?: Application | undefined;
@@ -39,7 +39,7 @@ export interface ScopeFacts {
 export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
   const { allowed, fitting, keepsMajority } = facts;
   const fits = (...names: string[]): boolean => fitting.some(({ name }) => names.includes(name));
-  // Overlapping strikes soon take a majority away, which only a test with such a fault has asked for.
+  // Overlapping strikes soon take a majority away. That is allowed only if the run has another fault that does so.
   const mayLoseMajority = !keepsMajority && fitting.some(reachesMajority);
   const mayRestartMajority =
     mayLoseMajority &&
@@ -52,7 +52,8 @@ export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
     ...(fits('kill-all') ? (['all'] as const) : []),
   ];
   const has: Record<StrikeKind, boolean> = {
-    // A system whose majority is never restarted may keep its data in memory. It needs time between restarts, and a strike gives it none.
+    // If no fault of the run restarts a majority, the system may keep its data only in memory. It then needs time
+    // between restarts, which strikes do not allow.
     kill: fits('kill') && mayRestartMajority,
     pause: fits('pause'),
     partition: fits('partition-one') && allowed.some(({ name }) => name === 'partition-leader'),

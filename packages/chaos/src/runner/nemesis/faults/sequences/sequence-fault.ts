@@ -14,9 +14,9 @@ export interface Round {
 
 interface SequencePlan extends TargetPlan {
   readonly rounds: readonly Round[];
-  /** Set if the run has had this sequence, so that it needs no least number of rounds. */
+  /** Set if the run has already played this sequence, in which case the minimum number of rounds does not apply. */
   readonly isRepeat?: boolean;
-  /** How many rounds it makes at the least. The thorough plans of 0.5.0 have it. */
+  /** The minimum number of rounds. Thorough plans stored by 0.5.0 have this field. */
   readonly repetitions?: number;
   /** The kinds of steps that shrinking has left out. */
   readonly without?: readonly OptionalStep[];
@@ -44,7 +44,7 @@ interface Sequence extends Pick<
   readonly effects: readonly Effect[];
   /** The fault is held until this many rounds are done. Default 1. */
   readonly leastRounds?: number;
-  /** `rounds` ends when the fault is due to. */
+  /** The iteration of `rounds` ends when the fault is due to end. */
   play(steps: SequenceSteps, rounds: Iterable<Round>, isRepeat: boolean): Promise<void>;
 }
 
@@ -111,7 +111,7 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
     evidence: async (state, { signal }) => {
       state.dueAt ??= performance.now();
       await state.playing?.catch((cause: unknown) => {
-        // A node that has crashed ends the sequence, and the steps before may be the cause.
+        // A crashed node ends the sequence, and the earlier steps may have caused the crash.
         const isRefused = cause instanceof ChaosError && cause.code === 'fault_refused';
         if (!signal.aborted && !(isRefused && state.steps.hasBegun)) throw cause;
       });

@@ -24,12 +24,12 @@ const CRASH_POINT_MS = { write: 500, stall: 500, append: 1500, replacement: 2500
 /** How long a new leader is awaited, in election timeouts. */
 const PATIENCE = { elections: 15, mostMs: 30_000 };
 
-/** The steps of which sequences are made, on the nodes of one role. Each is noted with its time. */
+/** The steps from which sequences are built. They act on the nodes of one role, and each is recorded with its time. */
 export class SequenceSteps {
   readonly nodes: readonly string[];
-  /** The node that was last seen to lead. In a system without elections, each round has the next node. */
+  /** The node that was last seen to lead. In a system without elections, each round uses the next node instead. */
   leader: string;
-  /** Set once no leader or no write came, so that further steps would hit a cluster that does nothing. */
+  /** Set once no leader appeared or no write succeeded, since further steps would hit a cluster that does nothing. */
   isStuck = false;
   readonly context: FaultContext;
   /** Further figures for the evidence. */
@@ -63,7 +63,7 @@ export class SequenceSteps {
     this.leader = leader;
   }
 
-  /** The most nodes that a majority can do without, and at least one. */
+  /** The number of nodes that can fail while a majority remains, but at least one. */
   get minority(): number {
     return Math.max(1, Math.floor((this.nodes.length - 1) / 2));
   }
@@ -88,7 +88,7 @@ export class SequenceSteps {
     );
   }
 
-  /** All but the leader, from the one that `draw` picks. */
+  /** All nodes except the leader, beginning with the one that `draw` picks. */
   followers(draw: number): string[] {
     const all = this.nodes.filter((node) => node !== this.leader);
     const first = Math.floor(draw * all.length);
@@ -148,9 +148,10 @@ export class SequenceSteps {
   }
 
   /**
-   * For a third of an election timeout, the leader receives requests but cannot send, where such a cut is possible. It then has
-   * unreplicated entries from the clients of all nodes, and not only from its own. `absent` stay cut off. With `holdsClients`,
-   * it gets no request while the cut is being made, which takes long enough for dozens of writes.
+   * For a third of an election timeout, the leader receives requests but cannot send, if the environment supports such
+   * a cut. The leader then has unreplicated entries from the clients of all nodes, and not only from its own clients.
+   * The nodes in `absent` stay cut off. With `holdsClients`, the clients are held back while the cut is being made,
+   * because that takes long enough for dozens of writes.
    */
   async withholdEntries(absent: readonly string[], holdsClients: boolean): Promise<void> {
     const { environment } = this.context;
@@ -161,9 +162,9 @@ export class SequenceSteps {
   }
 
   /**
-   * Delays all packets between the nodes unevenly, where that is possible, and by too little to cause an election. On a fast
-   * network, hardly any request is in flight when a fault begins, and a new leader is established before any client reaches it.
-   * `share`: the mean delay in election timeouts.
+   * Delays all packets between the nodes by varying times that are too short to cause an election, if the environment
+   * supports it. Without a delay, hardly any request is in flight when a fault begins, and a new leader is established
+   * before any client reaches it. `share` is the mean delay in election timeouts.
    */
   async delayLinks(share = 0.01): Promise<void> {
     const {
@@ -183,7 +184,7 @@ export class SequenceSteps {
     this.note(`all links delayed by up to ${2 * delayMs} ms`);
   }
 
-  /** From now on the node gets every packet late, and its own are on time. */
+  /** From now on, every packet to the node is delayed. The packets that it sends are not. */
   async delayInbound(node: string, delayMs: number): Promise<void> {
     const { id, environment } = this.context;
     this.#isDelaying = true;
@@ -309,7 +310,10 @@ export class SequenceSteps {
     this.#skewed.clear();
   }
 
-  /** Waits until a node leads that is not among `absent`. Where nothing is elected, the nodes get one election timeout. */
+  /**
+   * Waits until a node that is not in `absent` is the leader. In a system without elections, it waits for one election
+   * timeout instead.
+   */
   async awaitLeader(absent: readonly string[] = []): Promise<void> {
     const { environment } = this.context;
     if (!this.elects) {

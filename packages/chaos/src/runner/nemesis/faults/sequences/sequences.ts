@@ -11,18 +11,24 @@ import type { SequenceSteps } from './sequence-steps.ts';
 
 /** Clients get this long to write, and to read what was lost. */
 export const WORK_MS = 700;
-/** When the power losses are repeated, only one round in this many has more than a crash, which leaves time for many crashes. */
+/**
+ * When the power losses are repeated, only one round in this many does more than crash a node, which leaves time for
+ * many crashes.
+ */
 const CRASHES_PER_ROUND = 5;
-/** The crash at a `write` is a kill, which keeps the half-done change that the power loss at the others undoes. */
+/**
+ * The crash at a `write` is a kill, which keeps the half-done change. The crashes at the other points are power losses,
+ * which undo it.
+ */
 const CRASH_POINTS: readonly CrashPoint[] = ['append', 'write', 'stall'];
 /** A longer delay would only break the connections. */
 export const MAX_DELAY_MS = 3000;
 
 /**
- * Each leader is left with entries that no other node has, and comes back while its successor is cut off. Of three leaders, the
- * first works until all clients are free, and so is left with many such entries. The second is cut off at its first acknowledged
- * write while the clients wait, so that its predecessor's log is still the longer one. The third is cut off with writes in flight,
- * or before its first write.
+ * Leaves each leader with entries that no other node has, and reconnects it while its successor is cut off. The leaders
+ * come in groups of three. The first keeps working until all clients are free, and so is left with many such entries.
+ * The second is cut off at its first acknowledged write while the clients wait, so that its predecessor's log is still
+ * the longer one. The third is cut off with writes in flight, or before its first write.
  */
 export const sequenceLeaders: Fault = sequenceFault({
   name: 'sequence-leaders',
@@ -43,7 +49,7 @@ export const sequenceLeaders: Fault = sequenceFault({
     for (const { draw } of rounds) {
       const awaitsWrite = deposed < 2 || (deposed === 2 && draw > 1 / 4);
       const lacksWrite = awaitsWrite && !(await steps.awaitWrite());
-      // A leader that takes no write may be stuck for good, which its replacement would hide.
+      // A leader that accepts no write may be stuck permanently, and replacing it would hide that.
       if (deposed === 3 || (deposed === 2 && lacksWrite)) {
         deposed = 0;
         absent = [];
@@ -80,7 +86,7 @@ export const sequenceLagging: Fault = sequenceFault({
     let leaderLags = false;
     await steps.delayLinks();
     for (const round of rounds) {
-      // The leader is cut off while it may still wait for the lagging node, or be about to go on without it.
+      // The leader is cut off while it may still be waiting for the lagging node, or be about to continue without it.
       await restartWhileOthersLag(steps, round, { leaderLags, lagMs: 100 + round.delayMs / 2 });
       leaderLags = !leaderLags;
     }
@@ -95,10 +101,11 @@ async function restartWhileOthersLag(
   const lagging = [...(leaderLags ? [steps.leader] : []), ...steps.followers(draw)].slice(0, steps.minority);
   await steps.isolate(lagging);
   if (leaderLags) await steps.awaitLeader(lagging);
-  // A deposed leader should return before it steps down by itself.
+  // A deposed leader should be reconnected before it steps down on its own.
   await (leaderLags ? steps.awaitWrite() : steps.wait(lagMs));
   const others = [steps.leader, ...steps.followers(draw)].filter((node) => !lagging.includes(node));
-  // The successor of a deposed leader has learned its term in another way than the voters, so both kinds are restarted.
+  // The successor of a deposed leader has learned its term in a different way than the voters have, so some rounds
+  // restart the successor, and others a voter.
   const [restarted = '', ...rest] = leaderLags && draw < 0.5 ? others : others.toReversed();
   const ahead = rest.slice(-steps.minority);
   if (losesPower) await steps.stopAt(restarted, 'write');
@@ -109,7 +116,7 @@ async function restartWhileOthersLag(
   await steps.wait(WORK_MS);
 }
 
-/** A node is back before its peers have missed it, and must recover from what its last recovery has left. */
+/** A node is back before its peers have missed it, and must recover from the state that its last recovery has left. */
 export const sequenceRestarts: Fault = sequenceFault({
   name: 'sequence-restarts',
   description: 'the leader and other nodes restarted at once, again and again',
@@ -140,7 +147,7 @@ export const sequencePowerLosses: Fault = sequenceFault({
   facilities: ['disk'],
   unsupported: (environment) => POWER_CUT.unsupported?.(environment),
   async play(steps, rounds, isRepeat) {
-    // The repetition begins with another crash than the first time, which may have had only one.
+    // The repetition begins with a different crash point, because the first play may have had time for only one crash.
     let crashCount = Number(isRepeat);
     for (const round of rounds) {
       const point = CRASH_POINTS[crashCount++ % CRASH_POINTS.length] as CrashPoint;
@@ -166,8 +173,8 @@ export const sequencePowerLosses: Fault = sequenceFault({
 });
 
 /**
- * A node has acted on a request, and its peer never learns of it. The leader in turn loses what it receives, for long enough
- * to give up on its followers, and what it sends.
+ * Creates the case in which a node has acted on a request, but its peer never learns of it. The leader alternately
+ * loses the messages that it receives (for long enough to give up on its followers) and the messages that it sends.
  */
 export const sequenceMessages: Fault = sequenceFault({
   name: 'sequence-messages',
@@ -195,8 +202,9 @@ export const sequenceMessages: Fault = sequenceFault({
 });
 
 /**
- * A leader resumes with requests in its sockets, and has not noticed that it was replaced. It is resumed early, since a long pause
- * lets its own timers tell it: as soon as its successor is elected or, in every second round, has taken a write.
+ * A leader resumes with requests waiting in its sockets, and has not noticed that it was replaced. After a long pause
+ * its own timers would tell it, so it is resumed early: as soon as its successor is elected or, in every second round,
+ * as soon as the successor has accepted a write.
  */
 export const sequencePauses: Fault = sequenceFault({
   name: 'sequence-pauses',
@@ -221,7 +229,7 @@ export const sequencePauses: Fault = sequenceFault({
   },
 });
 
-/** A leader that times its lease by the wall clock believes in it long after it was replaced. */
+/** A leader that times its lease by the wall clock still trusts the lease long after it was replaced. */
 export const sequenceClock: Fault = sequenceFault({
   name: 'sequence-clock',
   description: 'the leader cut off while its wall clock goes back',
@@ -250,7 +258,7 @@ export const sequenceClock: Fault = sequenceFault({
   },
 });
 
-/** A leader that steps down after an election timeout without a majority then stays for ten. */
+/** At this rate, a leader that steps down after one election timeout without a majority stays for ten timeouts. */
 const SLOW_RATE = 0.1;
 
 /**
@@ -283,9 +291,9 @@ export const sequenceSlowClock: Fault = sequenceFault({
 });
 
 /**
- * A node gives up on a request, sends another, and then gets the answer to the first. Where a leader is elected, the delay is
- * about an election timeout, and the clients wait at first, since only a candidate whose log is current gets a vote. Elsewhere it
- * is shorter, as the timeouts of requests are.
+ * A node gives up on a request, sends another, and then receives the answer to the first. In a system with elections,
+ * the delay is about one election timeout, and the clients wait at first, since only a candidate with a current log
+ * gets a vote. In other systems the delay is shorter, because the timeouts of requests are shorter too.
  */
 export const sequenceDelays: Fault = sequenceFault({
   name: 'sequence-delays',

@@ -1,4 +1,4 @@
-// The sequences that need more patience than a default run has.
+// The sequences that take too long for a default run.
 import { ChaosError } from '../../../../errors.ts';
 import { settleAll } from '../../../environment/controls/network/settle-all.ts';
 import type { Fault } from '../../interface/fault.ts';
@@ -15,12 +15,15 @@ import { MAX_DELAY_MS, WORK_MS } from './sequences.ts';
 export const LONG_LAG_WRITES = 6000;
 /** Enough for a system that is set to take snapshots often, and quick enough for many crashes. */
 const SHORT_LAG_WRITES = 500;
-/** The wait for writes is given up after a period with fewer, as the workload or the system then sets the pace. */
+/**
+ * The wait for writes is abandoned after a period with fewer writes than this, since the workload or the system is then
+ * limiting the rate.
+ */
 const LEAST_PROGRESS = { writes: 250, ms: 10_000 };
 
 /**
- * A node misses so many writes that it needs a snapshot. It crashes as it replaces a file, or once it has served from what it
- * received. Then the majority needs it.
+ * A node misses so many writes that it needs a snapshot. It crashes either while it replaces a file, or after it has
+ * served requests from the data that it received. Afterwards, the majority depends on that node.
  */
 export const sequenceCatchUp: Fault = sequenceFault({
   name: 'sequence-catch-up',
@@ -86,8 +89,8 @@ async function awaitLag(steps: SequenceSteps, node: string, writes: number): Pro
 }
 
 /**
- * Each election needs the vote of every running node. In every second round, one of them comes from an isolation, with a shorter log
- * and perhaps a higher term than the others.
+ * Each election needs the vote of every running node. In every second round, one of these nodes has just been
+ * reconnected, with a shorter log and perhaps a higher term than the others.
  */
 export const sequenceBareMajority: Fault = sequenceFault({
   name: 'sequence-bare-majority',

@@ -24,7 +24,7 @@ it.each([
   ).toBe(expected);
 });
 
-it("builds an image after, and on, this run's build of its base", () => {
+it("builds a base image first, and builds the dependent image on this run's build of that base", () => {
   const scratch = mkdtempSync(join(tmpdir(), 'seaworthy-builds-'));
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const services: ComposeModel['services'] = {

@@ -87,7 +87,7 @@ describe('the services of a compose file', () => {
 });
 
 describe('the mounts of a compose file', () => {
-  it('lead to no data that was there before, and can change none of it', () => {
+  it('give the run no access to old data, and cannot change the original files', () => {
     const folder = mkdtempSync(join(tmpdir(), 'seaworthy-$mounts-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     for (const file of ['data/x', 'one/x', 'init/a.sql', 'db.conf']) {
@@ -150,7 +150,7 @@ describe('the mounts of a compose file', () => {
   });
 });
 
-describe('a way out of a container', () => {
+describe('a setting that gives a container access to the outside', () => {
   it.each<[Service, string]>([
     [{ privileged: true }, 'privileged'],
     [{ pid: 'host' }, 'host'],
@@ -172,7 +172,7 @@ describe('a way out of a container', () => {
     expect(JSON.stringify(services.allowed)).toContain(word);
   });
 
-  it('is not seen in what acts inside the run', () => {
+  it('is not confused with settings that act only inside the run', () => {
     const a = { privileged: false, cap_add: ['cap_ipc_lock'], pid: 'service:b', volumes: ['/dev/null:/x'] };
     expect(isolate({ services: { a } })).toEqual([]);
   });
@@ -184,7 +184,7 @@ describe('a way out of a container', () => {
     },
   );
 
-  it.skipIf(process.platform === 'win32')('is closed for a socket, however it is mounted', async () => {
+  it.skipIf(process.platform === 'win32')('is removed if it mounts a socket, in whatever way', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'seaworthy-'));
     const file = join(folder, 'live');
     const server = createServer().listen(file);

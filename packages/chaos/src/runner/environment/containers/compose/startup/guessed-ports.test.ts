@@ -19,7 +19,7 @@ function guessesFor(services: Record<string, Service>): GuessedPorts {
   return new GuessedPorts({ services }, new Map(ports), ['api']);
 }
 
-it('is most patient with a service that others need, and least with one that shares the image of a server', () => {
+it('waits longest for the port of a needed service, and shortest for a service that shares the image of a server', () => {
   const environment = { CACHE_URL: 'redis://cache/0', QUEUE_HOST: 'queue' };
   const api = { image: 'app', command: ['serve', 'worker'], environment };
   const guesses = guessesFor({
@@ -37,7 +37,7 @@ it('is most patient with a service that others need, and least with one that sha
   expect(seconds).toEqual([30, 30, 30, 30, 10, 3]);
 });
 
-it('is least patient with a service without clients once another of its image listens on the port', () => {
+it('waits shortest for a service without clients once another service of its image listens on the port', () => {
   const guesses = guessesFor({
     api: { image: 'nginx', expose: [3000], depends_on: ['app'] },
     app: { image: 'app', command: ['serve'] },
@@ -48,7 +48,7 @@ it('is least patient with a service without clients once another of its image li
   expect(guesses.patienceWith('worker')?.idleMs).toBe(3000);
 });
 
-it('gives up no port until clients can reach a node', () => {
+it('gives up no guessed port until clients can reach some node', () => {
   const guesses = guessesFor({ api: { image: 'app' }, db: { image: 'db', expose: [3000] }, worker: {} });
   expect([guesses.patienceWith('api'), guesses.patienceWith('worker')]).toEqual([undefined, undefined]);
   guesses.confirm('api');

@@ -51,9 +51,9 @@ async function create(others: Record<string, string[]>, fields = {}): Promise<En
 }
 
 describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
-  'other services (SEAWORTHY_TEST_DOCKER=1)',
+  'services that are not nodes (SEAWORTHY_TEST_DOCKER=1)',
   () => {
-    it('are awaited until they have exited, listen or idle, also with the fields of a daemon', async () => {
+    it('are awaited until they exit, listen or idle, even if they have the fields of a daemon', async () => {
       const environment = await create(
         {
           former: ['sh', '-c', 'sleep 8; echo formed'],
@@ -68,12 +68,12 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
         expect(readFileSync(environment.logFile(service), 'utf8')).toContain('formed');
     });
 
-    it('end the start if they fail', async () => {
+    it('make the start fail if they fail', async () => {
       const environment = await create({ former: ['sh', '-c', 'sleep 4; echo no quorum; exit 3'] });
       await expect(environment.start()).rejects.toThrow(/former exited with code 3.*\n.*no quorum/);
     });
 
-    it('that work without a port are not awaited, and their exits are reported', async () => {
+    it('are not awaited if they keep working without a port, and their exits are reported', async () => {
       const environment = await create({
         'invoice-creator': ['perl', '-e', 'sleep 1 until -e "/end"; exit 7'],
       });
