@@ -33,7 +33,10 @@ export abstract class BaseEnvironment<Node> {
     }
   }
 
-  /** Only the first call reports a failure, so that a further one in a `finally` hides no other error. All wait for the end. */
+  /**
+   * Every call waits until the stop is complete, but only the first call reports a failure. A second call in a
+   * `finally` block therefore cannot hide another error.
+   */
   async stop(): Promise<void> {
     this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
     if (this.#stopping === undefined) await (this.#stopping = this.stopNodes().finally(() => this.unref()));

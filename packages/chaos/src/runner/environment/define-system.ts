@@ -43,7 +43,7 @@ export interface SetUpActions extends NodeActions {
 /** What a node says about itself. */
 export interface SystemStatus {
   readonly isLeader?: boolean;
-  /** If several nodes claim to lead, the one with the highest term does. */
+  /** If several nodes claim to lead, the one with the highest term is the leader. */
   readonly term?: number;
   readonly clock?: NonNullable<NodeStatus['clock']>;
 }
@@ -200,7 +200,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
   };
 }
 
-/** The role if it has this function, and else the system. */
+/** The role if it defines this function, and otherwise the system. */
 function ownerOf(system: SystemDescription, role: string | undefined, field: keyof RoleDefinition): Role {
   const definition = system.roles?.[role ?? ''];
   return definition?.[field] === undefined ? system : definition;

@@ -77,7 +77,7 @@ export class EnvironmentWrapper {
   }
 
   #wrap<Owner extends object>(owner: Owner, path: string, members: object = {}): Owner {
-    // The target is a copy, as a proxy must return the very properties of a frozen one.
+    // The target is a copy, because a proxy of a frozen object must return exactly that object's properties.
     const copy = Object.setPrototypeOf({ ...owner }, Object.getPrototypeOf(owner) as object) as Owner;
     return new Proxy(copy, {
       get: (_, key): unknown => {

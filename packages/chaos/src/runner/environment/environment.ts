@@ -44,15 +44,18 @@ export interface ClockSetting {
 /** A disk fault: each write is delayed, or fails for lack of space. */
 export type DiskFault = { readonly delayMs: number } | { readonly isFull: true };
 
-/** What a node's clocks show, against the host's at the same moment. */
+/** What a node's clocks show, relative to the host's clocks at the same moment. */
 export interface ClockReading {
-  /** The node's wall clock less the host's, in milliseconds. */
+  /** The node's wall clock minus the host's, in milliseconds. */
   readonly wallOffsetMs: number;
-  /** The node's monotonic clock less the host's, in milliseconds; only its changes mean something. */
+  /** The node's monotonic clock minus the host's, in milliseconds. Only changes of this value are meaningful. */
   readonly monotonicOffsetMs: number;
   /** The reading is this uncertain, in milliseconds (half of the round trip). */
   readonly uncertaintyMs: number;
-  /** Set if the node did not report its time: the offset is then the last one that its processes took up from here. */
+  /**
+   * Set if the node did not report its time. The offset is then the last one that its processes applied from this
+   * source.
+   */
   readonly source?: 'libfaketime' | 'the preloaded module';
 }
 
@@ -80,7 +83,10 @@ export interface NodeAddress {
   readonly hasClients?: boolean;
   /** Whether faults aim at it. A partition separates its victims from the other nodes all the same. Default true. */
   readonly suffersFaults?: boolean;
-  /** @internal The nodes that the user has declared it to need, also through services that are no nodes. */
+  /**
+   * @internal The nodes on which the user has declared that this node depends, directly or through services that are
+   * not nodes.
+   */
   readonly dependsOn?: readonly string[];
   /** @internal Set for a compose service that has no volume of its own. */
   readonly isStateless?: boolean;
@@ -109,7 +115,7 @@ export interface WipeResult {
 /** What became of the process of a node. */
 export interface ProcessStatus {
   readonly runs: boolean;
-  /** Set if it ended by itself. */
+  /** Set if the process exited on its own. */
   readonly exitCode?: number;
 }
 
@@ -123,7 +129,7 @@ export interface NodeExit {
   readonly signal?: string;
   /** The error that it printed, with its location, or else its last lines. */
   readonly log?: readonly string[];
-  /** Set for a service that is no node. Its exit is shown, and violates no rule. */
+  /** Set for a service that is not a node. Its exit is shown, but violates no rule. */
   readonly isOfOtherService?: boolean;
   /** How long before the report it happened. Default 0. */
   readonly agoMs?: number;
@@ -157,7 +163,7 @@ export interface NodePool {
    * through which it joins; if empty, the node waits to be added.
    */
   add(node: string, join: readonly string[]): Promise<void>;
-  /** Whether its command lets it wait to be added whenever it has no data. */
+  /** Whether the node's command makes it wait to be added whenever it has no data. */
   waits(node: string): boolean;
   /** Deletes all that a node stored. It is killed first if it runs; {@link Environment.restart} starts it by the same command. */
   empty(node: string): Promise<WipeResult>;
@@ -171,13 +177,13 @@ export interface NodePool {
 /** What an environment sets up only if a planned fault needs it, since it must exist before the nodes start. */
 export type Facility = 'disk' | 'cpu' | 'clock' | 'clients';
 
-/** A facility that the program of a node can notice while no fault uses it. */
+/** A facility that a node's program can notice even while no fault uses it. */
 export type Aid = 'disk' | 'clock';
 
-/** A sentence that stands beside the verdict. */
+/** A remark that is shown with the verdict. */
 export interface Caveat {
   readonly text: string;
-  /** What it turns into `unknown`. */
+  /** Which verdicts the caveat turns into `unknown`. */
   readonly doubts: 'nothing' | 'a violation' | 'any verdict';
   /** @internal Set if the environment went without this aid, because a node failed with it. */
   readonly without?: Aid;
@@ -203,7 +209,10 @@ export interface EnvironmentOptions {
   readonly startTimeoutMs?: number;
   /** What the planned faults need. Default: nothing. */
   readonly facilities?: readonly Facility[];
-  /** @internal What the nodes must not get, not even where it needs no facility, since the system does not work with it. */
+  /**
+   * @internal The aids that the nodes must not get, even if these need no facility, since the system does not work with
+   * them.
+   */
   readonly withheld?: readonly Aid[];
   /** @internal The `lateSetUps` of an earlier run, which the start waits for. */
   readonly awaited?: readonly string[];
@@ -248,9 +257,15 @@ export interface Environment {
   readonly powerLossObstacle?: string | undefined;
   /** Reasons for UNKNOWN in place of INVALID: why the workload may not have begun on a prepared and empty system. Known once `stop` has resolved. */
   readonly doubts?: readonly string[];
-  /** @internal What the environment has guessed, or runs otherwise than the user described it. Known once `stop` has resolved. */
+  /**
+   * @internal What the environment has guessed, or runs differently from the user's description. Known once `stop` has
+   * resolved.
+   */
   readonly caveats?: readonly Caveat[];
-  /** @internal The services that were taken for daemons, and have finished during the workload. Known once `stop` has resolved. */
+  /**
+   * @internal The services that were assumed to keep running, but finished during the workload. Known once `stop` has
+   * resolved.
+   */
   readonly lateSetUps?: readonly string[];
   /** @internal Whether the nodes were started with clocks that can be set. Known once `stop` has resolved. */
   readonly hasReplacedClocks?: boolean;
@@ -294,7 +309,7 @@ export interface Environment {
   actions?(node: string): NodeActions;
   /** Runs programs with these variables in a service of a compose file. Throws `bad_arguments` unless the service runs. */
   serviceShell?(service: string, variables: Readonly<Record<string, string>>): Shell;
-  /** Cuts exactly these links between nodes; all others are whole. An empty list heals. */
+  /** Cuts exactly these links between nodes, and restores all others. An empty list heals the network. */
   cut(links: readonly Link[]): Promise<void>;
   /**
    * The nodes' own traffic since links were last cut or healed, by `from>to`. It shows whether they use the
@@ -313,7 +328,7 @@ export interface Environment {
    */
   probe(link: Link): Promise<boolean | undefined>;
   setClock(node: string, setting: ClockSetting): Promise<void>;
-  /** Both clocks as the host's again, as far as a monotonic clock can be. */
+  /** Resets both clocks to the host's, as far as that is possible for a monotonic clock. */
   resetClock(node: string): Promise<void>;
   readClock(node: string): Promise<ClockReading>;
   /** Null clears the fault. Missing if the environment has no disk faults. */

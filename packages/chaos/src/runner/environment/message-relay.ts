@@ -13,7 +13,7 @@ export interface Channel {
   refuseReply(why: string): void;
 }
 
-/** Something that a node did, and with which a run cannot go on as usual. */
+/** Something that a node did, after which a run cannot continue as usual. */
 export interface Mistake {
   /** `flood`: it sent more than the runner or its peers can take. `exit`: it ended by itself, and no supervisor restarts it. */
   readonly kind: 'protocol' | 'flood' | 'exit';
@@ -36,8 +36,9 @@ export interface MessageRelay {
   /** The messages sent so far, lost ones included. Those of `servers` are neither from nor to a client. */
   readonly counts: { readonly all: number; readonly servers: number };
   /**
-   * Set if the system may have a leader. Since when its messages suggest that this node leads, in nanoseconds since the start of the
-   * run; undefined if they do not. That is a guess: it aims faults, and no verdict depends on it.
+   * Set if the system may have a leader. Returns the time since which the messages suggest that this node leads, in
+   * nanoseconds since the start of the run, or undefined if they do not. This guess is used only to aim faults, and no
+   * verdict depends on it.
    */
   readonly leadsSince?: (node: string) => number | undefined;
 }

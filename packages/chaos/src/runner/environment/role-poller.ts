@@ -32,7 +32,7 @@ interface Contact {
   asked: number;
   settled: number;
   latencyMs: number;
-  /** Whether a request goes on beyond its poll, to learn how slow the node is. */
+  /** Whether a request is kept open beyond its poll, to learn how slow the node is. */
   isProbed: boolean;
 }
 
@@ -42,7 +42,7 @@ const byEnvironment = new WeakMap<Polled, RolePoller>();
 export class RolePoller {
   /** Called after each answer. */
   onAnswer: () => void = () => undefined;
-  /** The nodes that led by their last answer, in the order in which they began to. */
+  /** The nodes that claimed to lead in their last answer, in the order in which they began to claim it. */
   readonly claimants = new Set<string>();
   readonly #environment: Polled;
   readonly #contacts = new Map<string, Contact>();

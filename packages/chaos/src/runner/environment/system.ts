@@ -92,8 +92,8 @@ export interface ContainerSpec {
   readonly peerPort: number;
   readonly dataDir: string;
   /**
-   * Set this if the program is not for Node.js and cannot run with libfaketime, such as Redis: clock faults
-   * are then skipped.
+   * Set this if the program does not run on Node.js and cannot run with libfaketime, such as Redis. Clock faults are
+   * then skipped.
    */
   readonly keepsClocks?: boolean;
   /** A folder of this computer that every node finds, read-only, at another path. */

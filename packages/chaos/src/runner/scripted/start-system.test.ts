@@ -87,7 +87,10 @@ it.each(['partition', 'pause'])(
     state = 'exiting';
     await system.heal();
     expect(state).toBe('up');
-    expect(warnings).toHaveBeenCalledWith('n2 has exited unexpectedly, and is being restarted', 'ChaosWarning');
+    expect(warnings).toHaveBeenCalledWith(
+      'n2 has exited unexpectedly, and is being restarted',
+      'ChaosWarning',
+    );
   },
 );
 

@@ -50,7 +50,7 @@ export async function containerState(id: string): Promise<ContainerState> {
   };
 }
 
-/** Whether it has exited, and nothing will start it again. */
+/** Whether the container has exited, and nothing will start it again. */
 export function isStopped({ runs, isRestarting }: Pick<ContainerState, 'runs' | 'isRestarting'>): boolean {
   return !runs && !isRestarting;
 }

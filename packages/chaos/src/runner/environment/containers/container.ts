@@ -1,7 +1,7 @@
-// A node's container, as the docker and the compose environment both drive it: it inspects, lists,
-// kills and queues commands, and notices exits. The two environments differ in who creates the
-// container and in how they pause it. `ContainerNode` stops its processes by signals from an agent
-// inside; `ComposeNode` uses the engine's freezer, since a service's image may have no Node.js.
+// A node's container, as used by both the docker and the compose environment. This class inspects the container, lists
+// its processes, kills it, queues commands for it, and notices its exits. The two environments differ in who creates
+// the container and in how they pause it. `ContainerNode` stops the processes with signals from an agent inside the
+// container. `ComposeNode` uses the engine's freezer, since a service's image may not contain Node.js.
 import type { Shutdown } from '../environment.ts';
 import { Child } from '../process/child.ts';
 import { ContainerExits } from '../process/exits/container-exits.ts';
@@ -33,7 +33,7 @@ export class Container {
   readonly name: string;
   /** Reports the exits of the container itself. */
   readonly exits: ContainerExits;
-  /** Reports the exits of servers inside a container that goes on running. */
+  /** Reports the exits of servers inside a container that keeps running. */
   readonly servers: ServerWatch;
   readonly #isPodman: boolean;
   #queue: Promise<unknown> = Promise.resolve();
@@ -59,7 +59,7 @@ export class Container {
 
   /** Its processes, by their ids on the engine's machine; none if it does not run. */
   async pids(): Promise<readonly number[]> {
-    // Podman's `pid` is the id inside the container, which is that of another process here.
+    // Podman's `pid` is the id inside the container, which belongs to a different process on this computer.
     const column = this.#isPodman ? ['hpid'] : ['-o', 'pid'];
     const table = await docker(['top', this.name, ...column]).catch(async (error: unknown) => {
       if ((await this.state()).runs) throw error;
@@ -75,7 +75,7 @@ export class Container {
     return containerShell(this.name, flags);
   }
 
-  /** Resolves with false if it had exited by itself. */
+  /** Resolves with false if the container had already exited on its own. */
   async kill(): Promise<boolean> {
     return await this.change(['kill', '--signal', 'KILL'], isStopped);
   }
@@ -89,7 +89,10 @@ export class Container {
     return { wasKilled: (await this.state()).exitCode === KILLED };
   }
 
-  /** Runs a docker command on it. Resolves with false if the engine refused because `isDone` holds already. */
+  /**
+   * Runs a docker command on the container. Resolves with false if the engine refused because `isDone` was already
+   * true.
+   */
   async change(args: readonly string[], isDone: (state: ContainerState) => boolean): Promise<boolean> {
     try {
       await docker([...args, this.name]);

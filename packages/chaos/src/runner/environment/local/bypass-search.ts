@@ -9,7 +9,7 @@ import { readConnectionLogs } from './connection-logs.ts';
 import type { LocalNetworkOptions } from './local-network.ts';
 import { listSockets, type NodeSocket } from './node-sockets.ts';
 
-/** Looks for connections round the proxies, in all that this computer can tell about the nodes. */
+/** Looks for connections that bypass the proxies, using everything that this computer can report about the nodes. */
 export class BypassSearch {
   readonly #options: LocalNetworkOptions;
   readonly #listens: (node: string) => Promise<boolean>;
@@ -80,7 +80,10 @@ export class BypassSearch {
     for (const [node, [port]] of this.#ports) {
       const isListed = sockets.some((socket) => socket.node === node && socket.localPort === port);
       if (!isListed && port !== undefined && (await this.#listens(node)))
-        throw new ChaosError('environment_failed', `the runner cannot see the process that listens on the port of ${node}`);
+        throw new ChaosError(
+          'environment_failed',
+          `the runner cannot see the process that listens on the port of ${node}`,
+        );
     }
     return sockets;
   }

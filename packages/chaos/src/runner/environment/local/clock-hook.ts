@@ -16,7 +16,8 @@ export function clockHook(
     variables: ({ host }, own) => (clocks instanceof PreloadedClocks ? clocks.variables(host.id, own) : {}),
     wrapInside: ({ host }, argv) => {
       const faked = clocks instanceof NativeClocks ? clocks.wrap(host.id, argv) : argv;
-      // A user namespace of its own must come last: from there, those of the network cannot be entered.
+      // A user namespace of the node's own must be entered last, because the network's namespaces cannot be entered
+      // from it.
       return namespaces.isRoot ? faked : namespaces.wrap(host.id, faked);
     },
     wrapOutside: ({ host }, argv) => (namespaces.isRoot ? namespaces.wrap(host.id, argv) : argv),

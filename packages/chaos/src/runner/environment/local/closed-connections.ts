@@ -6,9 +6,9 @@ import { readSocketTable } from './socket-table.ts';
 const CHANNEL = 'net.client.socket';
 
 /**
- * Finds connections that were too short for a listing of the nodes' sockets. Linux keeps a closed connection in its
- * table for a minute, though without its owner. One that neither a proxy nor a client in this process has made may come
- * from a node.
+ * Finds connections that were too short-lived to appear in a listing of the nodes' sockets. Linux keeps a closed
+ * connection in its table for a minute, though without its owner. A connection that was made neither by a proxy nor by
+ * a client in this process may have come from a node.
  */
 export class ClosedConnections {
   /** The ports from which this process has dialled. */

@@ -10,7 +10,7 @@ export interface ChosenNetwork {
   readonly network: LocalNetwork;
   /** Which it is, such as `in network namespaces`. */
   readonly kind: string;
-  /** Why the better one was not taken. */
+  /** Why namespaces were not used, although they were preferred. */
   readonly obstacle?: string;
 }
 

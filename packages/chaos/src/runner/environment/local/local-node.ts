@@ -88,7 +88,7 @@ export class LocalNode implements HookedNode {
         id,
         listeners: () => Promise.resolve(network.listeners(id)),
         pids: () => this.host.pids(),
-        // Without `/proc` a daemon may be out of sight, so only the command is watched.
+        // Without `/proc`, the runner may not see a daemon, so only the command is watched.
         isCommandWatched: () => this.process.commandRuns || !HAS_PROC,
         log: () => Promise.resolve(this.process.logTail.take()),
       },
@@ -204,7 +204,7 @@ export class LocalNode implements HookedNode {
     // PostgreSQL refuses a data directory that others can read.
     if (system.ports !== undefined) await chmod(this.dataDir, 0o700);
     if (user === undefined) return;
-    // A program that logs to /dev/stderr opens its log file anew.
+    // A program that logs to /dev/stderr opens its log file again.
     await appendFile(this.logFile, '');
     for (const path of [this.dataDir, this.logFile]) await chown(path, user.uid, user.gid);
   }

@@ -1,6 +1,6 @@
-// Where libfaketime is missing, a module sets the wall clock of programs that turn out to run on Node.js. The runner does not
-// read that from the command, which may be a script or `npm start`. It offers the module to every node through NODE_OPTIONS,
-// which other programs ignore, and then looks whether the process that listens has loaded it.
+// If libfaketime is missing, a module sets the wall clock of programs that turn out to run on Node.js. The runner
+// cannot tell that from the command, which may be a script or `npm start`. So it offers the module to every node
+// through NODE_OPTIONS, which other programs ignore, and then checks whether the listening process has loaded it.
 import { chmod, mkdir, readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 
@@ -39,7 +39,7 @@ export interface PreloadAccess extends ClockAccess {
 interface NodeClock {
   readonly folder: string;
   readonly program: string;
-  /** The newest setting that a server of the node is known to have taken up. */
+  /** The newest setting that a server of the node is known to have applied. */
   taken?: TakenSetting;
 }
 
@@ -57,7 +57,9 @@ const REMEDY =
 
 /** The environment adds `variables` to each command, and calls `verify` once all nodes were started. */
 export class PreloadedClocks {
-  /** A system that cannot run with the module merely goes without clock faults, as it would without the offer. */
+  /**
+   * Always empty: a system that cannot run with the module just has no clock faults, as it would without the module.
+   */
   readonly caveats: readonly Caveat[] = [];
   /** Whether a process has loaded the module. Known once `stop` has resolved. */
   wasLoaded = false;
@@ -112,7 +114,9 @@ export class PreloadedClocks {
     return { NODE_OPTIONS: options.trimEnd(), CHAOS_CLOCK_FOLDER: clock.folder };
   }
 
-  /** Finds out whether the module reaches the nodes, and starts those without it that have ended with it. */
+  /**
+   * Finds out whether the module works on the nodes. A node that has exited with the module is restarted without it.
+   */
   async verify(): Promise<void> {
     await Promise.all([...this.#clocks].map(([node, clock]) => this.#verify(node, clock)));
   }
@@ -132,7 +136,9 @@ export class PreloadedClocks {
     if (isReset) clock.taken = written;
   }
 
-  /** What the node's `status` reports; if that has no clock, the setting that its server has taken up. */
+  /**
+   * The clocks that the node's `status` reports. If it reports none, the setting that the node's server has applied.
+   */
   async read(node: string): Promise<ClockReading> {
     const ask = this.#access.askClock(node);
     const clock = this.#clocks.get(node);
@@ -159,7 +165,7 @@ export class PreloadedClocks {
     const mayBeLate = isLoaded && (await this.#access.servers(node)) === undefined;
     const waiting = { timeoutMs: mayBeLate ? EVIDENCE_MS : 0, intervalMs: POLL_MS };
     if ((await poll(() => this.#taken(node, clock), waiting)) !== undefined) return;
-    // Nobody should install libfaketime for a program that it cannot reach.
+    // Do not advise installing libfaketime for a program that libfaketime cannot affect.
     const hopeless = await programObstacle(LOCAL_SHELL, clock.program, '').catch(() => undefined);
     this.#obstacle ??=
       hopeless ??

@@ -1,6 +1,6 @@
-// When the lines of a log arrived. Each record of `log-stamps/n1.tsv` says that `logs/n1.log` had reached a
-// size at a time of the history. A stamp so costs the same for one line as for a million, and the log stays as the node wrote it.
-// Records have a fixed width, so that a reader can bisect the file.
+// Records when the lines of a log arrived. Each record of `log-stamps/n1.tsv` says that `logs/n1.log` had reached a
+// certain size at a certain time of the history. A stamp therefore costs the same for one line as for a million, and
+// the log stays as the node wrote it. Records have a fixed width, so that a reader can bisect the file.
 import {
   appendFileSync,
   closeSync,
@@ -25,10 +25,10 @@ const RECORD_BYTES = 2 * (DIGITS + 1);
 const BLOCK_RECORDS = 256;
 const MOST_QUEUED = 8192;
 
-/** By log file. Whoever shortens a log must reach them too. */
+/** The queued stamps, by log file. Code that shortens a log must adjust these too. */
 const queued = new Map<string, Stamp[]>();
 
-/** Outside the folder of the logs, since programs take every file there for a log. */
+/** The stamps are kept outside the folder of the logs, since programs treat every file in that folder as a log. */
 export const STAMPS_FOLDER = 'log-stamps';
 
 function stampsFileOf(logFile: string): string {

@@ -157,8 +157,8 @@ export class NodeProcess {
   }
 
   /**
-   * Kills the node in the middle of its work. Listing processes blocks the runner and so its clients, and a server that
-   * syncs a few times a second would have nothing to lose by the end of that.
+   * Kills the node in the middle of its work. Listing the processes blocks the runner and therefore its clients, and a
+   * server that syncs a few times a second would have no unsynced data left by the end of the listing.
    */
   async crash(): Promise<void> {
     const started = this.#started;
@@ -281,7 +281,7 @@ export class NodeProcess {
   }
 }
 
-/** Nodes that are hit together all stop before the next listing, during which the others would save their data. */
+/** Nodes that are hit together all stop before the next listing, because the others would save their data during it. */
 async function stopAtOnce({ tree }: Started): Promise<void> {
   tree.stopKnown();
   await delay(TOGETHER_MS);

@@ -3,7 +3,7 @@ import { hasMarker } from './marker.ts';
 import { isStopped, readEntry, readProcessTable, type ProcessEntry } from './process-table.ts';
 
 const POLL_MS = 10;
-/** A process that may not be signalled can fork for ever. */
+/** A limit is needed, because a process that the runner may not signal can fork forever. */
 const MAX_PASSES = 100;
 
 /** What another process needs to find the same tree. */
@@ -16,8 +16,9 @@ export interface TreeRecord {
 }
 
 /**
- * A process with all that descend from it. A process is a member if it was one before, has the marker, or if its parent or the
- * leader of its session is one. Members are looked up before each signal, by id and time of start, so a reused id is not signalled.
+ * A process with all its descendants. A process is a member if it was a member before, if it has the marker, or if its
+ * parent or the leader of its session is a member. Members are looked up before each signal, by id and start time, so a
+ * reused id is not signalled.
  */
 export class ProcessTree {
   #record: TreeRecord;
@@ -42,7 +43,7 @@ export class ProcessTree {
     return this.#record;
   }
 
-  /** Call it at once when the root, which led a session, has ended: later its id may be that of another session. */
+  /** Call this as soon as a root that led a session has ended, because later its id may belong to another session. */
   rootEnded(pid: number): void {
     this.#record = { ...this.#record, members: this.#record.members.filter((member) => member.pid !== pid) };
     this.members(pid);

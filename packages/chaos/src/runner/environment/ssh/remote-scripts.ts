@@ -75,9 +75,10 @@ export const LOGIN: string = `printf 'seaworthy %s %s\\n%s\\n' "$(id -u)" "$SSH_
 exec "$@"`;
 
 /**
- * Makes the run's folder, prints its path, and cleans up when its input ends or has no line for a while. Its arguments:
- * these seconds, the markers, and the sshd of this connection. After a silence it ends that sshd, which would otherwise
- * keep the input of the other sessions open: they undo their own changes when it ends.
+ * Creates the run's folder, prints its path, and cleans up when its input ends or stays silent for too long. Its
+ * arguments are the allowed silence in seconds, the markers, and the sshd process of this connection. After a silence,
+ * the script ends that sshd, which would otherwise keep the input of the other sessions open. These sessions undo their
+ * own changes when their input ends.
  */
 export const SESSION: string = `${FUNCTIONS}
 trap '' HUP INT TERM PIPE

@@ -90,13 +90,13 @@ export class SshConnection {
     this.#login = login;
   }
 
-  /** Resolves when the machine has cleaned up. Throws `environment_failed` if it could not, or was not heard to. */
+  /** Resolves when the machine has cleaned up. Throws `environment_failed` if it could not, or did not confirm it. */
   async close(): Promise<void> {
     const master = this.#master;
     this.#isClosed = true;
     if (master === undefined) return;
     const { host, ssh } = this.#plan;
-    // A login that hangs has made nothing yet; if it goes on, it finds its input ended.
+    // A login that hangs has created nothing yet. If it continues later, it finds that its input has ended.
     const end = await master.closeWithin(this.#login === undefined ? ABANDON_MS : timeoutOf(ssh));
     const { code } = end ?? (await master.ended);
     if (code === 0 || this.#login === undefined) return;

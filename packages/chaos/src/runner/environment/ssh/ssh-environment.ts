@@ -197,7 +197,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   override async cut(links: readonly Link[]): Promise<void> {
     await super.cut(links);
-    // The packet network passes over a machine whose session has ended.
+    // The packet network silently skips a machine whose session has ended, so check the connections here.
     for (const { connection } of this.#nodes) connection.checkOpen();
   }
 
@@ -289,11 +289,14 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
       const first = this.#nodes.find(({ address }) => address === node.address) ?? node;
       if (first === node) continue;
       const both = `the hosts ${first.hostName} and ${node.hostName} both have the address ${node.address}`;
-      throw new ChaosError('environment_unavailable', `${both}; give each host its own address in ssh.addresses`);
+      throw new ChaosError(
+        'environment_unavailable',
+        `${both}; give each host its own address in ssh.addresses`,
+      );
     }
   }
 
-  /** Another server on the port would be tested, and written to, in the place of the node. */
+  /** If another server had the port, the run would test that server instead of the node, and write to it. */
   async #checkPorts({ id, hostName }: SshNode): Promise<void> {
     for (const spec of portsOf(this.system, id)) {
       if (!(await this.network.listens(id, spec))) continue;

@@ -27,7 +27,7 @@ export interface SshNodePlan {
   readonly logFile: string;
 }
 
-/** PostgreSQL refuses a data directory that others can read. A program that logs to /dev/stderr opens its log anew. */
+/** PostgreSQL refuses a data directory that others can read. A program that logs to /dev/stderr reopens its log. */
 const MAKE_FILES = 'set -e; mkdir -p "$1"; chmod 700 "$1"; : >>"$2"; chown "$3" "$1" "$2"';
 const FIND_PROGRAM = 'cd "$1" && { command -v -- "$2" || true; }';
 
@@ -165,7 +165,7 @@ export class SshNode {
   /** Brings the log file up to date. Does nothing without a connection. */
   async fetchLog(): Promise<void> {
     await this.#inTurn(async () => {
-      // Two copies at a time would double lines.
+      // Two copies running at once would duplicate lines.
       await this.#follower?.close();
       this.#follower = undefined;
       await this.#copyLog(['tail', '-c']).close();

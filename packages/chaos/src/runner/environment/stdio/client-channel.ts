@@ -3,7 +3,7 @@ import type { MessageRouter } from './message-router.ts';
 import { bodyOf, makeMessage, type Message } from './message.ts';
 import type { StdioNode } from './stdio-node.ts';
 
-/** A reply that fits no request is a mistake, unless a right one follows within this time. */
+/** A reply that matches no request is a mistake, unless a correct reply follows within this time. */
 const CORRECTION_MS = 500;
 /** A node floods if it sends this many messages while it lets a request time out. */
 const FLOOD_MESSAGES = 100_000;
@@ -45,7 +45,10 @@ export class ClientChannel implements Channel {
         reject(signal.reason as Error);
         const sent = node.sent - sentBefore;
         if (sent > FLOOD_MESSAGES)
-          router.reportFlood(node, `it sent ${sent} messages while a client waited for a reply that never came`);
+          router.reportFlood(
+            node,
+            `it sent ${sent} messages while a client waited for a reply that never came`,
+          );
         else this.#onTimeout(request);
       };
       signal.addEventListener('abort', onAbort);

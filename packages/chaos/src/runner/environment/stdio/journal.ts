@@ -14,7 +14,10 @@ import type { Message } from './message.ts';
 export const JOURNAL_FILE = 'messages.tsv';
 export const LONG_MESSAGES_FILE = 'long-messages.tsv.gz';
 const MEBIBYTE = 1_048_576;
-/** Of each file, in characters: the most of one message, and of all. Those of `long` count before they are compressed. */
+/**
+ * The limits of each file in characters: `text` for one message, and `file` for all. The limits of `long` apply before
+ * compression.
+ */
 const LIMITS = { all: { text: 240, file: 256 * MEBIBYTE }, long: { text: 65_536, file: 1024 * MEBIBYTE } };
 const BUFFER_CHARACTERS = 65_536;
 const CUT = '...';
@@ -103,7 +106,7 @@ class BoundedFile {
   }
 }
 
-/** The messages, whole where the run has kept them. Gives nothing for a run without a journal. */
+/** Yields the messages, in full if the run has kept their whole text. Yields nothing for a run without a journal. */
 export async function* readJournal(directory: string): AsyncGenerator<JournalEntry> {
   const path = join(directory, JOURNAL_FILE);
   if (!existsSync(path)) return;
@@ -138,6 +141,8 @@ async function* readLongLines(path: string): AsyncGenerator<string, undefined> {
       yield* lines;
     }
   } catch (error) {
-    warn(`later messages remain truncated, because ${LONG_MESSAGES_FILE} cannot be read: ${messageOf(error)}`);
+    warn(
+      `later messages remain truncated, because ${LONG_MESSAGES_FILE} cannot be read: ${messageOf(error)}`,
+    );
   }
 }

@@ -32,11 +32,14 @@ function cluster(): {
   };
 }
 
-it.each([50, 1000])('guesses that the leader is the node whose heartbeats the others answer every %i ms', (everyMs) => {
-  const { guess, round, repeat } = cluster();
-  expect(repeat(20, everyMs, () => round('n1'))).toEqual(new Set(['n1']));
-  expect(guess.leadsSince('n1')).toBe(everyMs * 1e6);
-});
+it.each([50, 1000])(
+  'guesses that the leader is the node whose heartbeats the others answer every %i ms',
+  (everyMs) => {
+    const { guess, round, repeat } = cluster();
+    expect(repeat(20, everyMs, () => round('n1'))).toEqual(new Set(['n1']));
+    expect(guess.leadsSince('n1')).toBe(everyMs * 1e6);
+  },
+);
 
 it('follows a failover, although the former leader keeps sending', () => {
   const { round, repeat } = cluster();

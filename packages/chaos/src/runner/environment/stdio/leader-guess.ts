@@ -4,7 +4,7 @@ import type { MessageRelay } from '../message-relay.ts';
 
 /** Messages count as one round unless this many nanoseconds lie between them, so that a burst makes no follower. */
 const ROUND_NS = 0.08e9;
-/** Where each node passes on its own requests, chance seldom gives one node this many in a row. */
+/** If each node only forwards its own requests, one node seldom gets this many rounds in a row by chance. */
 const ROUNDS = 10;
 /** Longer than the usual time between two heartbeats. */
 const SILENCE_NS = 2.5e9;
@@ -49,7 +49,7 @@ export class LeaderGuess {
       .filter(({ peer, rounds, roundAt }) => peer === node && rounds >= ROUNDS && roundAt >= recently)
       .map(({ since }) => since)
       .sort((a, b) => a - b);
-    // This follower made the majority.
+    // The leadership began when the follower that completed the majority began to follow.
     return followedSince[Math.floor(this.#nodes.length / 2) - 1];
   };
 }

@@ -93,7 +93,9 @@ export class MessageLinks implements TrafficControl {
   }
 
   async unsupported({ bitsPerSecond }: LinkShape): Promise<string | undefined> {
-    return bitsPerSecond === undefined ? undefined : 'bandwidth cannot be limited for messages on standard streams';
+    return bitsPerSecond === undefined
+      ? undefined
+      : 'bandwidth cannot be limited for messages on standard streams';
   }
 
   async shape(id: string, links: readonly Link[], shape: LinkShape): Promise<void> {

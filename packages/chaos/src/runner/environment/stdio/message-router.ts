@@ -14,7 +14,10 @@ import { SERVICE_NAMES, Services } from './services.ts';
 import type { StdioNode } from './stdio-node.ts';
 
 const MEBIBYTE = 1_048_576;
-/** Beyond these, a node floods: one line, all messages on their way, and the data of the services. */
+/**
+ * A node counts as flooding beyond these limits: for one line, for all messages in flight, and for the data of the
+ * services.
+ */
 const LIMITS = { line: 16 * MEBIBYTE, queued: 64 * MEBIBYTE, stored: 512 * MEBIBYTE };
 
 /** What is printed while the run goes on. */
@@ -67,8 +70,12 @@ export class MessageRouter {
       const message = readMessage(node.id, line);
       if (typeof message === 'string') this.refuse({ from: node.id, line }, message);
       else if (!this.#exists(message.src))
-        this.refuse(message, `its src is not the node's name, ${node.id}, which the init message gave as node_id`);
-      else if (!this.#exists(message.dest)) this.refuse(message, 'its dest is not the name of a node, client or service');
+        this.refuse(
+          message,
+          `its src is not the node's name, ${node.id}, which the init message gave as node_id`,
+        );
+      else if (!this.#exists(message.dest))
+        this.refuse(message, 'its dest is not the name of a node, client or service');
       else {
         if (nodes.has(message.dest)) {
           // A node that waits for a peer before it answers `init` must hear from it.

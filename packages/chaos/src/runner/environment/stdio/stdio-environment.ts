@@ -30,7 +30,10 @@ import { MessageRouter, type RouterOptions } from './message-router.ts';
 import type { Message } from './message.ts';
 import { StdioNode, type NodeEvents } from './stdio-node.ts';
 
-/** As in Maelstrom. The time begins anew whenever a node answers, since many runtimes that start at once are slow. */
+/**
+ * The same limit as in Maelstrom. The time restarts whenever a node answers, since many runtimes that start at once are
+ * slow.
+ */
 const INIT_MS = 10_000;
 /** Longer than the usual wait for a first election. */
 const SILENCE_NS = 4.9e9;
@@ -96,7 +99,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       print: (line) => this.#observer?.print(line),
       onMistake: (mistake) => this.#onMistake(mistake),
     };
-    // Each of two nodes sends to all others, and only to one.
+    // With two nodes no guess is possible: each node sends both to all others and to only one.
     const leaderGuess =
       options.mayHaveLeader && nodes.length > 2 ? new LeaderGuess(nodes, () => this.#now()) : undefined;
     this.#router = new MessageRouter({ ...options, nodes: this.#nodes, observer, leaderGuess });
@@ -253,7 +256,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     }
   }
 
-  /** A mistake before the first operation gives no verdict, like a server that does not come up. */
+  /** A mistake before the first operation gives no verdict, just like a server that fails to start. */
   #failStart(node: string, description: string): void {
     const lines = readLastLines(this.logFile(node));
     const log = lines.length === 0 ? [] : [`${this.logFile(node)} ends with:`, ...lines];

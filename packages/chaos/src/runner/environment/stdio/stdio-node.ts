@@ -9,7 +9,9 @@ import type { Child, ChildEnd } from '../process/child.ts';
 import { NodeProcess } from '../process/node-process.ts';
 import { NodeLog } from './node-log.ts';
 
-/** A node that is paused or starts loses the messages beyond this, as it would behind a socket's buffer. */
+/**
+ * A node that is paused or starting loses the messages beyond this size, as it would if a socket's buffer were full.
+ */
 const HELD_CHARACTERS = 4 * 1_048_576;
 const LAST_OUTPUT_MS = 1000;
 
@@ -103,7 +105,10 @@ export class StdioNode {
     this.#held = undefined;
   }
 
-  /** Why no answer has come. It ends the node's input to find out, at which most programs exit and flush their output. */
+  /**
+   * Explains why no answer has come. To find out, it closes the node's input, which makes most programs exit and flush
+   * their output.
+   */
   async explainSilence(): Promise<string> {
     const child = this.#child;
     if (this.partialLine !== '')

@@ -74,12 +74,15 @@ describe('a fault on a share of the nodes', () => {
     ['kill-majority', ['n1', 'n5', 'n4'], 'a majority killed: n1 (the leader), n5, n4'],
     ['pause-minority', ['n1', 'n5'], 'a minority paused: n1 (the leader), n5'],
     ['pause-majority', ['n1', 'n5', 'n4'], 'a majority paused: n1 (the leader), n5, n4'],
-  ])('%s hits its target and the first of the other nodes in a cluster of five', async (kind, nodes, description) => {
-    const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
-    expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
-      { status: 'installed', nodes, description },
-    ]);
-  });
+  ])(
+    '%s hits its target and the first of the other nodes in a cluster of five',
+    async (kind, nodes, description) => {
+      const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
+      expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
+        { status: 'installed', nodes, description },
+      ]);
+    },
+  );
 
   it('counts only if it reached every one of its nodes', async () => {
     const environment = new ScriptedEnvironment();

@@ -40,9 +40,12 @@ describe('with a cluster of databases', () => {
   const shop = shopOn(['db1', 'db2', 'db3']);
   const leader: Target = { prefer: 'leader', draw: 0 };
 
-  it.each(['kill-all', 'power-loss-all', 'rolling-restart'])('%s comes before the faults of the databases', (kind) => {
-    expect(orderWith(kind, shop, leader)).toEqual([kind, 'kill']);
-  });
+  it.each(['kill-all', 'power-loss-all', 'rolling-restart'])(
+    '%s comes before the faults of the databases',
+    (kind) => {
+      expect(orderWith(kind, shop, leader)).toEqual([kind, 'kill']);
+    },
+  );
 
   it("a kill of the databases' majority keeps its place among their other faults", () => {
     expect(orderWith('kill-majority', shop, leader)).toEqual(['kill', 'kill-majority']);

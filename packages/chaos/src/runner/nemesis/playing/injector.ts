@@ -114,7 +114,10 @@ export class Injector {
     for (const active of this.active) await this.stop(active).catch((cause) => failures.push(cause));
     await this.#options.environment.cut([]).catch((cause: unknown) => failures.push(cause));
     if (failures.length > 0)
-      throw new AggregateError(failures, `some faults could not be healed: ${failures.map(messageOf).join('; ')}`);
+      throw new AggregateError(
+        failures,
+        `some faults could not be healed: ${failures.map(messageOf).join('; ')}`,
+      );
     if (this.#hang !== undefined) throw this.#hang;
   }
 

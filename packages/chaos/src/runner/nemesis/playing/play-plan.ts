@@ -80,7 +80,9 @@ function leaveOutRest({ plan, run }: PlayerOptions, { ended }: Injector): void {
     (kind) => !plan.named.includes(kind) && ended.every((fault) => fault.kind !== kind),
   );
   if (ended.some(({ status }) => status === 'installed'))
-    run?.leaveOut(rest.map((kind) => ({ kind, reason: 'the time limit was reached before its turn', lacksTime: true })));
+    run?.leaveOut(
+      rest.map((kind) => ({ kind, reason: 'the time limit was reached before its turn', lacksTime: true })),
+    );
 }
 
 function reportDropped({ run }: PlayerOptions, dropped: readonly FaultToPlay[]): void {

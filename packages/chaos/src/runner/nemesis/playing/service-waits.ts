@@ -91,7 +91,8 @@ export class ServiceWaits {
     const silent = idsOf(environment).filter((node) => !answering.includes(node));
     const { nodes, cause } = describeStall(this.#application, { ...stall, silent });
     const hint = slowRecoveryHint(stall.fault);
-    const advice = hint === undefined ? '' : `; ${hint}; if your system just needs more time, raise startTimeoutMs`;
+    const advice =
+      hint === undefined ? '' : `; ${hint}; if your system just needs more time, raise startTimeoutMs`;
     sink.note({
       kind: 'stall',
       nodes,

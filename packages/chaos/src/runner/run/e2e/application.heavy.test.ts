@@ -238,7 +238,10 @@ describe('the thorough run of an application', () => {
       'vanishing',
       /^liveness: worker did not resume after queue vanished without closing .* needs TCP keepalive/,
     ],
-    ['a minute', /^liveness: worker did not resume after queue was restarted: .* a limit on the number of reconnection attempts/],
+    [
+      'a minute',
+      /^liveness: worker did not resume after queue was restarted: .* a limit on the number of reconnection attempts/,
+    ],
   ] as const)('finds a worker that never resumes after %s', async (after, reason) => {
     const { results } = await runShop({ resumes: [after, Infinity] }, fields);
     expect(results.reasons[0]).toMatch(reason);

@@ -16,7 +16,12 @@ import { howToAllow } from './isolation/allow-outside.ts';
 import { findDifferences, withholdUnknownSections } from './isolation/find-differences.ts';
 import { isolateServices } from './isolation/isolate-services.ts';
 import { ComposeCli, type ComposeCallOptions } from './model/compose-cli.ts';
-import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from './model/compose-model.ts';
+import {
+  dependenciesOf,
+  type ComposeModel,
+  type Service,
+  type ServiceContainer,
+} from './model/compose-model.ts';
 import { resolveIncludedSecrets } from './model/included-secrets.ts';
 import { ownProjectName } from './model/own-project-name.ts';
 import { readModel } from './model/read-model.ts';

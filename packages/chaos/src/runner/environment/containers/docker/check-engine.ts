@@ -23,7 +23,7 @@ const START_MS = 1000;
 export const FORWARD_MS = 5000;
 const RETRY_MS = 50;
 
-/** The values of DOCKER_HOST that have passed. */
+/** The values of DOCKER_HOST that have passed the check. */
 const checked = new Set<string | undefined>();
 
 /**
@@ -66,7 +66,7 @@ export async function mountObstacle(image: string, ...paths: readonly string[]):
   ).then(() => undefined, messageOf);
 }
 
-/** Removes what `work` makes with the labels of the run. */
+/** Runs `work` with a temporary run id, and then removes everything that carries the labels of that run. */
 async function inProbeRun<Result>(work: (runId: string) => Promise<Result>): Promise<Result> {
   const runId = `probe-${randomUUID().slice(0, 8)}`;
   const cancelRemoval = removeAtExit({ kind: 'containers', runId });

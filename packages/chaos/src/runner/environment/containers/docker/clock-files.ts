@@ -21,7 +21,10 @@ const FOLDER = '/opt/seaworthy-clock';
 const SHIM = `${FOLDER}/clock-shim.cjs`;
 const SETTING = `${FOLDER}/setting.json`;
 const FAKETIME = `${FOLDER}/faketime`;
-/** The image's library with {@link WAITS}, and perhaps with {@link RENAMED}. The variables of a container cannot change, so both have this path. */
+/**
+ * The path of the image's library with {@link WAITS} applied, and perhaps also {@link RENAMED}. Both variants have the
+ * same path, because the environment variables of a container cannot change.
+ */
 const LIBFAKETIME = `${FOLDER}/libfaketime.so.1`;
 
 /**
@@ -83,7 +86,10 @@ export async function variablesWith(
   return { ...variables, PYTHONPATH: path ? `${FOLDER}:${path}` : FOLDER };
 }
 
-/** Whether a container needs the library with {@link RENAMED}. Only one that has Python waits for `started`, since a script may run first. */
+/**
+ * Whether a container needs the library with {@link RENAMED}. Only for a container that has Python does the check wait
+ * for `started`, since a script may run before the server.
+ */
 export async function needsRenamedLibrary(shell: Shell, started: () => Promise<unknown>): Promise<boolean> {
   try {
     await runIn(shell, ['sh', '-c', 'command -v python3 || command -v python']);

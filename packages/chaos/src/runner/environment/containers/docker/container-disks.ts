@@ -8,7 +8,7 @@ import { labelFlags } from './labels.ts';
 /** Why containers cannot have disks of this computer; undefined if they can. */
 export async function diskObstacle(image: string): Promise<string | undefined> {
   if (isEngineRemote()) return 'the Docker engine is on another machine';
-  // Disks are made there. Where that is impossible, the attempt to make one names the reason.
+  // The disks are created in this folder. If that is impossible, the later attempt to create one reports the reason.
   const folder = await temporaryFolder('seaworthy-probe-', '/var/tmp').catch(() => undefined);
   if (folder === undefined) return undefined;
   const obstacle = await mountObstacle(image, folder.path).finally(() => folder.remove());
@@ -19,8 +19,9 @@ export async function diskObstacle(image: string): Promise<string | undefined> {
 }
 
 /**
- * The options of a local volume that is kept in `directory`. Unlike a bind mount, a volume gets its owner and its first
- * files from the image. The engine mounts it at each start of the container, which so sees a disk that was mounted anew.
+ * The options of a local volume that is stored in `directory`. Unlike a bind mount, a volume gets its owner and its
+ * first files from the image. The engine mounts the volume at each start of the container, so the container sees a disk
+ * that has been remounted in the meantime.
  */
 export function volumeOptions(directory: string): Readonly<Record<string, string>> {
   return { type: 'none', o: 'bind', device: directory };

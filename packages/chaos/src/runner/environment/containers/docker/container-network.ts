@@ -23,8 +23,8 @@ export class ContainerNetwork {
 
   async create(runId: string): Promise<void> {
     const names = networkNames(runId);
-    // Nodes shall not reach each other on the network of the clients, where nothing is ever cut. Podman refuses
-    // the option, so there the packet filters alone see to that.
+    // Nodes must not reach each other on the clients' network, where nothing is ever cut. Podman refuses this option,
+    // so with Podman only the packet filters prevent it.
     const apart = (await isPodman()) ? [] : ['-o', 'com.docker.network.bridge.enable_icc=false'];
     const peers = await createNetwork(names.peers, runId, ['--internal']);
     this.#created = { peers, clients: await createNetwork(names.clients, runId, apart) };

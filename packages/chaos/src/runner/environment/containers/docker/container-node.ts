@@ -47,7 +47,10 @@ export interface ContainerPlan {
   readonly networks: { readonly clients: string; readonly peers: string };
   /** The node's address in the peer network. */
   readonly address: string;
-  /** The addresses there of the other nodes, by name. The engine would resolve a name to the network of the clients. */
+  /**
+   * The addresses of the other nodes in the peer network, by name. The engine would resolve a name to an address in the
+   * clients' network.
+   */
   readonly hosts: ReadonlyMap<string, string>;
   readonly packets: PacketNetwork;
   readonly disks: NodeDisks;
@@ -73,7 +76,7 @@ export class ContainerNode {
   /** Its `machine` and `pids` mean something only where the engine runs on this computer's kernel. */
   readonly host: NodeHost;
   readonly container: Container;
-  /** The container that owns its network namespace, if that is another. */
+  /** The container that owns the node's network namespace, if that is not the node's own container. */
   readonly #infra: string | undefined;
   /** The report of an exit that is under way. */
   #reporting: Promise<void> = Promise.resolve();
@@ -83,7 +86,7 @@ export class ContainerNode {
   #savedUntil: string | undefined;
   readonly #unwritten = new Map<string, string>();
   #paused = false;
-  /** From a start to a kill, though the container may have ended by itself meanwhile. */
+  /** True from a start until a kill, even if the container has exited on its own in the meantime. */
   #isStarted = false;
   /** Set once the packet network has a namespace that restarts do not replace. */
   #staysAttached = false;
@@ -369,7 +372,10 @@ export class ContainerNode {
     return (await readFile(this.logFile, 'utf8').catch(() => '')) + unsaved;
   }
 
-  /** Adds to its log file what it has printed; nothing is lost or doubled if it does not run. */
+  /**
+   * Appends the container's output to the node's log file. If the container is not running, no line is lost or
+   * repeated.
+   */
   async saveLogs(): Promise<void> {
     const now = new Date().toISOString();
     await saveLogs(this.name, this.logFile, { since: this.#savedUntil, now: this.#plan.logClock() });

@@ -1,7 +1,7 @@
 import { ChaosError, messageOf } from '../../../../errors.ts';
 import { runCommand, runCommandSync } from '../../process/run-command.ts';
 
-/** Enough for all that a build prints there. */
+/** Large enough for everything that a build prints on standard error. */
 const STDERR_LENGTH = 64 * 1024 * 1024;
 
 export interface DockerCallOptions {

@@ -77,7 +77,7 @@ export async function createDockerEnvironment(
   const version = await engineVersion(ENGINE_MS);
   const image = await prepareImage(system.container.image, options.signal);
   try {
-    // An engine in a virtual machine frees a port late, so the check has one of its own.
+    // An engine in a virtual machine frees a port late, so the check gets an extra port of its own.
     const ports = await freePorts(options.nodes.length + 1, [], options.firstPort);
     await checkEngine(image, ports.pop() as number);
     await checkFolder(image, system.container);
@@ -160,7 +160,10 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     if (options.withheld?.includes('clock') === true)
       this.#clocks = { available: false, reason: CLOCK_WITHHELD };
     else if (options.spec.keepsClocks === true)
-      this.#clocks = { available: false, reason: `the runner does not control the clocks of ${options.system.name}` };
+      this.#clocks = {
+        available: false,
+        reason: `the runner does not control the clocks of ${options.system.name}`,
+      };
     this.#clock = clockFiles(options.system.runtime, !this.#clocks.available);
   }
 
@@ -351,7 +354,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     await this.network.clear();
     await Promise.all(this.#nodes.map((node) => node.saveLogs().catch(() => undefined)));
     await removeRun(this.#options.runId).finally(() => this.disks.remove());
-    // An image that the test has named is not the run's to release.
+    // The run must not release an image that the test has named.
     if ('dockerfile' in this.#options.spec.image) await releaseImage(this.#options.image);
     await this.#clockFolder?.remove();
     this.#cancelCleanup();

@@ -14,9 +14,10 @@ const BUILD_TIMEOUT_MS = 600_000;
 const heldTags = new Map<string, () => void>();
 
 /**
- * The image to run: as it is named, or built, which takes long only for the first time. The base is that of
- * SEAWORTHY_BASE_IMAGE, else one that was made offline, else what the Dockerfile says. A built image has a tag of
- * its own, which no other run moves or removes, until {@link releaseImage} or the end of this process.
+ * Returns the image to run, which is either named by the test or built here. Only the first build takes long. The base
+ * image is SEAWORTHY_BASE_IMAGE if that is set, else one that was built offline, else the Dockerfile's default. A built
+ * image has a tag of its own, which no other run moves or removes. The tag lasts until {@link releaseImage} or the end
+ * of this process.
  */
 export async function prepareImage(image: ContainerImage, signal?: AbortSignal): Promise<string> {
   if ('name' in image) return image.name;
@@ -56,7 +57,10 @@ function holdTag(repository: string): string {
   return tag;
 }
 
-/** Keeps the latest image of a recipe, so that the next build finds its layers. The one before goes, unless it has another tag. */
+/**
+ * Keeps the latest image of a recipe, so that the next build finds its layers. The previous image is deleted, unless it
+ * has another tag.
+ */
 async function keepAsCache(repository: string, recipe: readonly string[], tag: string): Promise<void> {
   const hash = createHash('sha256').update(JSON.stringify(recipe)).digest('hex');
   const cache = `${repository}:cache-${hash.slice(0, 12)}`;

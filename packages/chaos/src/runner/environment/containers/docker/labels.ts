@@ -60,7 +60,7 @@ export async function removeLeftovers(): Promise<string[]> {
   return runs;
 }
 
-/** Of the run's copy of a compose project. */
+/** The name of the run's copy of a compose project. */
 export function projectName(runId: string): string {
   return `seaworthy-${runId.toLowerCase().replace(/[^a-z0-9-]/g, '-')}`;
 }

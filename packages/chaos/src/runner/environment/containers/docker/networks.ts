@@ -57,7 +57,10 @@ export async function createNetwork(name: string, runId: string, flags: readonly
       if (!/overlap|subnet .* already used/i.test(reason)) break;
     }
   }
-  throw new ChaosError('environment_failed', `no network could be created in a free subnet of 198.18.0.0/15: ${reason}`);
+  throw new ChaosError(
+    'environment_failed',
+    `no network could be created in a free subnet of 198.18.0.0/15: ${reason}`,
+  );
 }
 
 async function usedSubnets(): Promise<string[]> {

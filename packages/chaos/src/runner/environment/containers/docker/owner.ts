@@ -26,7 +26,10 @@ export function hasEnded(owner: string): boolean {
   }
 }
 
-/** Equal for processes that share their process ids. The host name is not enough: containers and WSL inherit it. */
+/**
+ * A value that is equal for all processes in the same pid namespace. The host name is not enough, because containers
+ * and WSL inherit it.
+ */
 function pidScope(): string {
   scope ??= createHash('sha256')
     .update(JSON.stringify([hostname(), process.platform, describeProcessTable() ?? randomUUID()]))
@@ -35,7 +38,7 @@ function pidScope(): string {
   return scope;
 }
 
-/** Undefined if it cannot be told apart from those of other runners. */
+/** Undefined if this process table cannot be distinguished from those of other runners. */
 function describeProcessTable(): readonly string[] | undefined {
   if (process.platform !== 'linux') return isEngineRemote() ? undefined : [];
   const namespace = tryRead('/proc/self/ns/pid', readlinkSync);

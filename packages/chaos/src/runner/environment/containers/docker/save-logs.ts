@@ -42,8 +42,8 @@ export async function saveLogs(container: string, path: string, options: SaveOpt
   const { since, now } = options;
   const args = [...(since === undefined ? [] : ['--since', since]), container];
   if (now === undefined) return void (await appendOutput(args, path));
-  // The engine also puts timestamps inside long and unfinished lines, where they cannot be told from the text. So the log is
-  // saved without them, and a second copy gives the time of each of its lines.
+  // The engine also puts timestamps inside long and unfinished lines, where they cannot be distinguished from the text.
+  // So the log is saved without timestamps, and a second copy provides the time of each line.
   const folder = await temporaryFolder('seaworthy-log-');
   try {
     const timed = join(folder.path, 'log');

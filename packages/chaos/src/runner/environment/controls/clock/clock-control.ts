@@ -10,7 +10,7 @@ import type { ClockReading, ClockSetting, NodeAddress } from '../../environment.
 import type { SystemUnderTest } from '../../system.ts';
 import type { RuntimeClockReading } from './runtime-caveat.ts';
 
-/** The module that is preloaded into a node; it is plain JavaScript, and the same file in `src` for a built package. */
+/** The module that is preloaded into a node. It is plain JavaScript, so a built package also uses the file in `src`. */
 export const CLOCK_SHIM: string = fileURLToPath(
   new URL('../../../../../src/runner/environment/controls/clock/clock-shim.cjs', import.meta.url),
 );
@@ -24,14 +24,14 @@ export interface TakenSetting extends ClockSetting {
   readonly sinceMs: number;
 }
 
-/** Both clocks as the host's. */
+/** The setting with which both clocks equal the host's. */
 export const HOST_CLOCK: ClockSetting = { offsetMs: 0, rate: 1, clocks: 'wall-and-monotonic' };
 
 const RATES = { slowest: 0.01, fastest: 100 };
 const POLL_MS = 15;
 const BEYOND_THE_SHIM = 'file times, native code and other programs keep the real time';
 
-/** Throws `fault_unsupported` unless the setting means something. */
+/** Throws `fault_unsupported` unless the offset is finite and the rate is within the supported range. */
 export function checkClockSetting(setting: ClockSetting): void {
   const { offsetMs, rate } = setting;
   if (!Number.isFinite(offsetMs) || !(rate >= RATES.slowest && rate <= RATES.fastest)) {
@@ -67,7 +67,7 @@ export async function readNodeClock(
   const read = (): Promise<ClockReading> =>
     withDeadline(timeoutMs, undefined, (signal) => readOnce(system, clientUrl, signal));
   let best = await read();
-  // Only a quick answer is worth repeating: on a busy machine the next one would be as uncertain, or too late.
+  // Repeat only after a quick answer. On a busy machine, the next reading would be just as uncertain, or come too late.
   for (let more = 2; more > 0 && best.uncertaintyMs > 5 && best.uncertaintyMs < timeoutMs / 8; more--) {
     const reading = await read().catch(() => undefined);
     if (reading === undefined) break;
@@ -128,13 +128,13 @@ export async function awaitSetting(
   await poll(isSettled, { timeoutMs, intervalMs: POLL_MS });
 }
 
-/** The last setting that {@link CLOCK_SHIM} has taken up from `file`, if any. */
+/** The last setting that {@link CLOCK_SHIM} has applied from `file`, if any. */
 export async function readTakenSetting(file: string): Promise<TakenSetting | undefined> {
   const text = await readFile(`${file}.taken`, 'utf8').catch(() => undefined);
   return text === undefined ? undefined : (JSON.parse(text) as TakenSetting);
 }
 
-/** What the node's `status` reports; if that has no clock, the setting that a shim has `taken` up. */
+/** The clocks that the node's `status` reports. If it reports none, the setting that the shim has applied (`taken`). */
 export async function readShimmedClock(
   ask: Promise<ClockReading>,
   taken: () => Promise<TakenSetting | undefined>,

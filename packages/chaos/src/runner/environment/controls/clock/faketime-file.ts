@@ -18,14 +18,14 @@ printf %s "$2" >"$1.new"; touch -a -d @0 "$1.new"
 stat -c %X "$1"; mv "$1.new" "$1"`;
 
 /**
- * The file from which the processes of one node take the offset of their wall clock. libfaketime reads it when a process
- * starts or asks for the time, so its access time shows whether the node has taken up an offset.
+ * The file from which the processes of one node read the offset of their wall clock. libfaketime reads it when a
+ * process starts or asks for the time, so its access time shows whether the node has applied an offset.
  */
 export class FaketimeFile {
   /** In memory, where access times are kept even if the disks are mounted with `noatime`. */
   readonly folder: string = `/dev/shm/seaworthy-clock-${randomUUID()}`;
   readonly path: string = `${this.folder}/offset`;
-  /** For the library, if memory must hold no programs. */
+  /** A folder for the library, in case the in-memory filesystem does not allow executing programs. */
   readonly #onDisk = `/var/tmp/seaworthy-clock-${randomUUID()}`;
   readonly #machine: Shell;
   #remove: (() => Promise<void>) | undefined;
@@ -49,7 +49,7 @@ export class FaketimeFile {
     return (await runIn(this.#machine, argv)) || undefined;
   }
 
-  /** A command that loads libfaketime, such that what the library leaves is removed with this file. */
+  /** Wraps a command that loads libfaketime, so that the library's leftovers are removed together with this file. */
   track(argv: readonly string[]): readonly string[] {
     return ['/bin/sh', '-c', RECORD_PID, `${this.folder}/pids`, ...argv];
   }

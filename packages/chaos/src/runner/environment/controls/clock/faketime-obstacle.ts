@@ -1,7 +1,10 @@
 import { runIn, type NodeHost, type Shell } from '../../shell.ts';
 import { RENAMED } from './faketime.ts';
 
-/** Prints why libfaketime does not reach the program in the file `$1`. A dynamic one names its loader in its first page. */
+/**
+ * Prints why libfaketime cannot affect the program in the file `$1`. A dynamically linked program names its loader in
+ * its first page.
+ */
 const BYPASSES = `bypasses() {
   head -c 4 "$1" 2>/dev/null | grep -qa ELF || return
   name=$(basename "$(readlink -f "$1")")

@@ -20,9 +20,10 @@ export const WAITS: Renamings = [
 ];
 
 /**
- * libfaketime 0.9.10 takes every absolute deadline of these functions for one of the wall clock. A sleep on the monotonic clock
- * then fails, as `time.sleep` of Python does. A copy without them has the opposite defect: a deadline of the wall clock ignores
- * the offset. Only a clock fault shows that, so no trial would. They therefore stay by default.
+ * libfaketime 0.9.10 treats every absolute deadline of these functions as a deadline on the wall clock. A sleep on the
+ * monotonic clock, such as Python's `time.sleep`, then fails. A copy of the library without these functions has the
+ * opposite defect: a deadline on the wall clock ignores the offset. That defect shows only during a clock fault, so no
+ * trial start would detect it. The functions therefore stay intercepted by default.
  */
 export const RENAMED: Renamings = [
   ['clock_nanosleep', 'Clock_nanosleep'],
@@ -52,7 +53,8 @@ export function faketimeVariables(library: string, file: string): Record<string,
     LD_PRELOAD: library,
     FAKETIME_TIMESTAMP_FILE: file,
     FAKETIME_DONT_FAKE_MONOTONIC: '1',
-    // With this fix, which newer builds choose by themselves, every timed wait on the monotonic clock ends at once: a JVM spins.
+    // This fix is turned off. With it, which newer builds enable automatically, every timed wait on the monotonic clock
+    // ends at once, and a JVM spins.
     FAKETIME_FORCE_MONOTONIC_FIX: '0',
     // Reading the file at each call would make the clock some 65 times slower.
     FAKETIME_CACHE_DURATION: '0',

@@ -213,12 +213,15 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.04);
   });
 
-  it.runIf(has('python3'))('leaves the deadline of a monotonic timer unchanged in a Python program that ignores PYTHONPATH', async () => {
-    const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
-    await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
-    await until('the jump', async () => (await ask(0)).time * 1000 > Date.now() + DAY_MS / 2);
-    expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.05);
-  });
+  it.runIf(has('python3'))(
+    'leaves the deadline of a monotonic timer unchanged in a Python program that ignores PYTHONPATH',
+    async () => {
+      const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
+      await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
+      await until('the jump', async () => (await ask(0)).time * 1000 > Date.now() + DAY_MS / 2);
+      expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.05);
+    },
+  );
 
   it.runIf(has('python3'))("keeps the variables of the runner's own environment", async () => {
     vi.stubEnv('PYTHONPATH', '/own');
@@ -258,15 +261,12 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
       behind('[ -z "$LD_PRELOAD" ] && exec "$@"; python3 -c "import threading; threading.Event().wait()"'),
       /n\d deadlocked with libfaketime/,
     ],
-  ] as const)(
-    'is not controlled for %s, which still runs',
-    async ([, program, system, reason], { skip }) => {
-      skip(!has(program));
-      const { environment } = await startTimeServers(system, ['clock']);
-      expect(await clockJump.unsupported?.(environment)).toMatch(reason);
-      expect(environment.caveats).toHaveLength(/started again|deadlocked/.test(reason.source) ? 1 : 0);
-    },
-  );
+  ] as const)('is not controlled for %s, which still runs', async ([, program, system, reason], { skip }) => {
+    skip(!has(program));
+    const { environment } = await startTimeServers(system, ['clock']);
+    expect(await clockJump.unsupported?.(environment)).toMatch(reason);
+    expect(environment.caveats).toHaveLength(/started again|deadlocked/.test(reason.source) ? 1 : 0);
+  });
 
   it.runIf(has('redis-server'))('never keeps Redis from starting', async () => {
     const { environment } = await startTimeServers(redis, ['clock']);

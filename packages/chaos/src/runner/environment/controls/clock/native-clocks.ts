@@ -47,10 +47,10 @@ interface NodeClock {
 }
 
 const FIND_LIBRARY = `for file in ${LIBFAKETIME_PATTERNS}; do [ -r "$file" ] && printf %s "$file" && break; done; true`;
-/** A node that does not listen in the time for its start, by default this, is taken to hang in libfaketime. */
+/** The default time for a node's start. A node that does not listen by then is assumed to hang in libfaketime. */
 export const START_MS = 15_000;
 const POLL_MS = 100;
-/** A node counts as deadlocked once it seemed so twice in a row, this far apart. */
+/** A node counts as deadlocked once two checks in a row, this far apart, suggest it. */
 const DEADLOCK_CHECK_MS = 2000;
 /** libfaketime cannot change the rate of a running program without a jump, so a drift is a series of offsets. */
 const DRIFT_STEP_MS = 250;
@@ -65,13 +65,15 @@ export async function hasLibfaketime(): Promise<boolean> {
  * through `wrap`, and calls `verify` once all nodes were started.
  */
 export class NativeClocks {
-  /** Says so if a node was started again without the library. */
+  /** Has a caveat if a node was restarted without the library. */
   caveats: readonly Caveat[] = [];
   readonly #options: EnvironmentOptions;
   readonly #access: ClockAccess;
   readonly #clocks = new Map<string, NodeClock>();
   #obstacle: string | undefined;
-  /** Nodes that are added later are taken to be like those that needed the copy for Python. */
+  /**
+   * Set once a node has needed the library's copy for Python. Nodes that are added later are assumed to need it too.
+   */
   #hasPython = false;
 
   constructor(options: EnvironmentOptions, access: ClockAccess) {
@@ -109,7 +111,9 @@ export class NativeClocks {
     return clock.file.track(['/usr/bin/env', ...clock.variables(clock.library), ...argv]);
   }
 
-  /** Finds out whether the library reaches the nodes, and starts those without it that cannot run with it. */
+  /**
+   * Finds out whether the library works on the nodes. A node that cannot run with the library is restarted without it.
+   */
   async verify(): Promise<void> {
     const verifyNode = async ([node, clock]: [string, NodeClock]): Promise<void> => {
       let failure = await this.#startFailure(node);
@@ -152,7 +156,9 @@ export class NativeClocks {
     }
   }
 
-  /** What the node's `status` reports; if that has no clock, the offset that the node's processes have taken up. */
+  /**
+   * The clocks that the node's `status` reports. If it reports none, the offset that the node's processes have applied.
+   */
   async read(node: string): Promise<RuntimeClockReading> {
     const clock = this.#clocks.get(node);
     if (clock === undefined) return await this.#access.askClock(node);
@@ -198,7 +204,7 @@ export class NativeClocks {
     return undefined;
   }
 
-  /** Restarts a node that needs the library's copy for Python with it. Resolves with whether it has. */
+  /** If the node needs the library's copy for Python, restarts it with that copy. Resolves with whether it did. */
   async #switchToCopy(node: string, clock: NodeClock): Promise<boolean> {
     const host = this.#access.host(node);
     if (!(await needsCopy(host.machine, clock.file.folder, await host.pids()))) return false;

@@ -54,7 +54,10 @@ export class TimeNamespaces implements MonotonicControl {
     this.#seconds.set(node, seconds);
   }
 
-  /** The restart follows the kill at once, and a program with a pid file takes a zombie for a running copy of itself. */
+  /**
+   * Waits until the former processes are reaped. The restart follows the kill at once, and a program with a pid file
+   * would mistake a zombie for a running copy of itself.
+   */
   async beforeStart(node: string): Promise<void> {
     const pids = this.#former.get(node);
     if (pids === undefined) return;

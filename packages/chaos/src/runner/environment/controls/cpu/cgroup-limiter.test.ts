@@ -47,9 +47,12 @@ it.runIf(process.platform === 'linux')(
   },
 );
 
-it.runIf(process.platform === 'linux')('says what is needed if no cgroup delegates the cpu controller', async () => {
-  await expect(cgroupLimiter.check(version2('cpuset memory\n').host)).rejects.toThrow('needs root');
-});
+it.runIf(process.platform === 'linux')(
+  'says what is needed if no cgroup delegates the cpu controller',
+  async () => {
+    await expect(cgroupLimiter.check(version2('cpuset memory\n').host)).rejects.toThrow('needs root');
+  },
+);
 
 it('gives a small share a long period, within the limits of the kernel', () => {
   expect([0.002, 0].map(quotaFor)).toEqual([

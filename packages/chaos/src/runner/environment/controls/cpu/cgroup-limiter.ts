@@ -7,8 +7,8 @@ import { cgroupOf, quotaFor, type Cgroup } from './cgroup.ts';
 import { firstPid, type CpuLimiter } from './node-cpus.ts';
 
 /**
- * Prints the nearest cgroup, from `$1` up to `$2`, below which this user can make one with a quota. In version 2
- * that is one which passes the controller on, and so has no processes of its own.
+ * Prints the nearest cgroup, from `$1` up to `$2`, below which this user can create a cgroup with a quota. In cgroup
+ * version 2, that is a cgroup which delegates the controller, and so has no processes of its own.
  */
 const FIND_PARENT = `at=$1
 until [ -w "$at/cgroup.procs" ] && { [ -e "$at/cpu.cfs_quota_us" ] || grep -qsw cpu "$at/cgroup.subtree_control"; }; do

@@ -35,7 +35,9 @@ export function containerLimiter(containerOf: (node: string) => string): CpuLimi
   };
 }
 
-/** An engine in a virtual machine names processes that this computer does not have, or that are others here. */
+/**
+ * An engine in a virtual machine reports process ids that do not exist on this computer, or belong to other processes.
+ */
 async function cgroupPath(host: NodeHost, container: string): Promise<string> {
   const [pid, id] = await Promise.all([firstPid(host), docker(['inspect', '-f', '{{.Id}}', container])]);
   const path = (await cgroupOf(host.machine, pid).catch(() => undefined))?.path ?? '';

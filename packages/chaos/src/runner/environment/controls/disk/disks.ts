@@ -1,11 +1,11 @@
-/** What a node's files held before a power loss, and no longer hold. */
+/** What a power loss has removed from a node's files. */
 export interface PowerLoss {
   readonly files: number;
   /** The files that lost data, or are gone. */
   readonly lostFiles: number;
   /** Exact for appends; of an overwrite, the whole block of 4 KiB counts. */
   readonly lostBytes: number;
-  /** Whether the files were still as at the {@link Disks.sync} of all disks, which precedes the first operation. */
+  /** Whether the files were unchanged since the {@link Disks.sync} of all disks, which precedes the first operation. */
   readonly isUnused?: boolean;
 }
 
@@ -57,8 +57,8 @@ export interface Disks {
   /** @internal Whether a node has been given a disk of its own. */
   readonly wereMade?: boolean;
   /**
-   * Why that is not possible here; undefined if it is. `device`: each data directory is a filesystem of its own, which
-   * all methods but `files` and `damage` need. `files`: the files can be read and changed.
+   * Why the `need` cannot be met here; undefined if it can. `device`: each data directory is a filesystem of its own,
+   * which all methods except `files` and `damage` need. `files`: the files can be read and changed.
    */
   unavailable(need: 'device' | 'files'): Promise<string | undefined>;
   /** Writes what is in the page cache to the disk of a node, or of all. Does nothing without devices. */

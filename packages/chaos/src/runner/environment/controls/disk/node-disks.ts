@@ -46,7 +46,7 @@ export interface DiskHost extends Pick<NodeHost, 'machine' | 'pids'> {
 interface Disk {
   readonly machine: Shell;
   readonly folder: string;
-  /** Ends the arrangement that removes the disk if the runner dies. */
+  /** Cancels the automatic removal of the disk at the runner's death. */
   readonly release: () => unknown;
 }
 
@@ -95,7 +95,7 @@ export class NodeDisks implements Disks {
     const name = `seaworthy-disk-${runId}-${node}-${randomBytes(4).toString('hex')}`;
     const folder = `${PARENT}/${name.replaceAll(/[^\w-]/g, '_')}`;
     const removal = diskTool('remove', `disk:${folder}`, 0);
-    // Another machine must clean up by itself, since the connection to it may be lost.
+    // A remote machine must clean up on its own, since the connection to it may be lost.
     const release =
       machine === LOCAL_SHELL
         ? removeAtExit({ kind: 'disk', argv: removal })

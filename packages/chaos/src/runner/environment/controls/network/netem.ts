@@ -9,7 +9,7 @@ const UNLIMITED_BITS_PER_SECOND = 100e9;
 const MAX_PACKETS = 4096;
 const PACKET_BITS = 1500 * 8;
 
-/** `tc qdisc add` fails on a device whose root qdisc somebody configured, so none is ever replaced. */
+/** `tc qdisc add` fails on a device whose root qdisc somebody has configured, so a user's qdisc is never replaced. */
 export const NETEM_FUNCTIONS = `
 shaped_devices() { tc qdisc show | sed -n 's/^qdisc htb ${ROOT}: dev \\([^ ]*\\) root.*/\\1/p'; }
 unshape() { for device in $(shaped_devices); do tc qdisc del dev $device root; done; }

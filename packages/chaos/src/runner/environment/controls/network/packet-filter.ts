@@ -168,7 +168,7 @@ export function readCounters(saved: string): RuleCount[] {
       };
       if (rest.includes(`--dport ${PROBE_PORT} `)) return { ...counts, kind: 'probe' };
       const [, port, rule = ''] = /^(?: -p \w+ -m \w+ --[sd]port (\d+))? ?(.*)$/.exec(rest) ?? [];
-      // The rule that ends those of a port sees packets that were counted already.
+      // The rule that follows the rules for a port sees packets that were already counted.
       const kind = port !== undefined && rule === '-j RETURN' ? undefined : kindOf(rule);
       return kind === undefined ? [] : { ...counts, kind, ...(port !== undefined && { port: Number(port) }) };
     },

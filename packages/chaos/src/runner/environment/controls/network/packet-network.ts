@@ -104,8 +104,8 @@ export class PacketNetwork {
   }
 
   /**
-   * Takes in nodes that are new, or that have a new namespace or address, and puts the cuts and shapes in force for
-   * them. The first call does not fail where packet filters do not work: it sets {@link PacketNetwork.capability}.
+   * Registers nodes that are new, or that have a new namespace or address, and applies the cuts and shapes to them. If
+   * packet filters do not work, the first call does not fail, but sets {@link PacketNetwork.capability}.
    */
   attach(hosts: readonly NodeHost[]): Promise<void> {
     return this.#serialized(async () => {
@@ -122,7 +122,7 @@ export class PacketNetwork {
     });
   }
 
-  /** Keeps the counts of a node whose namespace is about to go. Its rules stay in force until then. */
+  /** Saves the counts of a node whose namespace is about to be removed. Its rules stay in force until then. */
   detach(node: string): Promise<void> {
     return this.#serialized(async () => {
       const session = this.#sessions.get(node);
@@ -230,7 +230,7 @@ export class PacketNetwork {
   async #filter(session: HostSession): Promise<void> {
     const { id } = session;
     const { sparedPorts = [], extraRules } = this.#options;
-    // An address that several nodes have, such as fe80::1 on a bridge of each machine, leads to none of the others.
+    // An address that several nodes have, such as fe80::1 on a bridge of each machine, does not lead to another node.
     const everyIpv6 = this.#all.flatMap(({ ipv6 }) => ipv6);
     const isUnique = (address: string): boolean =>
       everyIpv6.indexOf(address) === everyIpv6.lastIndexOf(address);

@@ -16,7 +16,7 @@ import {
   type TcpConnection,
 } from './tcp-connections.ts';
 
-/** An address of RFC 5737, for a rule that shall match no packet. */
+/** An address from RFC 5737, for a rule that must match no packet. */
 const NO_NODE = '192.0.2.255';
 
 interface Entry {
@@ -56,7 +56,7 @@ export class PacketRules {
   }
 
   async unsupported(action: LinkAction): Promise<string | undefined> {
-    // A trial in no namespace would succeed, and its result is kept.
+    // Without any namespace, the trial would succeed trivially, and that result would be cached.
     if (action === 'drop' || action === 'hide-name' || this.#live.length === 0) return undefined;
     return await (this.#resetSupport ??= settleAll(this.#live.map((session) => this.#tryReset(session))).then(
       () => undefined,
@@ -105,12 +105,12 @@ export class PacketRules {
     return (await Promise.all(links)).flat().filter(({ from, to }) => from !== '' && from !== to);
   }
 
-  /** Changes only the namespaces in which something else is in force. */
+  /** Applies the rules, and changes only the namespaces whose current rules differ. */
   async apply(): Promise<void> {
     await settleAll(this.#live.map((session) => this.#applyTo(session)));
   }
 
-  /** Takes in the counts of a node, as before its namespace goes. */
+  /** Reads and saves the counts of a node, for example before its namespace is removed. */
   async read(session: HostSession): Promise<void> {
     for (const [name, lookups] of (await this.#nameFilters.get(session.id)?.count()) ?? [])
       for (const entry of this.#entries.values())
@@ -126,7 +126,7 @@ export class PacketRules {
     this.#counters.update(session.id, readings);
   }
 
-  /** Called when the session of a node ends, and with it all that was in force there. */
+  /** Called when the session of a node ends, which also ends all rules in its namespace. */
   async forget(node: string): Promise<void> {
     const filter = this.#nameFilters.get(node);
     this.#nameFilters.delete(node);
@@ -189,7 +189,7 @@ export class PacketRules {
     return { input, output };
   }
 
-  /** Empty for an address of no node. */
+  /** The node that has this address, or an empty string if no node has it. */
   #ownerOf(address: string): string {
     return this.#sessions().find(({ host }) => host.addresses.includes(address))?.id ?? '';
   }
@@ -218,7 +218,10 @@ export class PacketRules {
     ]);
   }
 
-  /** Makes both ends of each connection run into the filters. Resolves with the number of those that are gone then. */
+  /**
+   * Makes both ends of each connection send a segment, which the filters answer with a reset. Resolves with the number
+   * of connections that are gone afterwards.
+   */
   async #provoke(connections: readonly TcpConnection[]): Promise<number> {
     const tables = await Promise.all(
       this.#live.map(async (session) => {

@@ -16,9 +16,9 @@ type Count = (typeof COUNTS)[number];
 type Totals = Record<Count, number>;
 
 const INSTALL = 'apt-get install iproute2 iptables perl-base';
-/** The shape with which support is tried. */
+/** The shape that is used to test for support. */
 const TRIAL = combineShapes([{ delayMs: 0.001, loss: 0.5 }]);
-/** An address of RFC 5737, for rules that shall match no packet. */
+/** An address from RFC 5737, for rules that must match no packet. */
 const NO_NODE = ['192.0.2.255'];
 
 interface ShapedPeer extends ShapedAddresses {
@@ -52,7 +52,7 @@ export class TrafficShaper {
   }
 
   async unsupported(shape: LinkShape): Promise<string | undefined> {
-    // A trial in no namespace would succeed, and its result is kept.
+    // Without any namespace, the trial would succeed trivially, and that result would be cached.
     if (this.#live.length === 0) return undefined;
     const noQueue = needsQueue(shape) ? await (this.#queueSupport ??= this.#chooseMethod()) : undefined;
     if (noQueue !== undefined || (shape.loss ?? 0) === 0) return noQueue;
@@ -86,17 +86,17 @@ export class TrafficShaper {
     await this.apply();
   }
 
-  /** Changes only the namespaces in which something else is in force. */
+  /** Applies the shapes, and changes only the namespaces whose current shapes differ. */
   async apply(): Promise<void> {
     await settleAll(this.#live.map((session) => this.#applyTo(session)));
   }
 
-  /** Keeps the counts of a node whose namespace is about to go. */
+  /** Saves the counts of a node whose namespace is about to be removed. */
   async read(session: HostSession): Promise<void> {
     await settleAll([this.#readKernel(session), this.#readDelayLine(session.id)]);
   }
 
-  /** Called when the session of a node ends, and with it all that was in force there. */
+  /** Called when the session of a node ends, which also ends all shapes in its namespace. */
   async forget(id: string): Promise<void> {
     this.#applied.delete(id);
     for (const source of ['rules', 'netem']) this.#counters.carry(`${source} ${id}`);
@@ -204,7 +204,7 @@ export class TrafficShaper {
     await line?.close();
   }
 
-  /** Tries the very commands that a fault will use. */
+  /** Chooses the method by trying the same commands that a fault will use. */
   async #chooseMethod(): Promise<string | undefined> {
     const noNetem = await this.#tryEverywhere(async (session) => {
       const peers = this.#sessions().flatMap((other) => (other === session ? [] : other.host.addresses));

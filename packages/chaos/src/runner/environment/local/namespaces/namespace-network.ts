@@ -24,8 +24,8 @@ const TOOLS: readonly Requirement[] = [
 ];
 
 /**
- * No route leads out of a run's network, so runs can use the same addresses. Only those of one process need a block of 256
- * each, since their clients share its pools of connections.
+ * No route leads out of a run's network, so different runs can use the same addresses. Only runs in the same process
+ * need a separate block of 256 addresses each, since their clients share the process's connection pools.
  */
 const usedBlocks = new Set<number>();
 const addressOf = (number: number): string => `10.77.${number >> 8}.${number & 255}`;

@@ -2,7 +2,7 @@ import { pathWithSbin } from '../../find-program.ts';
 import { LOCAL_SHELL, type Shell } from '../../shell.ts';
 import type { NamespaceHolder } from './namespace-holder.ts';
 
-/** Other users get the right to make networks from a user namespace, in which they are root. */
+/** A user other than root gets the right to create networks from a user namespace, in which that user is root. */
 export function isRoot(): boolean {
   return process.geteuid?.() === 0;
 }

@@ -3,12 +3,12 @@ import type { Forwarding, Relay } from './relay.ts';
 
 const FIRST_POLL_MS = 20;
 const SLOWEST_POLL_MS = 200;
-/** A search for free ports takes each of them for a moment. */
+/** Binding can fail briefly, because a search for free ports occupies each port for a moment. */
 const MAX_FAILURES = 5;
 
 /**
- * The ports of this computer that lead to one node. They are open only while the node listens: a refused connection
- * tells a client that its operation did not happen, and one that was accepted and reset does not.
+ * The ports of this computer that lead to one node. They are open only while the node listens. A refused connection
+ * tells a client that its operation did not happen, whereas a connection that was accepted and then reset does not.
  */
 export class PublishedPorts {
   readonly #node: string;

@@ -44,7 +44,10 @@ export class Connection {
     }
   }
 
-  /** A stream with a gap cannot go on when its link has healed: the nodes must dial anew. A node behind a further cut learns of that later. */
+  /**
+   * A stream with a gap cannot continue after its link has healed, so the nodes must reconnect. A node that is still
+   * behind another cut learns of the reset later.
+   */
   resetIfHealed(): void {
     if (!this.#directions.some(({ hasGap, channel }) => hasGap && channel.isOpen())) return;
     for (const direction of this.#directions) {

@@ -102,7 +102,7 @@ export class LinkProxy {
     if (dialling.destroyed) return;
     const { forward, backward } = this.#channels;
     if (!forward.isOpen()) {
-      // TCP repeats a lost SYN, so the connection comes about when the link heals.
+      // TCP retransmits a lost SYN, so the connection is established when the link heals.
       forward.carried.lost += SYN_BYTES;
       forward.onLoss?.();
       this.#held.add(dialling);

@@ -15,8 +15,9 @@ let watchdog: Child | undefined;
 let cancelAtEnd: (() => void) | undefined;
 
 /**
- * Removes a resource if this process ends first: by itself where it can, and by a watchdog process after SIGKILL or a crash. Returns
- * how to cancel that, once the resource has been removed in the ordinary way.
+ * Removes a resource if this process ends first. The process does that itself if it can, and a watchdog process does it
+ * after SIGKILL or a crash. Returns a function that cancels the removal, to be called once the resource has been
+ * removed in the ordinary way.
  */
 export function removeAtExit(resource: Resource): () => void {
   resources.add(resource);

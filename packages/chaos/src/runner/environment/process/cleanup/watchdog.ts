@@ -23,7 +23,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   try {
     resources = JSON.parse(line) as readonly Resource[];
   } catch {
-    // The runner ended in the middle of this line; the one before it holds.
+    // The runner ended in the middle of this line, so the previous line is still valid.
   }
 }
 

@@ -15,7 +15,7 @@ interface Death {
   readonly exitCode?: number;
 }
 
-/** The exits between two looks at a container. */
+/** The exits between two inspections of a container. */
 interface Unreported {
   readonly count: number;
   /** When the first of these processes started. */
@@ -26,8 +26,8 @@ interface Unreported {
 const JUST_STARTED: Seen = { runs: true, isRestarting: false, restarts: 0 };
 
 /**
- * Reports the exits of one container, also several between two calls. The engine's count of restarts says how many there
- * were. Its events give their codes and times, but it keeps only the latest events.
+ * Reports the exits of one container, even if there were several between two calls. The engine's count of restarts says
+ * how many there were. The engine's events give their codes and times, but it keeps only the latest events.
  */
 export class ContainerExits {
   readonly #node: string;

@@ -10,7 +10,7 @@ const CRASH = anyOf([
   /: Assertion .* failed|^Assertion failed: |^terminate called |^==\d+== ?ERROR: /,
 ]);
 
-/** An exception, or a record of the highest level. Most programs end with it, but a server may go on. */
+/** An exception, or a log record of the highest level. Most programs exit after it, but a server may keep running. */
 const SEVERE = anyOf([
   /^(?:Exception in thread .{1,100}? |Caused by: |\s+\[cause\]: |Unhandled exception\. |Uncaught )?\[?[\w.$]*(?:Error|Exception|Rejection)(?:[:\]]| \[|$)/,
   /^(?:Exception in thread |Caused by: )|panicked at|has overflowed its stack|^\S+:\d+:in /,
@@ -52,7 +52,7 @@ const KINDS: readonly Kind[] = [
   },
 ];
 
-/** Lines such as Python's "The above exception was the direct cause …" stand between the errors of a chain. */
+/** Lines such as Python's "The above exception was the direct cause …" appear between the errors of a chain. */
 const MAX_LINK_LINES = 2;
 const MAX_CHAIN_LINES = 400;
 const MAX_DETAILS = 8;
@@ -72,7 +72,7 @@ export interface FoundError {
   readonly end: number;
 }
 
-/** Undefined if no error stands close enough to the end to explain an exit. */
+/** Undefined if no error is close enough to the end of the output to explain an exit. */
 export function findError(lines: readonly string[]): FoundError | undefined {
   const thrown = findThrownValue(lines);
   if (thrown !== undefined) return thrown;
@@ -130,7 +130,7 @@ function findThrownValue(lines: readonly string[]): FoundError | undefined {
   return first === undefined ? undefined : { core: [first, file], details: rest, end: first };
 }
 
-/** An exception of any name is known by the trace next to it. */
+/** An exception with any name is recognized by the stack trace next to it. */
 function isSevere(line: string, at: number, lines: readonly string[]): boolean {
   const headsTrace = /^[\w.$]+: /.test(line) && /^\s+at /.test(lines[at + 1] ?? '');
   return SEVERE.test(line) || headsTrace || pythonTraceBefore(lines, at).length > 0;

@@ -43,7 +43,7 @@ export function readLastLines(path: string, fromByte = 0): readonly string[] {
   return lastLines(readEnd(path, fromByte));
 }
 
-/** The last exception with a stack trace, and its location, even if the program has gone on since. */
+/** The last exception with a stack trace, and its location, even if the program has kept running since. */
 export function readLastException(path: string, fromByte: number): readonly string[] {
   const lines = linesOf(readEnd(path, fromByte));
   const quoted = findLastException(lines);
@@ -56,7 +56,7 @@ export function readEnd(path: string, fromByte: number): string {
   try {
     file = openSync(path, 'r');
     const { size } = fstatSync(file);
-    // A log that was shortened has lost the place.
+    // If the log was shortened, the offset is no longer valid.
     const start = Math.max(fromByte > size ? 0 : fromByte, size - SEARCHED_BYTES);
     const buffer = Buffer.alloc(size - start);
     return buffer.toString('utf8', 0, readSync(file, buffer, 0, buffer.length, start));
@@ -93,7 +93,10 @@ export class LogTail {
   }
 }
 
-/** The cut comes first, as it bounds the work of every pattern. Python draws a margin beside a group of exceptions. */
+/**
+ * Truncate the line first, which bounds the work of every pattern. Also remove the margin that Python draws beside a
+ * group of exceptions.
+ */
 function clean(line: string): string {
   return stripVTControlCharacters(line.slice(0, LINE_LENGTH))
     .replace(/^ +\| /, '')

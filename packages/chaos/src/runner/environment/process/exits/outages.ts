@@ -1,5 +1,6 @@
-// Many services exit at their start if their database does not answer, and rely on their restart policy. That is no crash while
-// the runner is the reason why the database does not answer. All times are in milliseconds since the epoch.
+// Many services exit at their start if their database does not answer, and rely on their restart policy. Such an exit
+// is not a crash if the runner is the reason why the database does not answer. All times are in milliseconds since the
+// epoch.
 import type { NodeExit } from '../../environment.ts';
 import { isRestarted, type RestartedExit } from './exit-reporter.ts';
 
@@ -15,7 +16,7 @@ interface Outage {
   to: number;
   /** Whether a fault still keeps the node down. */
   isHeld: boolean;
-  /** When the last of its processes started that has exited since. */
+  /** The start time of the node's latest process that has since exited. */
   failedStart: number;
 }
 
@@ -62,14 +63,17 @@ export class Outages {
     return { ...exit, description: `${exit.description} (${reason})`, lackedPeer: true };
   }
 
-  /** Whether a process of a node started during the outage of another that has ended since, so that a new one may succeed. */
+  /**
+   * Whether a process of the node started during another node's outage that has since ended, so that a new start may
+   * succeed.
+   */
   hasEndedSince(node: string, startedAt: number): boolean {
     return this.#ofOthers(node).some(({ from, to }) => from <= startedAt && startedAt <= to && to < Infinity);
   }
 
   /**
-   * Once each node that is not up has failed in a start after the last recovery, the runner is no longer the reason. Their
-   * outages then end, or two crash loops would excuse each other.
+   * Once every node that is still down has failed to start after the last recovery, the runner is no longer the cause.
+   * The outages of these nodes then end, because otherwise two crash loops would excuse each other.
    */
   #noteFailure(node: string, startedAt: number): void {
     const ongoing = this.#ongoing;

@@ -20,7 +20,7 @@ export interface WatchedNode {
 /** What was seen of the server on one port. */
 interface Server {
   readonly inodes: readonly string[];
-  /** The processes of which one is the server. */
+  /** The processes that may be the server. */
   readonly pids: readonly number[];
   /** Whether a second listing has removed the short-lived processes from `pids`. */
   readonly isSettled: boolean;
@@ -37,9 +37,10 @@ interface Start {
 }
 
 /**
- * Notices the exits that a node's command does not show: of a daemon, and of a server under a supervisor or beside
- * another server. A server has exited if its listening socket and a process are both gone. Workers come and go while
- * the socket stays, and a server that opens its port anew keeps its processes.
+ * Notices the exits that a node's command does not show: the exit of a daemon, or of a server that runs under a
+ * supervisor or beside another server. A server has exited if its listening socket and a process are both gone. Neither
+ * sign is enough alone: workers come and go while the socket stays, and a server that reopens its port keeps its
+ * processes.
  */
 export class ServerWatch {
   readonly #node: WatchedNode;
@@ -82,7 +83,7 @@ export class ServerWatch {
       await this.#check(start);
   }
 
-  /** What a check misses because a listing fails, the next one finds. */
+  /** If a listing fails, the next check finds what this one has missed. */
   #check(start: Start): Promise<void> {
     return (this.#queue = this.#queue.then(() => this.#compare(start)).catch(() => undefined));
   }

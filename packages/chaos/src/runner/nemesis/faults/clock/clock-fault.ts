@@ -174,7 +174,8 @@ function measure({ wallMs, monotonicMs, uncertaintyMs }: Shift, clocks: ClockSet
 
 function describe(node: string, { offsetMs, rate, clocks }: ClockSetting): string {
   const which = clocks === 'wall' ? 'wall clock' : 'clocks';
-  if (rate !== 1) return `${which} of ${node} run${clocks === 'wall' ? 's' : ''} at ${rate} times the normal speed`;
+  if (rate !== 1)
+    return `${which} of ${node} run${clocks === 'wall' ? 's' : ''} at ${rate} times the normal speed`;
   const seconds = `${Math.abs(offsetMs / 1000).toFixed(1)} s`;
   return `${which} of ${node} set ${seconds} ${offsetMs < 0 ? 'back' : 'ahead'}`;
 }

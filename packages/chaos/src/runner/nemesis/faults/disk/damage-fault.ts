@@ -126,6 +126,7 @@ function withinMinority(node: string, context: FaultContext): string {
   const minority = Math.floor((ids.length - 1) / 2);
   if (damaged.includes(node) || damaged.length < minority) return node;
   const former = damaged.find((id) => ids.includes(id));
-  if (former === undefined) throw new Error('damaging another node would affect more than a minority of the nodes');
+  if (former === undefined)
+    throw new Error('damaging another node would affect more than a minority of the nodes');
   return former;
 }

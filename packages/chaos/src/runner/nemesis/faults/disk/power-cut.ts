@@ -70,5 +70,9 @@ function evidence({ nodes, losses = [] }: PowerCutState): Evidence {
     lostFiles === 0
       ? `all ${files} files had been synced`
       : `${lostFiles} of ${files} files lost ${lostBytes} bytes that were not synced`;
-  return { status: 'installed', evidence: `the processes of ${names} were killed and the page cache was discarded; ${loss}`, measured };
+  return {
+    status: 'installed',
+    evidence: `the processes of ${names} were killed and the page cache was discarded; ${loss}`,
+    measured,
+  };
 }

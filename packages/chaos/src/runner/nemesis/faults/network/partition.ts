@@ -209,7 +209,10 @@ async function judgeLeader(
   if (context.overlapped())
     return isSealed
       ? proof
-      : indeterminate(`${leader} is still the leader, but an overlapping fault may have prevented an election`, proof.measured);
+      : indeterminate(
+          `${leader} is still the leader, but an overlapping fault may have prevented an election`,
+          proof.measured,
+        );
   if (environment.system.leadership === 'fixed' || (isSealed && !followed.includes(leader))) {
     const evidence = `${proof.evidence ?? ''}; ${leader} kept its role`;
     return { ...proof, evidence, findings: { keepsRole: true } };

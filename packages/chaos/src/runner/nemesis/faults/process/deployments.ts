@@ -80,7 +80,8 @@ export const rollingRestart: Fault<RollingPlan, DeploymentState & Pick<RollingPl
       state.down = undefined;
       // As a deployment does, it halts at a node that does not come back.
       const silence = await awaitAnswers(context, [node]);
-      if (silence !== undefined) throw new ChaosError('environment_failed', `the rolling restart was halted: ${silence}`);
+      if (silence !== undefined)
+        throw new ChaosError('environment_failed', `the rolling restart was halted: ${silence}`);
       await awaitHealth(context.environment, node, context.signal);
       const readyAt = performance.now() + READY_MS;
       if (state.isPaced !== true || !(await awaitService(context, READY_MS)))

@@ -64,15 +64,18 @@ describe('a kill', () => {
     [[false, false, false], { status: 'indeterminate', reason: 'n3 did not listen before the kill either' }],
     [[true, true, false], { status: 'indeterminate', reason: 'n3 still listens after the kill' }],
     [[true, false, true], { status: 'indeterminate', reason: 'n3 still listens after the kill' }],
-  ])("is judged by the node's port if there is neither a process list nor a status: %j", async (open, expected) => {
-    const environment = new ScriptedEnvironment();
-    environment.system = { ...environment.system, hasStatus: false };
-    Object.assign(environment, { processes: async () => undefined, listens: async () => open.shift() });
-    const watch = new ProcessWatch(environment, 'n3', 'kill');
-    await watch.lookBefore();
-    await watch.lookAtStart();
-    expect(await watch.evidence()).toMatchObject(expected);
-  });
+  ])(
+    "is judged by the node's port if there is neither a process list nor a status: %j",
+    async (open, expected) => {
+      const environment = new ScriptedEnvironment();
+      environment.system = { ...environment.system, hasStatus: false };
+      Object.assign(environment, { processes: async () => undefined, listens: async () => open.shift() });
+      const watch = new ProcessWatch(environment, 'n3', 'kill');
+      await watch.lookBefore();
+      await watch.lookAtStart();
+      expect(await watch.evidence()).toMatchObject(expected);
+    },
+  );
 
   it('counts only if the node answered before the kill, where processes cannot be listed', async () => {
     expect(await inject('kill', [])).toMatchObject({

@@ -124,7 +124,10 @@ function examinePause(node: string, before: ProcessCount, now: ProcessCount, mom
 
 function examineStatus(node: string, answeredBefore: boolean): Finding {
   if (!answeredBefore) return { reason: `${node} did not answer before the fault either`, measured: {} };
-  return { seen: `the processes of ${node} cannot be listed here; it answered before the fault`, measured: {} };
+  return {
+    seen: `the processes of ${node} cannot be listed here; it answered before the fault`,
+    measured: {},
+  };
 }
 
 async function examinePort({ environment, node }: Victim, listenedBefore: boolean): Promise<Finding> {

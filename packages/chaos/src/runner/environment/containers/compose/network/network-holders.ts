@@ -3,7 +3,12 @@ import { settleAll } from '../../../controls/network/settle-all.ts';
 import { docker, dockerQuietly } from '../../docker/docker-cli.ts';
 import { howToAllow } from '../isolation/allow-outside.ts';
 import { egressScript, LIST_BLOCKED, NAME_SERVER, readBlocked } from '../isolation/egress-filter.ts';
-import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from '../model/compose-model.ts';
+import {
+  dependenciesOf,
+  type ComposeModel,
+  type Service,
+  type ServiceContainer,
+} from '../model/compose-model.ts';
 import type { Subnet } from './create-networks.ts';
 
 // A container's own network namespace exists only once its program runs, which is too late for a packet filter, and each

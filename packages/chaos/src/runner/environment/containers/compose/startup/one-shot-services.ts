@@ -4,7 +4,12 @@
 import { ChaosError } from '../../../../../errors.ts';
 import { poll } from '../../../../../util/retry.ts';
 import { containerState, isStopped } from '../../container-state.ts';
-import { dependenciesOf, type ComposeModel, type Service, type ServiceContainer } from '../model/compose-model.ts';
+import {
+  dependenciesOf,
+  type ComposeModel,
+  type Service,
+  type ServiceContainer,
+} from '../model/compose-model.ts';
 import { readMappings } from '../model/service-ports.ts';
 import { commandsOf, listens, recentExits } from './service-activity.ts';
 
@@ -90,7 +95,8 @@ export async function awaitSetUp(
   };
   const activity = await poll(check, { timeoutMs, intervalMs: POLL_MS });
   if (activity === 'done' || hasSucceeded()) return undefined;
-  const remedy = 'list the services that must exit before the workload in setUpServices (the list may be empty)';
+  const remedy =
+    'list the services that must exit before the workload in setUpServices (the list may be empty)';
   if (activity === 'works')
     return `the service ${service} looks like a worker, so the runner did not wait for it to exit; ${remedy}`;
   const failures =
@@ -100,7 +106,10 @@ export async function awaitSetUp(
   const finding = `has not finished ${timeoutMs / 1000} s after the nodes had started${failures}`;
   if (isGuessed) return `the service ${service} looks like a set-up service, but ${finding}; ${remedy}`;
   if (exits.size > 0)
-    throw new ChaosError('environment_failed', `the set-up service ${service} ${finding}; see logs/${service}.log`);
+    throw new ChaosError(
+      'environment_failed',
+      `the set-up service ${service} ${finding}; see logs/${service}.log`,
+    );
   await poll(check, { timeoutMs: Infinity, intervalMs: POLL_MS });
   return undefined;
 }
