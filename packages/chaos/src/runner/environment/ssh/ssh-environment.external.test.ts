@@ -207,6 +207,10 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     );
     await refuses(/program nothing was not found on m1/, {}, { system: { program: 'nothing' } });
     await refuses(/user stranger does not exist on m1/, {}, { system: { user: 'stranger' } });
-    await refuses(/host m1 .* port 22\/tcp is taken/, {}, { system: { ports: { client: 7000, peer: 22 } } });
+    await refuses(
+      /host m1 .* port 22\/tcp is already in use/,
+      {},
+      { system: { ports: { client: 7000, peer: 22 } } },
+    );
   });
 });

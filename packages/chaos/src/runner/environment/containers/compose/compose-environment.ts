@@ -28,7 +28,8 @@
 //   to a new address.
 // - `startup`: `check-engine-access.ts` detects an engine whose ports or files the runner does not share.
 //   `await-start.ts` reports a node that exits or never listens. `guessed-ports.ts` decides when to stop waiting for
-//   a port that only the image declares. `one-shot-services.ts` recognizes set-up services and waits for them to finish.
+//   a port that only the image declares. `one-shot-services.ts` recognizes set-up services and waits for them to
+//   finish.
 // - `nodes`: `compose-node.ts` kills, pauses and restarts one container. `restarts.ts` makes a restart wait for the
 //   node's dependencies, and `service-exits.ts` reports the exits of services that are not nodes.
 import { mkdir } from 'node:fs/promises';

@@ -39,8 +39,8 @@ describe('a kill', () => {
 
   it.each([
     ['n3 had no process to kill', [count(0), count(0)]],
-    ['n3 has 1 process after the kill', [count(7), count(1)]],
-    ['n3 has 2 processes after the kill', [count(7), count(0, 2)]],
+    ['n3 still has 1 process after the kill', [count(7), count(1)]],
+    ['n3 still has 2 processes after the kill', [count(7), count(0, 2)]],
   ])('does not count if %s', async (reason, counts) => {
     expect(await inject('kill', counts)).toMatchObject({ status: 'indeterminate', reason });
   });
