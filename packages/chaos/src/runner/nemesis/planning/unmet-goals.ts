@@ -96,15 +96,8 @@ export function describeUnmet(view: RunView): string[] {
   const refused = ofThorough.map(({ what }) => what).filter((what) => !thorough.has(what));
   const notTried = new Set([...untried.values(), ...refused]);
   return [
-    ...[...missed].map(([what, victims]) => describeMissed(what, [...victims])),
+    ...[...missed].map(([what, victims]) => `no ${what} hit ${[...victims].join(', ')}`),
     ...(notTried.size === 0 ? [] : [`not tried: ${[...notTried].join(', ')}`]),
     ...(thorough.size === 0 ? [] : [`only with --thorough: ${[...thorough].join(', ')}`]),
   ];
-}
-
-/** For example, `no kill took effect on the leader or n3`, or `the run produced no slow election`. */
-function describeMissed(what: string, victims: readonly string[]): string {
-  if (victims.includes('any node')) return `the run produced no ${what}`;
-  const listed = [victims.slice(0, -1).join(', '), victims.at(-1)].filter(Boolean).join(' or ');
-  return `no ${what} took effect on ${listed}`;
 }
