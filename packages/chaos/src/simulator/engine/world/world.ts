@@ -1,6 +1,33 @@
-// The core of the simulator. A world holds the nodes of one plan, with their disks, clocks and network, and advances by
-// one event of its scheduler at a time. After each step it shows the nodes that ran to the invariant checker, and adds the
-// step to the trace's hash. It knows no program: `StoreWorld` and `MachineWorld` say what the nodes run.
+// Many bugs need an order of events that real machines seldom produce and cannot replay. The simulator therefore runs
+// a cluster's real code in one process, with simulated clocks, disks and networks.
+//
+// A *plan* describes one run: the cluster, its load and its faults. A *world* holds the plan's nodes. A *node* is a
+// computer whose disk and clocks outlive its processes. A *step* runs the next scheduled event and the promise
+// callbacks that follow it. The *trace* logs what happened. A *violation* names a broken property, and ends the run.
+//
+// The world keeps three invariants:
+// - The same plan gives the same trace, because all events pass through one scheduler and all randomness comes from the
+//   seed. Rewording a note or a violation changes the trace's hash.
+// - After each step, the nodes that ran are checked against Raft's safety properties (`../safety`).
+// - Generated faults leave a majority of the voters with intact disks, so the healed cluster must recover.
+//
+// Read the files in this order:
+// 1. `play.ts` performs a run, and this file is its main loop. `program.ts` is the interface to the code under test.
+// 2. `scheduler.ts` orders events in virtual time. `event-loop.ts` queues a paused process's events and drops those of
+//    a dead process. `node-clock.ts` makes clocks drift and jump.
+// 3. `simulated-node.ts` starts and crashes processes, and reports an exit or disk damage that no fault explains.
+//    `launch-options.ts` supplies their flags. `observe.ts` captures a node's state for the checker.
+// 4. Messages travel in memory (`pausable-transport.ts`) or over simulated TCP (`connections.ts`). `client-link.ts`
+//    limits a client's bandwidth, and `site.ts` adds the delays of distant regions and slow disks.
+// 5. `choose-plan.ts` and the other `choose-*.ts` files draw a plan from a seed.
+// 6. `fault-injector.ts` injects and heals faults. `targets.ts` resolves a target such as `leader`. `fault-triggers.ts`
+//    delays a fault until a node is, for example, about to send its vote. `aimed-rot.ts` flips a bit in a chosen part
+//    of the disk. `load-throttle.ts` concentrates the clients' calls around faults.
+// 7. `operators.ts` imitates administrators, who change members, wipe disks and follow error messages. It reports a
+//    server that refuses to run although nobody made a mistake. `stale-disks.ts` restores old copies of disks, starts
+//    duplicate servers, and reports a cluster that fails to notice. `disk-quorum.ts` decides which disks may be lost.
+// 8. `finish.ts` ends the faults, and reports a cluster that then accepts no write, leaves a member behind, or has
+//    members with different states.
 import { nodeId, type NodeEvent, type NodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import type { MembershipError } from '@seaworthy/replica/internal';
