@@ -119,7 +119,7 @@ describe('a run catches', () => {
     expect(results.verdict).toBe('invalid');
     expect(results.invariants.violations[0]).toMatchObject({ invariant: 'votes are remembered' });
     expect(results.invariants.violations[0]?.sentence).toMatch(
-      /n\d voted for n\d in term \d+, but after its restart had no vote/,
+      /n\d voted for n\d in term \d+, but after its restart remembered no vote/,
     );
   });
 
