@@ -134,7 +134,7 @@ describe('bad arguments', () => {
     [['run', '--seed', '1.5'], /--seed: expected a whole number/],
     [['run', '--name', '../escape'], /--name: expected letters, digits/],
     [['run', '--name', 'latest'], /"latest" is reserved/],
-    [['hostile', '--time-limit', '5s'], /--time-limit: expected 20 s at least/],
+    [['hostile', '--time-limit', '5s'], /--time-limit: expected at least 20 s/],
     [['hostile', '--only', 'sessions,rudeness'], /--only: expected some of .*found sessions,rudeness/],
     [['hostile', '--seed', '-1'], /expected a whole number below/],
     [
