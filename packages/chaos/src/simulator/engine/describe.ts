@@ -6,7 +6,7 @@ export function describeCluster(
   { size, spares, clients, durationMs, faults, site }: ClusterPlan,
   load = count(clients, 'client'),
 ): string {
-  const spare = spares === 0 ? '' : ` and ${spares} to be added`;
+  const spare = spares === 0 ? '' : ` and ${count(spares, 'spare')}`;
   const hurt = faults.length === 0 ? 'no faults' : count(faults.length, 'fault');
   const place =
     site === undefined ? '' : `, round trips of ${site.roundTripMs} ms, syncs of ${site.syncMs} ms`;

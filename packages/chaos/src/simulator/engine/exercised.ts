@@ -36,5 +36,7 @@ export function whyInconclusive(exercised: ClusterExercised): string | null {
   if (exercised.operations === 0) return 'no operation succeeded';
   const { elections, truncations, snapshotsInstalled, configurations, recoveries } = exercised;
   const met = elections > 1 || truncations + snapshotsInstalled + configurations + recoveries > 0;
-  return met ? null : 'the run met no election but the first, no truncation, snapshot, change or recovery';
+  return met
+    ? null
+    : 'the run tested too little: it had no second election, truncated log, installed snapshot, membership change or recovery';
 }

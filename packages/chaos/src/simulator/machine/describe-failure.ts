@@ -10,7 +10,7 @@ const OF_CLIENTS: ReadonlySet<string> = new Set(['invariant', 'assertion', 'at-e
 const OF_FILES: ReadonlySet<string> = new Set(['state-machine', 'snapshot', 'divergence', 'batching']);
 
 const QUIET_HINT =
-  'This run has a quiet time, in which all clocks move on. If the checks assume that nothing expires, lower maxQuietMs.';
+  'This run has a quiet time, in which the clients pause and all clocks jump ahead. If your checks assume that nothing expires, lower maxQuietMs.';
 
 /** The message of a `SimulationError`: what is wrong, likely causes, how to replay it, and what led to it. */
 export function describeFailure(

@@ -349,9 +349,7 @@ describe('a workload', () => {
       },
     });
     expect(property).toBe('linearizability');
-    expect(message).toMatch(
-      new RegExp(`Likely cause: The workload looks at replica.stateMachine at ${HERE}`),
-    );
+    expect(message).toMatch(new RegExp(`Likely cause: The workload reads replica.stateMachine at ${HERE}`));
   });
 
   it.each<[string, (client: SimulatedClient<Counter>) => Promise<void> | void, RegExp]>([

@@ -22,7 +22,7 @@ const seed = z.number().int().min(0).max(4_294_967_295);
 
 const factory = z.custom(
   (value) => typeof value === 'function' && !/^class\b/.test(String(value)),
-  'expected a function that makes a state machine, such as () => new Counter(): every start of every member needs its own',
+  'expected a function that makes a state machine, such as () => new Counter(), because each member needs a new one at every start',
 );
 
 const schema = z.strictObject({

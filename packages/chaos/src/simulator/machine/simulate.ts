@@ -58,9 +58,9 @@ function* plansOf(settings: Settings): Iterable<MachinePlan> {
 
 function whyNoPass({ commands, undecided, seeds }: SimulationSummary, { seen }: MachineRun): string | null {
   if (commands === 0)
-    return `No command was applied, so nothing was tested. ${seen.lastError === null ? 'The workload must propose commands, as in await replica().propose(command).' : `The last round that failed got: ${seen.lastError}`}`;
+    return `No command was applied, so nothing was tested. ${seen.lastError === null ? 'The workload must propose commands, as in await replica().propose(command).' : `The workload's last error was: ${seen.lastError}`}`;
   if (undecided === seeds)
-    return "The model's checker could not decide any history within its budget. Give the model a partition, or equal and hash; or use fewer clients, or a shorter durationMs.";
+    return "The model's checker could not decide any history within its budget. Add partition() to the model, or equal() and hash(). You can also use fewer clients or a shorter durationMs.";
   return null;
 }
 

@@ -53,7 +53,7 @@ function renderFailure({ seed, violation, plan, shortened, kept }: FailureReport
   return `<h2>Seed ${seed}: ${escapeHtml(violation.property)}</h2>
 <p>After ${(violation.atMs / 1000).toFixed(3)} s of virtual time${kept?.repeats === false ? '; it did <b>not</b> repeat' : ''}:</p>
 <pre>${escapeHtml(violation.message)}</pre>
-<p>${shortened === null ? 'The schedule' : 'A shorter schedule that violates the same'}: ${escapeHtml(describeWorld(shown))}</p>
+<p>${shortened === null ? 'The schedule' : 'A shorter schedule that violates the same property'}: ${escapeHtml(describeWorld(shown))}</p>
 <pre>${escapeHtml(scheduleOf(shown).map(describeFault).join('\n'))}</pre>
 <p>${links.map(renderLink).join(' ')}</p>`;
 }

@@ -80,7 +80,7 @@ describe('the end of many runs', () => {
   it('says so when a run does not repeat', () => {
     const kept = failure.kept === null ? null : { ...failure.kept, repeats: false };
     const text = summarizeSeeds({ ...results, failures: [{ ...failure, kept }] }, options);
-    expect(text).toContain('had another trace');
+    expect(text).toContain('gave a different trace');
   });
 
   it('prints the original schedule when it was not shrunk', () => {
@@ -88,7 +88,7 @@ describe('the end of many runs', () => {
       { ...results, failures: [{ ...failure, shortened: null, kept: null }] },
       options,
     );
-    expect(text).toContain('The schedule: 5 nodes and 1 to be added, 4 clients, 10.0 s, 2 faults');
+    expect(text).toContain('The schedule: 5 nodes and 1 spare, 4 clients, 10.0 s, 2 faults');
     expect(text).not.toContain('--plan');
   });
 
@@ -97,8 +97,8 @@ describe('the end of many runs', () => {
     const remarks = Array.from({ length: 500 }, (_, position) => ({ seed: position, reason: 'quiet' }));
     const text = summarizeSeeds({ ...results, failures, unknown: remarks, crashed: remarks }, options);
     expect(text.split('\n').length).toBeLessThan(160);
-    expect(text).toContain('490 more failures, of seeds 10 (log-matching), 11 (log-matching)');
-    expect(text).toContain('unknown as well: 5, 6, 7');
+    expect(text).toContain('490 more failures, in seeds 10 (log-matching), 11 (log-matching)');
+    expect(text).toContain('More unknown seeds: 5, 6, 7');
     expect(text).toContain(
       'crashed seed 0: quiet\n  Replay: seaworthy-chaos run --env sim --seeds 0 --nodes 3\n',
     );

@@ -68,7 +68,7 @@ function exercisedTable({ exercised, runsWith, done }: SeedsResults): string[] {
 function faultPhaseTable({ met }: SeedsResults): string[] {
   const faults = [...new Set(Object.keys(met).map((pair) => pair.split(' × ')[0] ?? ''))].sort();
   if (faults.length === 0) return [];
-  const first = 'runs in which a fault came in';
+  const first = 'runs by fault and Raft phase';
   const width = Math.max(first.length, ...faults.map((fault) => fault.length));
   const row = (name: string, cells: readonly string[]): string =>
     `${name.padEnd(width)}  ${cells.map((cell, position) => cell.padStart(PHASES[position]?.length ?? 0)).join('  ')}`;
@@ -106,7 +106,7 @@ function formatFailure(failure: FailureReport, options: SummaryOptions): string[
     ...(schedule.length > MAX_FAULTS_SHOWN ? [`    and ${schedule.length - MAX_FAULTS_SHOWN} more`] : []),
     ...(typeof kept?.traceFile === 'string' ? [`  Trace:  ${pathFrom(options, kept.traceFile)}`] : []),
     ...(kept?.repeats === false
-      ? ['  The run was repeated and had another trace: something here depends on more than the seed.']
+      ? ['  Repeating the run gave a different trace, so something depends on more than the seed.']
       : []),
     ...replays.map(
       (how, position) =>
@@ -118,7 +118,7 @@ function formatFailure(failure: FailureReport, options: SummaryOptions): string[
 function others(failures: readonly FailureReport[]): string[] {
   if (failures.length === 0) return [];
   const listed = failures.map(({ seed, violation }) => `${seed} (${violation.property})`);
-  return [`${failures.length} more failures, of seeds ${listed.join(', ')}`, ''];
+  return [`${failures.length} more failures, in seeds ${listed.join(', ')}`, ''];
 }
 
 function formatNotes(
@@ -134,7 +134,7 @@ function formatNotes(
       ...replay(seed).map((how) => `  Replay: ${ownCommand('seaworthy-chaos run')} --env sim ${how}`),
     ]);
   const more = list.slice(MAX_NOTES_SHOWN).map(({ seed }) => seed);
-  return [...told, ...(more.length === 0 ? [] : [`${what} as well: ${more.join(', ')}`]), ''];
+  return [...told, ...(more.length === 0 ? [] : [`More ${what} seeds: ${more.join(', ')}`]), ''];
 }
 
 /** The flags that give a seed's plan again, if any do. */

@@ -130,7 +130,7 @@ export class Client {
     if (!seen.hints.has('peek'))
       seen.hints.set(
         'peek',
-        `The workload looks at replica.stateMachine${userLine()}, which may be behind. Use read() for what must be current.`,
+        `The workload reads replica.stateMachine${userLine()}, which may be out of date. Use read() if you need the current state.`,
       );
   }
 
@@ -182,7 +182,7 @@ export class Client {
     if (settings.model !== undefined && records.length > 0 && this.waits >= records.length)
       seen.hints.set(
         'overlap',
-        `Client ${id} proposed ${text.slice(0, 200)}${userLine()} while its record() waited for another call, so the model did not get that proposal. If it is an operation of its own, give it a record() of its own.`,
+        `Client ${id} proposed ${text.slice(0, 200)}${userLine()} while its record() was waiting for another call, so the model did not see that proposal. If the proposal is a separate operation, wrap it in its own record().`,
       );
     const known = name === null ? undefined : history.named.get(name);
     const operation = known !== undefined ? known : records.length > 0 ? null : history.begin(id, command);
@@ -215,7 +215,7 @@ export class Client {
     if (earlier === undefined || earlier === name) return;
     seen.hints.set(
       'retry',
-      `After an unknown outcome, client ${id} proposed ${command.slice(0, 200)} again${userLine()} without the session and sequence of the first try, so it may have run twice. Retry with propose(command, error.retry), or name every try with a session of openSession().`,
+      `After an unknown outcome, client ${id} proposed ${command.slice(0, 200)} again${userLine()} without the session and sequence of the first attempt, so the command may have run twice. Retry with propose(command, error.retry), or give every attempt the same sequence in a session from openSession().`,
     );
   }
 

@@ -1,7 +1,7 @@
 import { Worker } from 'node:worker_threads';
 
 const STALLED_MS = 15_000;
-const MESSAGE = `simulate() has not had control for ${STALLED_MS / 1_000} s. The workload or the state machine is probably in an endless loop; every loop of a workload must await sleep() or a call of a replica.\n`;
+const MESSAGE = `simulate() has been blocked for ${STALLED_MS / 1_000} s. The workload or the state machine is probably in an endless loop; every loop of a workload must await sleep() or a call of a replica.\n`;
 
 /** Sleeps while the count is even. Writes to the descriptor, as a worker's `stderr` goes through the blocked thread. */
 const PROGRAM = `
