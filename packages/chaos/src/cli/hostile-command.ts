@@ -25,7 +25,7 @@ export interface HostileFlags {
 /** Runs misbehaving clients against a cluster of its own; returns the exit code. */
 export async function hostileCommand(flags: HostileFlags, print: (text: string) => void): Promise<number> {
   const { timeLimit, seed = randomInt(0, 2 ** 32), json } = flags;
-  if (timeLimit < LEAST_MS) throw new ChaosError('bad_arguments', '--time-limit: expected 20 s at least');
+  if (timeLimit < LEAST_MS) throw new ChaosError('bad_arguments', '--time-limit: expected at least 20 s');
   const plan = planHostile(timeLimit, seed, readKinds(flags.only));
   const log = json ? () => undefined : print;
   const folder = await temporaryFolder('seaworthy-hostile-');

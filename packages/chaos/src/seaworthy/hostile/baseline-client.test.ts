@@ -95,8 +95,8 @@ describe('the baseline client', () => {
     await settlePromises();
     await pass(10);
     expect(await read).toEqual([
-      `${first} was written, and is not there`,
-      `${second} was written, and has another value`,
+      `${first} was written, but is missing`,
+      `${second} was written, but has a different value`,
     ]);
   });
 });

@@ -106,7 +106,7 @@ export class BaselineClient {
   async #read(key: string): Promise<void> {
     const found = await this.#store.get(key);
     if (found?.text === `${key} ${VALUE}`) return;
-    throw new Error(`${key} was written, and ${found === null ? 'is not there' : 'has another value'}`);
+    throw new Error(`${key} was written, but ${found === null ? 'is missing' : 'has a different value'}`);
   }
 }
 

@@ -70,7 +70,7 @@ describe('the verdict', () => {
       { steps: [{ ...step, reign: { term: 2, leader: 'n3' } }] },
       /from n1 .* to n3 \(term 2\)/,
     ],
-    ['no leader', { steps: [{ ...step, reign: null }] }, /no server knew the leader/],
+    ['no leader', { steps: [{ ...step, reign: null }] }, /no server knew a leader/],
     ['a slow kind', { steps: [{ ...step, polite: waits(501) }] }, /large-puts: .* 501.0 ms, more than 500.0/],
     ['all of them slow', { beside: waits(251) }, /all kinds: .* 251.0 ms/],
     [
@@ -83,9 +83,17 @@ describe('the verdict', () => {
       { steps: [{ ...step, health: { asked: 9, failed: 3, inARow: 3, why: 'n1: no answer' } }] },
       /failed 3 health checks in a row/,
     ],
-    ['an internal error', { steps: [heard('internal', 1)] }, /got internal 3 times/],
-    ['a hang', { steps: [heard('no answer', 10_000)] }, /no answer 3 times, after up to 10000 ms/],
-    ['a late refusal', { steps: [heard('busy', 11_000)] }, /busy 3 times, after up to 11000 ms/],
+    ['an internal error', { steps: [heard('internal', 1)] }, /answered with internal 3 times/],
+    [
+      'a hang',
+      { steps: [heard('no answer', 10_000)] },
+      /3 requests got no answer, after waiting up to 10000 ms/,
+    ],
+    [
+      'a late refusal',
+      { steps: [heard('busy', 11_000)] },
+      /3 requests got the answer busy, after waiting up to 11000 ms/,
+    ],
     ['a process that ended', { servers: [{ ...server, ended: 'exit code 70' }] }, /n1 stopped: exit code 70/],
     ['a server not ready', { servers: [{ ...server, ready: false }] }, /n1 is not ready/],
     [
@@ -96,7 +104,7 @@ describe('the verdict', () => {
     [
       'memory in use',
       { servers: [{ ...server, after: footprint(250, 40, 140) }] },
-      /n1 has 100 MiB more in use/,
+      /n1 uses 100 MiB more memory than before/,
     ],
     ['memory kept', { servers: [{ ...server, after: footprint(500) }] }, /n1 still uses 500 MiB of memory/],
     [

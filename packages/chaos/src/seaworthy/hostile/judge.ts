@@ -66,7 +66,7 @@ function judgeLeaderTerms({ reign: first, steps }: HostileResults): string[] {
   let before = first;
   return steps.flatMap((step) => {
     const { reign } = step;
-    if (reign === null) return [`${nameOf(step)}: afterwards no server knew the leader`];
+    if (reign === null) return [`${nameOf(step)}: after this step, no server knew a leader`];
     const { term, leader } = before;
     before = reign;
     if (reign.term === term && reign.leader === leader) return [];
@@ -97,22 +97,22 @@ function judgeWaits(name: string, beside: LatencyStats, alone: LatencyStats, lee
   const most = leeway * MOST_MS;
   if (p99Ms <= most || !isTimely(beside) || !isTimely(alone)) return [];
   return [
-    `${name}: the p99 of the well-behaved client was ${p99Ms.toFixed(1)} ms, more than ${most.toFixed(1)} ms`,
+    `${name}: the p99 latency of the well-behaved client was ${p99Ms.toFixed(1)} ms, more than ${most.toFixed(1)} ms`,
   ];
 }
 
 function judgeAnswer(name: string, answer: HostileAnswer): string[] {
-  if ('error' in answer) return [`${name}: the clients themselves failed: ${answer.error}`];
+  if ('error' in answer) return [`${name}: the misbehaving clients could not run: ${answer.error}`];
   const heard = Object.entries(answer.heard);
   return [
     ...heard
       .filter(([what]) => FORBIDDEN_RESPONSES.includes(what))
-      .map(([what, { count }]) => `${name}: got ${what} ${count} times`),
+      .map(([what, { count }]) => `${name}: the servers answered with ${what} ${count} times`),
     ...heard
       .filter(([what, { longestMs }]) => what === 'no answer' || (what === 'busy' && longestMs > HANGING_MS))
       .map(
         ([what, { count, longestMs }]) =>
-          `${name}: ${what} ${count} times, after up to ${Math.round(longestMs)} ms`,
+          `${name}: ${count} requests got ${what === 'busy' ? 'the answer busy' : what}, after waiting up to ${Math.round(longestMs)} ms`,
       ),
   ];
 }
@@ -147,7 +147,7 @@ function judgeWorkingMemory({ id, before, after }: ServerResult): string[] {
   const more = after.workingBytes - before.workingBytes;
   return more <= MORE_WORKING_BYTES
     ? []
-    : [`${id} has ${mib(more)} more in use beside the store than before`];
+    : [`${id} uses ${mib(more)} more memory than before, not counting the stored data`];
 }
 
 function someOf(list: readonly string[], report: (first: string) => string): string[] {

@@ -12,7 +12,7 @@ const INDENT = ' '.repeat(HEADER.length);
 /** The header of the table, and the row of the baseline client alone. */
 export function formatBaseline(alone: LatencyStats): string {
   return [
-    `${HEADER}  latency of the well-behaved client next to:`,
+    `${HEADER}  latency of the well-behaved client while running with:`,
     `${columns(alone)}  no other clients${othersOf(alone)}`,
   ].join('\n');
 }
@@ -41,7 +41,7 @@ export function formatSummary(results: HostileResults, reasons: readonly string[
   const { alone, beside, servers, written, lost } = results;
   return [
     `${columns(beside)}  all of them${othersOf(beside)}`,
-    `The p99 was ${(beside.waits.p99Ms / alone.waits.p99Ms).toFixed(1)} times the one without other clients.`,
+    `The p99 latency was ${(beside.waits.p99Ms / alone.waits.p99Ms).toFixed(1)} times as high as without other clients.`,
     '',
     `The servers have ${grouped(written - lost.length)} of ${grouped(written)} keys that the well-behaved client wrote.`,
     ...servers.map(formatServer),
@@ -69,7 +69,7 @@ function formatServer({ id, before, after, log }: ServerResult): string {
     return `${id}: memory and descriptors are unknown on this system${warned}`;
   const memory = `${mib(before.residentBytes)} before, ${mib(after.residentBytes)} after, ${mib(after.peakBytes)} peak`;
   const working = `${mib(before.workingBytes)} before, ${mib(after.workingBytes)} after`;
-  return `${id}: memory ${memory}; in use beside the store ${working}; descriptors ${before.descriptors} before, ${after.descriptors} after${warned}`;
+  return `${id}: memory ${memory}; used memory without the stored data ${working}; descriptors ${before.descriptors} before, ${after.descriptors} after${warned}`;
 }
 
 function mib(bytes: number): string {

@@ -80,7 +80,8 @@ class HostileRun {
   async perform(): Promise<HostileResults> {
     const { plan, seed, signal, onBaseline, onStep } = this.#options;
     const reign = await this.#awaitLeader(LEADER_MS);
-    if (reign === null) throw new ChaosError('no_leader', `no server led within ${LEADER_MS / 1000} s`);
+    if (reign === null)
+      throw new ChaosError('no_leader', `no leader was elected within ${LEADER_MS / 1000} s`);
     const client = createClient({
       endpoints: this.#servers.map(({ clientUrl }) => clientUrl),
       discover: false,
@@ -221,7 +222,7 @@ async function examine(
   after: ResourceUsage | null,
 ): Promise<ServerResult> {
   const { id, process } = server;
-  const ended = process.running ? null : `exit code ${process.exitCode ?? 'unknown, by a signal'}`;
+  const ended = process.running ? null : `exit code ${process.exitCode ?? 'unknown (killed by a signal)'}`;
   const ready = await isReady(server).catch(() => false);
   return { id, ended, ready, before, after, log: await readLog(server) };
 }

@@ -229,7 +229,7 @@ function describeCommand(done: FaultCommand): string {
     case 'cut-off':
       return `isolated ${done.nodes.join(' and ')}`;
     case 'cut':
-      return `cut the link from ${done.from} to ${done.to}${done.both === true ? ', and back' : ''}`;
+      return `cut the link from ${done.from} to ${done.to}${done.both === true ? ' in both directions' : ''}`;
     case 'clock':
       return `skewed the clock of ${done.node} by ${done.offsetMs / 1_000} s`;
     case 'disk':

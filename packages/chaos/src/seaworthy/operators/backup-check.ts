@@ -9,7 +9,9 @@ export async function findBackupProblem(file: string, revision: number): Promise
     if (bytes === 0) return 'a backup holds no state';
     if (header.revision < revision)
       return `a backup of revision ${header.revision} lacks the acknowledged revision ${revision}`;
-    return header.possiblyStale === true ? 'a backup that was to be current is possibly stale' : null;
+    return header.possiblyStale === true
+      ? 'a backup that should be current is marked as possibly stale'
+      : null;
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
     return error.message;

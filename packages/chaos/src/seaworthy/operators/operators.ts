@@ -129,7 +129,7 @@ export class Operators implements Nemesis {
     return [
       ...(this.#problem === null ? [] : [`the operators failed: ${this.#problem}`]),
       ...(this.#isDone ? [] : ['the operators did not finish their work']),
-      ...(shown === '' ? [] : [`${this.#failures.length} requests failed for good: ${shown}`]),
+      ...(shown === '' ? [] : [`${this.#failures.length} requests failed permanently: ${shown}`]),
     ];
   }
 
@@ -168,7 +168,8 @@ export class Operators implements Nemesis {
       await this.#record(context, 'access', 'clients begin to use TLS and their user', async () => {
         this.#connector.encrypt(credentials);
         await retryUntilDeadline(async () => {
-          if (!this.#clients.every(({ isUpToDate }) => isUpToDate)) throw new Error('some do not yet');
+          if (!this.#clients.every(({ isUpToDate }) => isUpToDate))
+            throw new Error('some clients do not use TLS and their user yet');
         });
       });
       for (const node of nodes) await this.#replace(context, node, 'encrypted');
@@ -203,7 +204,7 @@ export class Operators implements Nemesis {
   ): Promise<void> {
     const { environment } = context;
     if (this.#isInterrupted(context)) return;
-    const how = stage === 'encrypted' ? 'takes only encrypted connections' : 'is replaced by this release';
+    const how = stage === 'encrypted' ? 'accepts only encrypted connections' : 'is replaced by this release';
     const act = async (): Promise<void> => {
       this.#stages.set(id, stage);
       await replaceIn(environment, id);
@@ -328,7 +329,11 @@ export class Operators implements Nemesis {
     nodes: readonly string[] = [],
   ): Promise<void> {
     const head = { id: `o${++this.#tasks}`, kind, nodes, description };
-    recorder.startFault({ ...head, status: 'indeterminate', reason: 'it was not done' });
+    recorder.startFault({
+      ...head,
+      status: 'indeterminate',
+      reason: 'the operators did not finish this task',
+    });
     const begin = performance.now();
     try {
       await act();

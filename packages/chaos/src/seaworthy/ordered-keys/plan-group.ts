@@ -25,7 +25,7 @@ export function planOrderedKeys(experiment: Experiment): SystemGroup | undefined
   const planned = (group?.ratePerSecond ?? 0) * experiment.timeLimitSeconds;
   if (planned > MANY_OPERATIONS)
     warn(
-      `the ${Math.round(planned)} operations of the workloads txn, watch, lease and lock are checked in memory after the run, which takes long; the workload kv alone is checked in bounded memory`,
+      `the ${Math.round(planned)} operations of the workloads txn, watch, lease and lock are checked in memory after the run, which will take a long time; to check a long run in bounded memory, use only the workload kv`,
     );
   return group;
 }

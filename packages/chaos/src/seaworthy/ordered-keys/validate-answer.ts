@@ -62,5 +62,5 @@ export function validateAnswer(
   const [issue] = ANSWER_SCHEMAS[invocation.request.do].safeParse(answer).error?.issues ?? [];
   if (issue === undefined && answer !== undefined) return { ...common, answer };
   const field = ['answer', ...(issue?.path ?? [])].join('.');
-  throw mistake(invocation, field, `what the type KeysAnswer has there (${issue?.message})`, answer);
+  throw mistake(invocation, field, `a value that fits the type KeysAnswer (${issue?.message})`, answer);
 }

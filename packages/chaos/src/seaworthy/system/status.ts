@@ -27,7 +27,10 @@ export async function fetchStatus(
   );
   if (!parsed.success) {
     const problem = z.prettifyError(parsed.error);
-    throw new ChaosError('environment_failed', `${clientUrl}/v1/status is not a status: ${problem}`);
+    throw new ChaosError(
+      'environment_failed',
+      `${clientUrl}/v1/status did not return a valid status: ${problem}`,
+    );
   }
   const { leader, clock, ...rest } = parsed.data;
   return { ...rest, ...(leader ? { leader } : {}), ...(clock ? { clock } : {}) };

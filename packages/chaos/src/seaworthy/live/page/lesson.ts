@@ -123,12 +123,12 @@ export const STEPS: readonly Step[] = [
   },
   {
     title: 'Write something',
-    text: 'Write that the colour is blue. The leader adds it to its log and sends it to the others.',
+    text: 'Set the colour to blue. The leader adds it to its log and sends it to the others.',
     action: 'Write colour = blue',
     act: () => write('blue'),
     isDone: () => lastResponse() === ACCEPTED,
     lesson:
-      'It was committed as soon as three of the five had it on their disks, not when the first had it. Any three nodes have one in common with those three, so it can never be forgotten.',
+      'The write was committed as soon as three of the five nodes had it on disk, and no earlier. Any majority includes at least one of those three nodes, so the write can never be forgotten.',
   },
   {
     title: 'Stop the leader',
@@ -152,10 +152,10 @@ export const STEPS: readonly Step[] = [
     action: 'Start it',
     act: () => injectFault({ do: 'heal' }),
     isDone: (frame: Frame): boolean => (faultStatus.value?.stopped.length ?? 1) === 0 && upToDate(frame),
-    lesson: 'It saw a newer term than its own, so it follows. It got all that it had missed.',
+    lesson: 'It saw a newer term than its own, so it follows. It has received everything that it missed.',
   },
   {
-    title: 'Cut the leader off, with one other',
+    title: 'Cut off the leader and one follower',
     text: 'Now no node stops, but the network breaks: the leader and one more node on one side, three on the other. Then a write goes to the old leader at once.',
     action: 'Cut them off, and write green there',
     concernsLeader: true,
@@ -169,7 +169,7 @@ export const STEPS: readonly Step[] = [
     },
     isDone: () => lastResponse() === NOT_ACCEPTED,
     lesson:
-      'Two of five are no majority. The old leader could append the write to its log, but not commit it: that is the hatched end of its log.',
+      'Two of five nodes are not a majority. The old leader could append the write to its log, but not commit it: that is the hatched end of its log.',
   },
   {
     title: 'Write to the other three',
@@ -195,7 +195,7 @@ export const STEPS: readonly Step[] = [
   },
   {
     title: 'Stop three of the five',
-    text: 'One more than the cluster can tolerate. Is anything lost?',
+    text: 'That is one failure more than the cluster can tolerate. Is anything lost?',
     action: 'Stop three',
     act: async (frame: Frame): Promise<void> => {
       for (const node of [...frame.nodes.keys()].sort().slice(0, 3)) await injectFault({ do: 'stop', node });
@@ -212,11 +212,11 @@ export const STEPS: readonly Step[] = [
     act: () => injectFault({ do: 'start', node: faultStatus.value?.stopped[0] ?? '' }),
     isDone: (frame: Frame): boolean => (faultStatus.value?.stopped.length ?? 3) < 3 && leaderOf(frame) !== '',
     lesson:
-      'They elected a leader at once and went on where they were. The other two catch up whenever they come back: “Heal all” in Faults starts them.',
+      'They elected a leader at once and continued where they had stopped. The other two catch up whenever they come back: “Heal all” in Faults starts them.',
   },
   {
     title: 'Read from any copy',
-    text: 'So far, each read made sure that it saw the newest value. Now the leader is cut off again with one other, and clients read from whichever node they reach. The majority makes the colour yellow. What will the old leader answer?',
+    text: 'So far, each read made sure that it saw the newest value. Now the leader and one follower are cut off again, and clients read from whichever node they reach. The majority makes the colour yellow. What will the old leader answer?',
     action: 'Cut them off, and read from any copy',
     concernsLeader: true,
     act: async (frame: Frame): Promise<void> => {
@@ -235,7 +235,7 @@ export const STEPS: readonly Step[] = [
       lastResponse() !== null &&
       (faultStatus.value?.verdict.invalid.length ?? 0) > 0,
     lesson:
-      'The two answers cannot both be right: the minority did not know what the majority had accepted. The checker has found the same among the other clients’ answers, so the history is no longer linearizable. A node that cannot reach a majority must not answer reads either.',
+      'The two answers cannot both be right: the minority did not know what the majority had accepted. The checker has found the same contradiction among the other clients’ answers, so the history is no longer linearizable. A node that cannot reach a majority must not answer reads either.',
     isSpoilt: true,
   },
   {
@@ -244,6 +244,6 @@ export const STEPS: readonly Step[] = [
     isSpoilt: true,
     isDone: () => answer.value.length > 10,
     lesson:
-      'If it had accepted, both sides could have promised different things, and one promise would have been broken. Only a majority may promise, because there can never be two of them.',
+      'If the minority had accepted the write, the two sides could have promised different things, and one promise would have been broken. Only a majority may promise, because there can never be two separate majorities.',
   },
 ];

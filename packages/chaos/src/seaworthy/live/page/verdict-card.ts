@@ -23,7 +23,7 @@ export function verdictCard(verdict: LiveVerdict): VNode {
     return card(
       { title: 'Verdict', class: 'verdict-card', hint: badge('good', 'Linearizable') },
       h('p', null, `${judged(verdict)}, linearizable.`),
-      h('p', { class: 'hint' }, `${count(perSecond)} succeed per second${latency}${unchecked}.`),
+      h('p', { class: 'hint' }, `${count(perSecond)} operations succeed per second${latency}${unchecked}.`),
     );
   return card(
     {

@@ -95,11 +95,11 @@ describe('checkInvariants', () => {
     expect(checkInvariants([log('n2', ...incarnation, started(4, null))]).violations).toMatchObject([
       {
         invariant: 'votes are remembered',
-        sentence: 'n2 voted for n1 in term 4, but after its restart had no vote in that term',
+        sentence: 'n2 voted for n1 in term 4, but after its restart remembered no vote in that term',
       },
     ]);
     expect(checkInvariants([log('n2', ...incarnation, started(4, 'n5'))]).violations).toMatchObject([
-      { sentence: expect.stringContaining('had a vote for n5') as string },
+      { sentence: expect.stringContaining('remembered a vote for n5') as string },
     ]);
     expect(checkInvariants([log('n2', ...incarnation, started(5, null))]).verdict).toBe('valid');
   });

@@ -173,7 +173,7 @@ class DurabilityCheck {
     if (term < this.#boundTerm) this.#report(...this.#termDecreased(term, this.#boundTerm), term);
     const candidate = this.#boundVotes.get(term);
     if (candidate === undefined || candidate === votedFor) return;
-    const remembered = votedFor === null ? 'had no vote' : `had a vote for ${votedFor}`;
+    const remembered = votedFor === null ? 'remembered no vote' : `remembered a vote for ${votedFor}`;
     this.#report(
       'votes are remembered',
       `${this.#node} voted for ${candidate} in term ${term}, but after its restart ${remembered} in that term`,

@@ -39,18 +39,18 @@ it('lets a node be elected, be deposed, and start again', () => {
 });
 
 it.each<[string, RaftEvent[]]>([
-  ['n1, follower of term 2, became leader of term 2', [started(2), role('leader', 2, 'n1')]],
+  ['n1, while follower in term 2, became leader in term 2', [started(2), role('leader', 2, 'n1')]],
   [
-    'n1, candidate of term 1, became leader before its vote for itself was durable',
+    'n1, while candidate in term 1, became leader before its vote for itself was durable',
     [started(0), role('candidate', 1), role('leader', 1, 'n1')],
   ],
   [
-    'n1, candidate of term 1, became leader of term 2',
+    'n1, while candidate in term 1, became leader in term 2',
     [started(0), role('candidate', 1), voted(1), role('leader', 2, 'n1')],
   ],
-  ['n1, follower of term 4, became candidate of term 4', [started(4), role('candidate', 4)]],
+  ['n1, while follower in term 4, became candidate in term 4', [started(4), role('candidate', 4)]],
   [
-    'n1, leader of term 1, removed entries of its own log',
+    'n1, while leader in term 1, removed entries of its own log',
     [
       started(0),
       role('candidate', 1),

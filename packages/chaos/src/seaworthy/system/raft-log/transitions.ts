@@ -38,16 +38,16 @@ function whyImpossible(
   event: RaftEvent,
   votes: ReadonlyMap<number, string>,
 ): string | null {
-  const before = `${role} of term ${term}`;
+  const before = `while ${role} in term ${term}`;
   if (event.type === 'truncated' && role === 'leader') return `${before}, removed entries of its own log`;
   if (event.type === 'snapshot-installed' && role === 'leader')
-    return `${before}, replaced its log by a snapshot`;
+    return `${before}, replaced its log with a snapshot`;
   // A decreasing term is reported by the durability check.
   if (event.type !== 'role' || event.term < term) return null;
   const allowed = TRANSITIONS[role]?.[event.role];
   const change = event.term === term ? 'same' : 'next';
   if (allowed === undefined || (allowed !== 'any' && allowed !== change))
-    return `${before}, became ${event.role} of term ${event.term}`;
+    return `${before}, became ${event.role} in term ${event.term}`;
   if (event.role === 'leader' && votes.get(event.term) !== event.leader)
     return `${before}, became leader before its vote for itself was durable`;
   return null;
