@@ -60,7 +60,7 @@ const heard = (what: string, longestMs: number): StepResult => ({
 });
 
 describe('the verdict', () => {
-  it('finds no fault where the servers held up', () => {
+  it('passes a run in which the servers stayed within all limits', () => {
     expect(judgeHostile(good)).toEqual([]);
   });
 
@@ -120,7 +120,7 @@ describe('the verdict', () => {
     ['nothing written', { written: 0 }, /could not write anything/],
     ['different states', { equal: false }, /different data/],
     ['an interrupt', { interrupted: true }, /interrupted/],
-  ])('tells of %s', (_, change, reason) => {
+  ])('fails a run with %s', (_, change, reason) => {
     const reasons = judgeHostile({ ...good, ...change });
     expect(reasons).toHaveLength(1);
     expect(reasons[0]).toMatch(reason);
@@ -136,13 +136,13 @@ describe('the verdict', () => {
     ]);
   });
 
-  it('does not judge latencies where other programs kept the computer busy', () => {
+  it('does not judge latencies if other programs kept the computer busy', () => {
     expect(judgeHostile({ ...good, beside: waits(500, 1_000, 0.5) })).toEqual([]);
     expect(judgeHostile({ ...good, alone: waits(1, 1_000, 0.5), beside: waits(500) })).toEqual([]);
   });
 });
 
-describe('what is printed', () => {
+describe('the report of the overload test', () => {
   it('has a line for each kind', () => {
     const two = { ...step, kinds: [...step.kinds, ...step.kinds] };
     const kind = 'large-puts: 1,234 puts of 1 MiB; responses: done 1,000 (≤ 950 ms), busy 234 (≤ 41 ms)';

@@ -5,24 +5,27 @@ import { planHostile } from './plan.ts';
 
 const MINUTE_MS = 60_000;
 
-describe('the division of the time', () => {
-  it('lets all kinds come alone, and then some together, where there is time', () => {
+describe('the plan of an overload test', () => {
+  it('runs each kind separately and then some together, if there is enough time', () => {
     const { steps } = planHostile(5 * MINUTE_MS, 1);
     expect(steps.slice(0, -3)).toEqual(KIND_NAMES.map((kind) => [kind]));
     expect(steps.slice(-3).map(({ length }) => length)).toEqual([4, 4, 4]);
   });
 
-  it('lets all kinds come in groups where there is little', () => {
+  it('runs all kinds in groups if time is short', () => {
     const { steps } = planHostile(MINUTE_MS / 2, 1);
     expect(steps.flat().sort()).toEqual([...KIND_NAMES].sort());
     expect(steps.length).toBeLessThan(10);
   });
 
-  it.each([20_000, 40_000, 5 * MINUTE_MS])('leaves time for the end of %i ms', (limitMs) => {
-    const { aloneMs, stepsEndMs } = planHostile(limitMs, 1);
-    expect(aloneMs).toBeLessThan(stepsEndMs / 3);
-    expect(stepsEndMs).toBeLessThan(limitMs);
-  });
+  it.each([20_000, 40_000, 5 * MINUTE_MS])(
+    'leaves time for the final checks within a limit of %i ms',
+    (limitMs) => {
+      const { aloneMs, stepsEndMs } = planHostile(limitMs, 1);
+      expect(aloneMs).toBeLessThan(stepsEndMs / 3);
+      expect(stepsEndMs).toBeLessThan(limitMs);
+    },
+  );
 
   it('depends on the seed alone', () => {
     expect(planHostile(40_000, 7)).toEqual(planHostile(40_000, 7));

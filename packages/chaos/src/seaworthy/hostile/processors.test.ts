@@ -8,7 +8,7 @@ it('attributes to other programs the CPU time that the run did not use', () => {
   expect(shareOfOthers(begin, { atMs: 1_000, allMs: 1_500, ownMs: 1_010 }, 2)).toBe(0);
 });
 
-it('counts what this process and others have used', async () => {
+it('a CPU sample counts the time of this process and of other programs', async () => {
   const { allMs, ownMs } = await readProcessors([process.pid], 100);
   expect(ownMs).toBeGreaterThan(100);
   expect(allMs).toBeGreaterThan(0);

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { moduleOf, NODE_FLAGS } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-it('keeps a priority that is already lower', async () => {
+it('yielding to other processes keeps a priority that is already lower', async () => {
   const program = `
     import { getPriority, setPriority } from 'node:os';
     import { yieldToOthers } from '${moduleOf(new URL('yield-to-others.ts', import.meta.url)).href}';

@@ -66,7 +66,7 @@ describeInBrowser('the live page with faults', (browser) => {
     }
   };
 
-  it('teaches why a minority refuses, on a real cluster', async () => {
+  it('the lesson shows on a real cluster why a minority refuses writes', async () => {
     await headline(HEALTHY);
     expect(await page.locator('.learned').count()).toBe(0);
     // The leader may change before the answer is given.
@@ -123,7 +123,7 @@ describeInBrowser('the live page with faults', (browser) => {
     });
   }, 600_000);
 
-  it('pauses, partitions and heals nodes, and finds the history linearizable', async () => {
+  it('the live page pauses, partitions and heals nodes, and finds the history linearizable', async () => {
     await show('Faults');
     await press('Heal all');
     await headline(HEALTHY);
@@ -198,7 +198,7 @@ describeInBrowser('the live page with faults', (browser) => {
       .waitFor();
   }, 600_000);
 
-  it('accepts fault commands only from its own page', async () => {
+  it('the live server accepts fault commands only from its own page', async () => {
     const order = { method: 'POST', body: '{"do": "heal"}' };
     expect((await fetch(`${url}/storm`, order)).status).toBe(403);
     const require = createRequire(import.meta.url);

@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { findBackupProblem } from './backup-check.ts';
 
-it('accepts a backup only if it is whole and current', async () => {
+it('the check of backups accepts only a complete and current backup', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-backup-check-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   const file = join(folder, 'backup');

@@ -84,7 +84,7 @@ async function readWhole(file: string): Promise<BackupHeader> {
   return header;
 }
 
-/** Leaves a follower alone that has applied everything, and gives its address. */
+/** Stops all servers except one follower that has applied everything, and returns that follower's address. */
 async function loseMajority({ servers: [leader, second, survivor], urlOf }: Site): Promise<string> {
   const last = leader.status()?.last ?? Infinity;
   await until('the survivor to apply all entries', () => (survivor.status()?.applied ?? 0) >= last);
@@ -92,7 +92,7 @@ async function loseMajority({ servers: [leader, second, survivor], urlOf }: Site
   return urlOf(survivor);
 }
 
-describe('through a balancer, where the advertised addresses lead nowhere', () => {
+describe('through a balancer, when the advertised addresses are unreachable', () => {
   it('a backup is whole and current, also one that was interrupted', async () => {
     const { directory, open } = await startSite();
     const [client, file] = [open(), join(directory, 'backup')];
@@ -181,7 +181,7 @@ describe('through a balancer, where the advertised addresses lead nowhere', () =
 });
 
 describe('without a majority', () => {
-  it('a leader that does not know it yet gives no backup as a current one', async () => {
+  it('a leader that has not noticed the loss refuses a request for a current backup', async () => {
     const { servers, urlOf } = await startSite();
     await Promise.all([servers[1].stop(), servers[2].stop()]);
     const response = await fetch(`${urlOf(servers[0])}/v1/backups`, { method: 'POST' });

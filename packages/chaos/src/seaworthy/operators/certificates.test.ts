@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true }));
 
-it('makes new certificates of the same authority in the place of the old ones', async () => {
+it('a renewal replaces the certificates with new ones from the same authority', async () => {
   const certificates = new Certificates(folder);
   const read = async (name: string): Promise<X509Certificate> =>
     new X509Certificate(await readFile(join(folder, 'current', name, 'tls.crt')));

@@ -20,7 +20,7 @@ const mistake = (message: RegExp): unknown =>
 
 afterEach(() => vi.restoreAllMocks());
 
-it('requires the answer that belongs to a request', () => {
+it('the workload rejects an answer that does not fit its request', () => {
   const keys = new CompletionValidator(orderedKeysWorkload(['watch']));
   const answer = { did: 'lock', key: 'l/1', token: 4 };
   expect(keys.validate(LOCK, { type: 'ok', answer })).toEqual({ type: 'ok', answer, revision: 4 });
@@ -29,7 +29,7 @@ it('requires the answer that belongs to a request', () => {
   expect(() => keys.validate(LOCK, { type: 'ok' })).toThrow(mistake(/answer of lock l/));
 });
 
-it('tells the generators the request and its outcome', () => {
+it('the workload passes each request and its outcome to the generators', () => {
   const observe = vi.spyOn(KeysWorkload.prototype, 'observe');
   const workload = orderedKeysWorkload(['watch']);
   const running = new RunningWorkload(workload, { seed: 1, processes: [3] }, (error) =>

@@ -7,7 +7,7 @@ describe('plans for one node', () => {
     choosePlan(seed, { size: 1, spares: 0, changedBy: 'programs' }),
   );
 
-  it('all crash it, without waiting for a moment that may never come', () => {
+  it('always include a crash that does not wait for a trigger point', () => {
     const spared = plans.filter(
       ({ faults }) =>
         !faults.some(

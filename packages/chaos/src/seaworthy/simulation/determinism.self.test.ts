@@ -68,7 +68,7 @@ describe('a simulation', () => {
     expect(hashes.size).toBe(SEEDS.length);
   });
 
-  it('writes its trace, of which the hash is the hash, to a file and to standard output', async () => {
+  it('writes the trace that matches its hash to a file and to standard output', async () => {
     const { traceHash } = await simulate(choosePlan(6, { durationMs: DURATION_MS }));
     const path = join(store, 'trace.txt');
     const toFile = await seaworthyChaos('--seeds', '6', '--trace', path);

@@ -15,7 +15,7 @@ async function run(hasConnections: boolean): Promise<WeakRef<Plan>> {
   return new WeakRef(plan);
 }
 
-it('keeps no run in memory but the last', async () => {
+it('the simulator keeps only the last run in memory', async () => {
   const runs = [await run(false), await run(true)];
   await run(false);
   setFlagsFromString('--expose-gc');

@@ -5,7 +5,7 @@ import { readPlan } from './plan-schema.ts';
 import { planOf } from './pool/scripted-engine.test.support.ts';
 
 describe('a plan from a file', () => {
-  it('is what was drawn, for every kind of fault that is ever drawn', () => {
+  it('equals the generated plan, for every kind of fault that seeds can draw', () => {
     const kinds = new Set<string>();
     for (let seed = 0; seed < 300; seed++) {
       const plan = choosePlan(seed);

@@ -26,7 +26,7 @@ describe('steering', () => {
     expect(ofSeven(await draw(8, 1))).toBeGreaterThan(2 * ofSeven(await draw(1, 1)));
   });
 
-  it('chooses the same however runs end, and leaves each plan as its seed has it', async () => {
+  it('chooses the same plans in whatever order runs end, and never changes the plan of a seed', async () => {
     const plans = await draw(4, 1);
     expect(await draw(4, 7)).toEqual(plans);
     expect(plans).toEqual(plans.map(({ seed }) => choosePlan(seed)));

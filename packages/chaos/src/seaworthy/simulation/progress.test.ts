@@ -44,7 +44,7 @@ describe('the progress of many runs', () => {
     expect(written.slice(2)).toEqual(['\r\x1b[K']);
   });
 
-  it('is a line every three seconds elsewhere', () => {
+  it('is printed every three seconds if the output is not a terminal', () => {
     const written: string[] = [];
     const line = new SeedsProgressLine({
       isTerminal: false,

@@ -96,7 +96,7 @@ describe.each(['leader', 'follower'] as const)('an idle %s in a cluster with a l
     },
   );
 
-  it('goes on applying when its disk has no room for the next bound', async () => {
+  it('keeps applying entries when its disk has no room for the next apply bound', async () => {
     const { run, [role]: node } = await clusterWithLease();
     const before = indexOn(node, 'last');
     node.limitDisk(0);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { choosePlan } from './choose-plan.ts';
 import { simulate } from './simulate.ts';
 
-it('the successor of a killed leader refuses it with a copy of its disk from ten seconds before', async () => {
+it('a killed leader that restarts from a ten-second-old copy of its disk is refused by its successor', async () => {
   const { violation, exercised } = await simulate(
     choosePlan(1, {
       size: 3,

@@ -47,7 +47,7 @@ function run(
 }
 
 describe('running many seeds', () => {
-  it('calls it valid when every run was, and adds up what they went through', async () => {
+  it('gives a valid verdict if every run is valid, and adds up their coverage counters', async () => {
     const results = await run(1, 8, HARMLESS);
     expect(results).toMatchObject({
       verdict: 'valid',

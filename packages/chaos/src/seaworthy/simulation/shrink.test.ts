@@ -100,7 +100,7 @@ describe('shortening a failing schedule', () => {
     expect(second.plans).toEqual(first.plans);
   });
 
-  it('spends no more runs than it may, and says that it could go on', async () => {
+  it('stays within its limit of runs, and reports that the result is incomplete', async () => {
     const { run, plans } = system();
     const { runs, complete, plan } = await shrink(failureOf(planOf(1, many)), run, { maxRuns: 9 });
     expect(runs).toBe(9);
@@ -116,7 +116,7 @@ describe('shortening a failing schedule', () => {
     expect(new Set(plans.map((plan) => JSON.stringify(plan))).size).toBe(plans.length);
   });
 
-  it('does not mistake another violation for the same', async () => {
+  it('does not accept a plan that violates a different property', async () => {
     const judge = (plan: Plan): RunResult['violation'] => {
       const found = violationOf(plan);
       if (found !== null) return found;
@@ -146,7 +146,7 @@ describe('shortening a failing schedule', () => {
     expect(runs).toBeGreaterThan(0);
   });
 
-  it('shortens a run whose end shows the violation', async () => {
+  it('shortens a run whose violation is found only by the final checks', async () => {
     const judge = (plan: Plan): RunResult['violation'] =>
       plan.durationMs < 2_000
         ? null
@@ -158,7 +158,7 @@ describe('shortening a failing schedule', () => {
     expect(plan.durationMs).toBeGreaterThanOrEqual(2_000);
   });
 
-  it('wants a failure', async () => {
+  it('rejects a run without a violation', async () => {
     await expect(shrink(resultOf(planOf(1), null), system().run)).rejects.toThrow(TypeError);
   });
 });

@@ -14,7 +14,7 @@ describe('a simulation', { timeout: 400_000 }, () => {
     expect(results.failures.map(({ seed, violation }) => ({ seed, ...violation }))).toEqual([]);
     expect(results.crashed).toEqual([]);
     expect(results.verdict).toBe('valid');
-    // What is rarer, such as a snapshot that is installed, takes more seeds or more time than a test has.
+    // Rarer events, such as an installed snapshot, need more seeds or more time than this test has.
     const { elections, recoveries, crashes, partitions, diskFaults, snapshotsTaken, operations } =
       results.exercised;
     const counts = { elections, recoveries, crashes, partitions, diskFaults, snapshotsTaken, operations };

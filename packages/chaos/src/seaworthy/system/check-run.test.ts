@@ -188,7 +188,7 @@ describe('checkRun', () => {
     );
   });
 
-  it('takes no failure for a success, and needs one success whatever the minimum', () => {
+  it('does not count failed operations as successes, and needs one success even if the minimum is 0', () => {
     const events = joined(good.slice(0, -1), history([10, get(5, 'invoke')], [11, get(5, 'fail')]));
     expect(run(events, { demands: { nemeses: [], minOperations: 3 } }).reasons).toEqual([
       'only 2 operations succeeded, but at least 3 are needed; if the system is that slow, lower --rate or --min-operations',
@@ -198,7 +198,7 @@ describe('checkRun', () => {
     ]);
   });
 
-  it('keeps the evidence of a fault, and drops the doubt with which it began', () => {
+  it('marks a fault as installed once there is evidence, and drops its earlier reason for doubt', () => {
     const seen = history(
       [1, fault('start', 'f1', { status: 'indeterminate', reason: 'no effect was observed' })],
       [2, fault('stop', 'f1', { evidence: '12 packets were dropped' })],
@@ -226,7 +226,7 @@ describe('checkRun', () => {
     expect(results.reasons).toEqual(['the leader was partitioned away, but no other leader was elected']);
   });
 
-  it('concludes nothing when a leader that was cut off led on as before', () => {
+  it('concludes nothing when a leader that was cut off remained the leader', () => {
     const untouched = good.map((event) =>
       event.process === 'nemesis' && event.f === 'stop'
         ? { ...event, value: { ...(event.value as FaultRecord), measured: { leadsAsBefore: true } } }
@@ -238,7 +238,7 @@ describe('checkRun', () => {
     });
   });
 
-  it('concludes nothing when the cluster was not whole in the end', () => {
+  it('concludes nothing when the cluster had not fully recovered at the end', () => {
     const ending = { states: [], missing: ['n2 is no member and still runs'] };
     expect(run(good, { ending }).reasons).toEqual([
       'the cluster did not recover completely: n2 is no member and still runs',
@@ -256,7 +256,7 @@ describe('checkRun', () => {
     expect(results.reasons).toEqual(['delete never succeeded in 1 attempts; most often: read-only']);
   });
 
-  it('tells that nothing succeeded after a heal', () => {
+  it('reports no recovery time if nothing succeeded after a heal', () => {
     expect(run(good.slice(0, 8)).recoveries).toEqual([
       { faultId: 'f1', kind: 'partition-leader', milliseconds: null },
     ]);

@@ -128,14 +128,14 @@ describe('HttpClient', () => {
     expect(await invoke(get)).toMatchObject({ type: 'fail' });
   });
 
-  it('records a refused connection as fail, and goes on to the next node', async () => {
+  it('records a refused connection as fail, and moves to the next node', async () => {
     const two = await node('n2', ok({ value: 'v' }));
     const invoke = await open([{ id: 'n1', clientUrl: 'http://127.0.0.1:1' }, two]);
     expect((await invoke(get)).type).toBe('fail');
     expect(two.asked).toHaveLength(0);
   });
 
-  it('follows the node that a follower names, or goes on to the next one', async () => {
+  it('moves to the leader that a follower names, or otherwise to the next node', async () => {
     const three = await node('n3', ok({ value: 'v' }));
     const one = await node('n1', error(307, 'not_leader', { leader: 'n3' }));
     const two = await node('n2', error(503, 'not_leader', { leader: null }));
@@ -147,7 +147,7 @@ describe('HttpClient', () => {
     expect(await next(get)).toMatchObject({ type: 'ok', node: 'n3' });
   });
 
-  it('learns of a node that came later from a redirect', async () => {
+  it('learns from a redirect about a node that joined later', async () => {
     const late = await node('n6', ok({ value: 'v' }));
     const named = { leader: 'n6..k3f9x2ab', leaderUrl: late.clientUrl };
     const invoke = await open([await node('n1', error(307, 'not_leader', named))]);
@@ -155,7 +155,7 @@ describe('HttpClient', () => {
     expect(await invoke(get)).toMatchObject({ type: 'ok', node: 'n6' });
   });
 
-  it('stays with a silent node if it is to stay, and leaves at once if it is to roam', async () => {
+  it('keeps using a silent node with the routing "stay", and leaves it at once with "roam"', async () => {
     const one = await node('n1', 'silence');
     const two = await node('n2', ok({ value: 'v' }));
     const stay = await open([one, two], 'stay', 30);

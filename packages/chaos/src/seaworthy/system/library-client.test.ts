@@ -20,7 +20,7 @@ afterEach(() => {
 });
 
 describe('SeaworthyClient with the library', () => {
-  it('calls failed what no server ever took, and gives up when told to', async () => {
+  it('records a request that no server received as fail, and gives up when its signal aborts', async () => {
     const client = new SeaworthyClient();
     await client.open({ process: 0, nodes: [{ id: 'n1', clientUrl }], routing: 'follow', timeoutMs: 60 });
     const interrupt = new AbortController();

@@ -13,10 +13,10 @@ const IDS = ['n1', 'n2', 'n3'];
 
 let directory: string;
 let servers: Map<string, KvServer>;
-/** Where clients do reach a server, which it does not know. */
+/** The address at which clients really reach a server. The server does not know this address. */
 let endpoints: Map<string, string>;
 
-/** As containers on a laptop: what servers advertise means nothing where the clients are. */
+/** As with containers on a laptop, the clients cannot reach the addresses that the servers advertise. */
 beforeEach(async () => {
   const lookUp = dns.lookup as (...asked: unknown[]) => void;
   vi.spyOn(dns, 'lookup').mockImplementation((...asked: unknown[]) => {
@@ -117,7 +117,7 @@ describe('clients that reach one follower, and no address that servers advertise
     expect(sorted((await client.get('list'))?.text ?? '')).toEqual(numbers);
   });
 
-  it('do so over HTTP', async () => {
+  it('work over HTTP too', async () => {
     const [leader, follower, other] = await cast();
     /** Asks again until there is an answer, as a session allows. */
     const send = async (

@@ -8,7 +8,7 @@ import { seaworthyNemesis } from './seaworthy-nemesis.ts';
 
 useVirtualTime();
 
-it('has two default faults that other systems lack', () => {
+it("Seaworthy's nemesis has two default faults that the general nemesis lacks", () => {
   expect(seaworthyNemesis().names.filter((name) => !nemesis().names.includes(name))).toEqual([
     'disk-freeze',
     'sequence-slow-clock',

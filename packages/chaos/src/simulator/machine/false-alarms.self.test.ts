@@ -10,7 +10,7 @@ import { chooseMachinePlan } from './plan.ts';
 /** What fails here is a bug of the simulator, or of `startReplica`. */
 const seedsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
 
-it('finds nothing in a counter whose clients retry until they know the outcome', async () => {
+it('a counter passes if its clients retry until they know the outcome', async () => {
   const summary = await simulate({
     stateMachine: () => new Counter(),
     model: counterModel,
@@ -53,7 +53,7 @@ it.each([false, true])(
   },
 );
 
-it('finds nothing in equal states whose bytes differ, nor in a query that chooses by chance', async () => {
+it('equal states with different bytes pass, and so does a query that chooses at random', async () => {
   await simulate({
     stateMachine: () => new Hidden(),
     workload: async ({ replica, random }) => {
@@ -66,7 +66,7 @@ it('finds nothing in equal states whose bytes differ, nor in a query that choose
   });
 });
 
-it('lets a digest speak for a JSON snapshot that differs between equal states', async () => {
+it('a digest is compared instead of a JSON snapshot that differs between equal states', async () => {
   class Stamped extends Counter {
     #restores = 0;
     override snapshot(): { value: number; restores: number } {
@@ -88,7 +88,7 @@ it('lets a digest speak for a JSON snapshot that differs between equal states', 
   });
 });
 
-it('finds nothing in properties that are undefined, and so come back in another order', async () => {
+it('undefined properties pass, although a restore changes their order', async () => {
   interface Job {
     worker?: string | undefined;
     readonly id: number;
@@ -112,7 +112,7 @@ it('finds nothing in properties that are undefined, and so come back in another 
   });
 });
 
-it('finds nothing in a scheduler that proposes within its term', async () => {
+it('a scheduler that proposes within its term passes', async () => {
   const terms = new Set<number>();
   await simulate({
     stateMachine: () => new Counter(),
@@ -133,7 +133,7 @@ it('finds nothing in a scheduler that proposes within its term', async () => {
   expect(terms.size).toBeGreaterThan(1);
 });
 
-it('finds nothing in an upgrade that adds a command at a new level', async () => {
+it('an upgrade that adds a command at a new level passes', async () => {
   class Resettable extends Counter {
     readonly level = 2;
     override apply(amount: number): number {
@@ -154,7 +154,7 @@ it('finds nothing in an upgrade that adds a command at a new level', async () =>
   expect(resets).toBeGreaterThan(0);
 });
 
-it('finds nothing in a client that uses its buffer again while the member is paused', async () => {
+it('a client that reuses its buffer while the member is paused passes', async () => {
   const faults = [1_500, 2_000, 2_500].map((atMs) => ({ type: 'pause', atMs, forMs: 200, node: 'follower' }));
   await simulate({
     stateMachine: () => new ByteCounter(false),

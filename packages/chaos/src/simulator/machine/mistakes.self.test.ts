@@ -121,7 +121,7 @@ describe('a state machine', () => {
     expect(message).toContain('Both hold the same object as stateMachine.state.amounts');
   });
 
-  it('that an invariant changes is not blamed for it', async () => {
+  it('is not blamed when an invariant changes its state', async () => {
     const { message } = await failureOf({ ...counter, invariants: { grows: (one) => ++one.value > 0 } });
     expect(message).toMatch(/^An invariant changed the state .* stateMachine.value was 0, and is 1/);
   });
@@ -195,7 +195,7 @@ describe('a state machine', () => {
     ['its age, after a quiet time', 1, ({ time }, first) => time - first.time],
     ['the index, after a restore', 2, ({ index }) => index],
     ['the index, after a recovery', 3, ({ index }) => index],
-  ])('that has 31 bits for %s, is reported', async (_, seed, numberOf) => {
+  ])('that keeps only 31 bits for %s is reported', async (_, seed, numberOf) => {
     class Narrow {
       first: ApplyContext | null = null;
       apply(_: unknown, context: ApplyContext): void {
@@ -240,7 +240,7 @@ describe('a state machine', () => {
     await simulate({ stateMachine: machine(false), workload, seeds: 1, durationMs: 3_000 });
   });
 
-  it('whose restore adds to what is there is reported', async () => {
+  it('whose restore adds to the existing state is reported', async () => {
     class Merging extends Counter {
       override restore({ value }: { value: number }): void {
         this.value += value;
@@ -326,7 +326,7 @@ describe('a workload', () => {
     expect(message).toMatch(/Likely cause: After an unknown outcome, client \d proposed 1 again/);
   });
 
-  it('that proposes beside an open record is told that the model missed the proposal', async () => {
+  it('that proposes while a record() is open is told that the model missed the proposal', async () => {
     const { message } = await failureOf({
       ...counter,
       model: counterModel,

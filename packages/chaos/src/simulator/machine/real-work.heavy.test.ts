@@ -44,11 +44,11 @@ async function scratchFolder(): Promise<string> {
   return folder;
 }
 
-it('passes a generator that copies its state before its first part', async () => {
+it('a snapshot generator passes if it copies its state before its first chunk', async () => {
   await simulate<BinaryStateMachine>({ ...SHORT, seeds: 1, stateMachine: () => new Total(), workload: sell });
 });
 
-it('passes one that gives way to the event loop', async () => {
+it('a snapshot generator may yield to the event loop', async () => {
   class Polite extends Total {
     override async *snapshot(): AsyncGenerator<Uint8Array> {
       for (const digit of String(this.total)) yield await setImmediate(Buffer.from(digit));
@@ -62,7 +62,7 @@ it('passes one that gives way to the event loop', async () => {
   });
 });
 
-it('passes a machine without batches that returns its own state', async () => {
+it('a machine without batches may return its own state as a result', async () => {
   class Own extends Total {
     override apply(entries: readonly unknown[]): unknown[] {
       const state = { total: 0 };
@@ -72,7 +72,7 @@ it('passes a machine without batches that returns its own state', async () => {
   await simulate<BinaryStateMachine>({ ...SHORT, seeds: 1, stateMachine: () => new Own(), workload: sell });
 });
 
-it('fails a generator that reads its state after its first part', async () => {
+it('a snapshot generator fails if it reads its state after its first chunk', async () => {
   class Late extends Total {
     override async *snapshot(): AsyncGenerator<Uint8Array> {
       yield Buffer.from(' ');
@@ -83,7 +83,7 @@ it('fails a generator that reads its state after its first part', async () => {
   expect(error.property).toBe('snapshot');
 });
 
-it('passes the SQLite example, and replays its seeds exactly', async () => {
+it('the SQLite example passes, and its seeds replay exactly', async () => {
   const folder = await scratchFolder();
   let machines = 0;
   const run = async (): Promise<string[]> => {
@@ -101,7 +101,7 @@ it('passes the SQLite example, and replays its seeds exactly', async () => {
   expect(await run()).toEqual(await run());
 });
 
-it('says that state machines must not share their files', async () => {
+it('simulate() explains that state machines must not share their files', async () => {
   const folder = await scratchFolder();
   const error = await failureOf({ stateMachine: () => new Tickets(folder), workload: sell });
   expect(error.message).toContain('must choose a new folder');

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { simulate } from '../index.ts';
 
-it('says why a restore that never ends cannot be simulated', async () => {
+it('simulate() explains why a restore that never ends cannot be simulated', async () => {
   const stateMachine = (): BinaryStateMachine => ({
     apply: (entries) => entries.map(() => null),
     snapshot: () => Uint8Array.of(0),

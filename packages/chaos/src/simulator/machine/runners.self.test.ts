@@ -41,7 +41,7 @@ async function traceOf(): Promise<string[]> {
   return lines;
 }
 
-it('runs a seed alike: alone, beside other simulations, and under fake timers', async () => {
+it('a seed gives the same run alone, concurrently with other simulations, and under fake timers', async () => {
   const before = platform();
   const alone = await traceOf();
   const [beside] = await Promise.all([
@@ -56,7 +56,7 @@ it('runs a seed alike: alone, beside other simulations, and under fake timers', 
   expect(platform()).toEqual(before);
 });
 
-it('leaves the platform alone for code that runs beside it', async () => {
+it('code that runs concurrently with a simulation sees the real globals', async () => {
   const before = platform();
   const seen: unknown[][] = [];
   let isOver = false;
@@ -70,7 +70,7 @@ it('leaves the platform alone for code that runs beside it', async () => {
   for (const each of seen) expect(each).toEqual(before);
 });
 
-it('runs its default seeds, however slow the machine is', async ({ onTestFinished }) => {
+it('simulate() runs all its default seeds, however slow the computer is', async ({ onTestFinished }) => {
   let seconds = 0;
   const uptime = vi.spyOn(process, 'uptime').mockImplementation(() => (seconds += 60));
   onTestFinished(() => uptime.mockRestore());
@@ -78,11 +78,11 @@ it('runs its default seeds, however slow the machine is', async ({ onTestFinishe
   expect(await simulate({ stateMachine, workload, durationMs, clients: 1 })).toMatchObject({ seeds: 6 });
 });
 
-it('is what simulate of the main entry does with such options', async () => {
+it('simulate() of the main entry point gives the same result for these options', async () => {
   expect(await simulateAny(options)).toEqual(await simulate(options));
 });
 
-it('runs under node:test, with its mocked timers', () => {
+it('simulate() runs under node:test with mocked timers', () => {
   const program = `${PROGRAM} test('counter', async () => { mock.timers.enable(); await run(); mock.timers.reset(); });`;
   const cwd = fileURLToPath(new URL('.', import.meta.url));
   const { status, stdout } = spawnSync(process.execPath, ['--input-type=commonjs', '-e', program], {
@@ -93,7 +93,7 @@ it('runs under node:test, with its mocked timers', () => {
   expect(status).toBe(0);
 });
 
-it('runs in a worker thread', async () => {
+it('simulate() runs in a worker thread', async () => {
   const worker = new Worker(
     `${PROGRAM} run().then(() => require('node:worker_threads').parentPort.postMessage('done'));`,
     { eval: true, execArgv: [] },

@@ -5,13 +5,13 @@ import { addOne, Counter, counterModel, failureOf } from './machines.test.suppor
 
 const counter = { stateMachine: () => new Counter(), workload: addOne };
 
-it('passes a correct counter, and says what it exercised', async () => {
+it('simulate() passes a correct counter, and says what it exercised', async () => {
   const summary = await simulate({ ...counter, model: counterModel, seeds: 1, durationMs: 2_000 });
   expect(summary.commands).toBeGreaterThan(0);
   expect(summary.text).toMatch(/^Nothing found in 1 seed: \d+ commands?, /);
 });
 
-it('names an invariant that fails, and replays it from its plan', async () => {
+it('simulate() names an invariant that fails, and replays the failure from its plan', async () => {
   const options = { ...counter, invariants: { 'is negative': ({ value }: Counter) => value < 0 } };
   const error = (await simulate(options).catch((thrown: unknown) => thrown)) as SimulationError;
   expect(error.message).toMatch(/^The invariant "is negative" does not hold in the initial state/);
@@ -34,7 +34,7 @@ it.each<[object, string]>([
   [{ model: {} }, 'with init and step'],
   [{ plan: '{' }, 'the plan of a SimulationError'],
   [{ plan: '{}', seeds: 1 }, 'not both'],
-])('refuses %o', async (wrong, text) => {
+])('simulate() refuses the options %o', async (wrong, text) => {
   const refusal = simulate({ ...counter, ...wrong });
   await expect(refusal).rejects.toMatchObject({ code: 'bad_arguments' });
   await expect(refusal).rejects.toThrow(text);

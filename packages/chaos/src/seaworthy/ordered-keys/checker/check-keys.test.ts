@@ -31,7 +31,7 @@ describe('the check of revisions', () => {
     },
   );
 
-  it('finds whose changes they are where answers were lost', async () => {
+  it('attributes changes to their operations even if answers were lost', async () => {
     const random = new SeededRandom(5);
     const results = await judged(5, (reply, { op }) =>
       op === 'txn' && random.chance(0.2) ? undefined : reply,
@@ -99,7 +99,7 @@ describe('the check of revisions', () => {
       ),
       /was told that nothing was done \(busy: no\), but made revision/,
     ],
-  ])('sees %s', async (_, spoil, sentence) => {
+  ])('detects %s', async (_, spoil, sentence) => {
     const results = await judged(7, spoil);
     expect(results?.verdict).toBe('invalid');
     expect(results?.violations[0]?.sentence).toMatch(sentence);
@@ -156,7 +156,7 @@ describe('the check of leases', () => {
   const begin = [{ do: 'txn', plan: { then: [{ grant: 1_000 }] } }, grant(7, 1_000)] as const;
   const end = watched(item('x/a', 1, { lease: 7 }), gone('x/a', 2));
 
-  it('lets one end when its time is over, and not before', () => {
+  it('allows a lease to end after its TTL, but not earlier', () => {
     const wait = Array.from(
       { length: 10 },
       () =>
@@ -173,7 +173,7 @@ describe('the check of leases', () => {
     ]);
   });
 
-  it('gives no number twice', () => {
+  it('reports a lease id that was granted twice', () => {
     expect(sentences(begin, begin, watched())).toEqual([expect.stringMatching(/were both given lease 7$/)]);
   });
 });
@@ -190,7 +190,7 @@ describe('the check of locks', () => {
     { did: 'txn', succeeded: true, revision, results: [] },
   ];
 
-  it('lets the next one hold it when the one before has gone', () => {
+  it('allows the next waiter to hold the lock once the previous holder has left', () => {
     const changes = [place(1, 1), place(2, 2), gone(place(1, 1).key, 3)];
     expect(sentences(lock(1, 1), lock(2, 2), sees(3), watched(...changes))).toEqual([]);
     expect(sentences(lock(1, 1), lock(2, 2), sees(2), watched(...changes.slice(0, 2)))).toEqual([
@@ -200,19 +200,19 @@ describe('the check of locks', () => {
     ]);
   });
 
-  it('lets a waiter queue again, but not after it has got the lock', () => {
+  it('allows a waiter to queue again, but not after it has acquired the lock', () => {
     const changes = watched(place(1, 1), gone(place(1, 1).key, 2), place(2, 3));
     expect(sentences(lock(2, 3), changes)).toEqual([]);
     expect(sentences(lock(1, 1), changes)).toEqual([expect.stringMatching(/which no operation asked for$/)]);
   });
 
-  it('reports no holder that may have released the lock beyond the change log', () => {
+  it('does not report a holder that may have released the lock after the change log ends', () => {
     const changes = watched(place(1, 1), place(2, 2));
     expect(sentences(lock(1, 1), lock(2, 2), sees(9), changes)).toEqual([]);
     expect(sentences(lock(1, 1), lock(2, 2), changes)).toEqual([]);
   });
 
-  it('lets no earlier holder write after a later one', () => {
+  it('reports an earlier holder that writes after a later holder', () => {
     const put = (token: number, revision: number): readonly [KeysRequest, KeysAnswer] => [
       { do: 'txn', plan: { then: [{ put: 'x/held/a', value: String(token) }] } },
       { did: 'txn', succeeded: true, revision, results: [{ did: 'put', previous: null }] },
@@ -251,12 +251,12 @@ describe('the check of moves', () => {
   const judge = (history: readonly OperationEvent[]): readonly string[] | undefined =>
     checkKeys({ history, clocks: CLOCKS })?.violations.map(({ sentence }) => sentence);
 
-  it('gives a revision to the one that was told of it, not to an equal one that was never answered', () => {
+  it('attributes a revision to the acknowledged move, not to an equal move that got no answer', () => {
     const history = historyOf([[move, moved(5)], [move, moved(5)], later, [watch, told]]);
     expect(judge(history.with(1, { ...(history[1] as OperationEvent), type: 'info' }))).toEqual([]);
   });
 
-  it('misses the changes of one of two that were both answered', () => {
+  it('reports an acknowledged move whose changes appear in no revision', () => {
     expect(judge(historyOf([[move, moved(5)], [move, moved(10)], later, [watch, told]]))).toEqual([
       expect.stringMatching(/^process 1's txn .* was told that it is done, but no revision has its changes$/),
     ]);

@@ -5,9 +5,9 @@ import { checkCompaction } from './compaction.ts';
 import { keysOperationsIn } from './operations.ts';
 
 it.each([
-  ['its field', { error: 'compacted: reworded', since: 7 }],
+  ['the field `since` of a failure', { error: 'compacted: reworded', since: 7 }],
   ['the error in an old history', { error: 'compacted: revision 2 is compacted; history begins at 7' }],
-])('finds a compaction that no client requested by %s', (_, failure) => {
+])('an unrequested compaction is detected from %s', (_, failure) => {
   const head = { process: 0, time: 0, f: 'txn', key: 'a', value: null };
   const operations = keysOperationsIn([
     { ...head, index: 0, type: 'invoke', request: { do: 'txn', plan: {} } },

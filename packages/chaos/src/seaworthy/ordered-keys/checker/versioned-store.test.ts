@@ -5,7 +5,7 @@ import type { Item } from '../../../runner/history/keys.ts';
 import { deletedAt } from './model.ts';
 import { inOrder, VersionedStore } from './versioned-store.ts';
 
-it('has the keys of every past revision, however often they were deleted and created again', () => {
+it('the versioned store has the keys of every past revision, however often they were deleted and recreated', () => {
   const random = new SeededRandom(1);
   const store = new VersionedStore();
   const present = new Map<string, Item>();

@@ -13,11 +13,11 @@ const LOG: readonly Entry[] = [1, 2, 3, 4, 5].map((index) => ({
   data: encodeCommand({ op: 'put', key: Buffer.from('a'), value: Buffer.from('1') }),
 }));
 
-it('finds nothing where snapshots hold the whole state', async () => {
+it('the snapshot check passes if snapshots hold the whole state', async () => {
   expect(await findSnapshotLoss(LOG, CAPACITIES)).toBeNull();
 });
 
-it('names the first entry that a restored machine answers otherwise', async () => {
+it('the snapshot check names the first entry that a restored machine answers differently', async () => {
   class RestoresNothing extends KvStateMachine {
     override restore(): Promise<void> {
       return Promise.resolve();

@@ -32,7 +32,7 @@ describe('the effects of writes', () => {
     expect(() => effects.written('v1', 5)).toThrow('took effect twice, at revisions 3 and 5');
   });
 
-  it('agree with an answer that names their revision, or none, or does not know', () => {
+  it('are consistent with an answer that has their revision, no revision, or an unknown outcome', () => {
     for (const answer of [{ type: 'ok', revision: 7 }, { type: 'ok' }, { type: 'info' }] as const)
       expect(() => compare('put', answer)).not.toThrow();
     expect(() => compare('cas', { type: 'ok', value: true, revision: 7 })).not.toThrow();

@@ -95,12 +95,12 @@ describe('a node that lost entries', () => {
     );
   };
 
-  it('knows it until its log reaches as far again', () => {
+  it('must know of the loss until its log has regained its earlier length', () => {
     expect(() => tick(view(null), at(2, 9))).not.toThrow();
     expect(() => tick(view(null), at(2, 8))).toThrow('takes its log for whole at 2/8');
   });
 
-  it('does not campaign, and votes only for a log that reaches as far', () => {
+  it('does not campaign, and votes only for a candidate whose log reaches as far as its own did', () => {
     expect(() => tick(view(LOST, 'pre-candidate'), at(2, 3))).toThrow('is a pre-candidate');
     expect(() => vote(LOST, at(2, 9))).not.toThrow();
     expect(() => vote(LOST, at(2, 8))).toThrow('supports n2, whose log ends at 2/8');
@@ -108,7 +108,7 @@ describe('a node that lost entries', () => {
   });
 });
 
-describe('a proposal at 1/5', () => {
+describe('a proposal that was appended in term 1 at index 5', () => {
   const command = Uint8Array.of(1);
   const append = (committedTerm: number): ReturnType<ProposalCheck['proposed']> => {
     const check = new ProposalCheck({

@@ -23,7 +23,7 @@ function has({ features }: Plan, type: string): boolean {
 }
 
 describe('plans with features', () => {
-  it('are those of about one seed in eight, and leave the other seeds as they are', () => {
+  it('are drawn for about one seed in eight, and do not change the plans of other seeds', () => {
     expect(PLANS.length).toBeGreaterThan(100);
     expect(PLANS.length).toBeLessThan(150);
     for (let seed = 0; seed < 50; seed++) {
@@ -74,7 +74,7 @@ describe('a run with features', { timeout: 300_000 }, () => {
     expect(await simulate(plan, { trace: () => undefined })).toEqual(result);
   });
 
-  it('keeps them when the store was quiet for longer than it keeps history', async () => {
+  it('keeps its properties when the store was idle for longer than it retains history', async () => {
     const { violation, exercised } = await simulate(shortest((each) => has(each, 'quiet')));
     expect(violation).toBeNull();
     expect(exercised.quietMinutes).toBeGreaterThan(5);

@@ -59,7 +59,7 @@ describe('the page of many runs', () => {
     expect(page).toContain('&#60;script&#62;');
   });
 
-  it('stays short whatever failed', () => {
+  it('stays short however many runs failed', () => {
     const failures = Array.from({ length: 5_000 }, () => results.failures[0]).flatMap((one) => one ?? []);
     const long = renderSeedsPage({ ...results, failures }, { command: '', startedAt: '' });
     expect(long.length).toBeLessThan(200_000);

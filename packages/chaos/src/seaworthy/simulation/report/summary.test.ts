@@ -50,7 +50,7 @@ const failure: FailureReport = {
   },
 };
 
-describe('the end of many runs', () => {
+describe('the summary of many runs', () => {
   it('is a table of what was exercised, a verdict and how long it took', () => {
     const text = summarizeSeeds(results, options);
     expect(text).toMatch(/^exercised +total {2}in runs$/m);
@@ -63,7 +63,7 @@ describe('the end of many runs', () => {
     expect(text).toMatch(/^Kept in store\/sim\/now$/m);
   });
 
-  it('names of each failure the seed, the property, the shorter schedule and how to replay it', () => {
+  it('gives the seed, the property, the shorter schedule and the replay command of each failure', () => {
     const text = summarizeSeeds({ ...results, verdict: 'invalid', failures: [failure] }, options);
     const told = text.slice(text.indexOf('seed 7'), text.indexOf('INVALID')).trim();
     expect(told).toBe(`seed 7: log-matching, after 12.346 s

@@ -28,7 +28,7 @@ function planWith(changes: Partial<SlowClients>): Plan {
 describe('plans with slow clients', () => {
   const plans = Array.from({ length: 400 }, (_, seed) => choosePlan(seed));
 
-  it('are those of about one seed in eighteen', () => {
+  it('are drawn for about one seed in eighteen', () => {
     const { length } = plans.filter(({ slowClients }) => slowClients !== undefined);
     expect(length).toBeGreaterThan(12);
     expect(length).toBeLessThan(35);
@@ -56,7 +56,7 @@ describe('a run with slow clients', () => {
       'a message takes longer than the server waits for a pong',
       { bitsPerSecond: 128_000, valueBytes: 1_000_000, parallelCalls: 3 },
     ],
-  ])('keeps them when %s', async (_, changes) => {
+  ])('keeps its properties when %s', async (_, changes) => {
     expect(await simulate(planWith(changes))).toMatchObject({ violation: null, verdict: 'valid' });
   });
 });

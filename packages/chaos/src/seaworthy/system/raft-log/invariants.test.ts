@@ -69,11 +69,11 @@ describe('checkInvariants', () => {
     expect(checkInvariants(logs)).toEqual({ verdict: 'valid', violations: [] });
   });
 
-  it('concludes nothing from silence', () => {
+  it('concludes nothing from logs without Raft events', () => {
     expect(checkInvariants([log('n1'), log('n2')]).verdict).toBe('unknown');
   });
 
-  it('finds two leaders in one term, be it by what a follower says', () => {
+  it('finds two leaders in one term, even if only a follower logged one of them', () => {
     const logs = [
       log('n1', role('leader', 3, 'n1')),
       log('n2', role('candidate', 3, null), role('follower', 3, 'n3')),
@@ -104,7 +104,7 @@ describe('checkInvariants', () => {
     expect(checkInvariants([log('n2', ...incarnation, started(5, null))]).verdict).toBe('valid');
   });
 
-  it('does not take a vote for binding that a crash may have undone before it was told', () => {
+  it('does not treat a vote as binding if a crash may have undone it before it was sent', () => {
     expect(
       checkInvariants([log('n2', started(0, null), voted(4, 'n1'), started(3, null), voted(4, 'n5'))])
         .verdict,
@@ -135,7 +135,7 @@ describe('checkInvariants', () => {
     expect(checkInvariants([late]).verdict).toBe('valid');
   });
 
-  it('finds a term that fell', () => {
+  it('finds a term that decreased', () => {
     expect(
       checkInvariants([log('n2', role('follower', 7, 'n1'), role('follower', 6, 'n3'))]).violations,
     ).toMatchObject([
@@ -147,7 +147,7 @@ describe('checkInvariants', () => {
 describe('checkInvariants, where nodes come and go', () => {
   const LATE = 'n2..k3f9x2ab';
 
-  it('takes a node whose data were deleted for a new member', () => {
+  it('treats a node whose data were deleted as a new member', () => {
     const before = [started(0, null), voted(4, 'n1'), role('follower', 4, 'n1')];
     const after = [started(0, null), role('follower', 4, 'n1'), voted(4, 'n3'), ...wins(5, LATE)];
     const others = log('n1', role('follower', 5, LATE));
@@ -173,7 +173,7 @@ describe('checkInvariants, where nodes come and go', () => {
     ]);
   });
 
-  it('does not ask that of a change which may not have committed, or was undone', () => {
+  it('does not require agreement on a configuration that may be uncommitted or was truncated', () => {
     const agreed = log('n1', members(3, 'n1', 'n2'), members(9, 'n1'), members(12, 'n1', 'n2'));
     const own = [members(3, 'n1', 'n2'), members(9, 'n2')];
     const undone = { type: 'truncated', term: 5, from: 9, through: 9 };
@@ -190,7 +190,7 @@ describe('checkInvariants, where nodes come and go', () => {
     expect(checkInvariants([agreed, log('n2', ...own, ...later)]).verdict).toBe('invalid');
   });
 
-  it('finds nodes that have applied the same and hold different things', () => {
+  it('finds nodes that have the same applied index but different states', () => {
     const logs = [log('n1', started(0, null))];
     const states = [
       { node: 'n1', member: 'n1', applied: 9, hash: 'a' },
@@ -206,7 +206,7 @@ describe('checkInvariants, where nodes come and go', () => {
 });
 
 describe('parseNodeLog', () => {
-  it('skips what is not of Raft, of another node, cut short, or preceded by a time', () => {
+  it('ignores a leading timestamp, and skips lines that are truncated, of another node, or not Raft events', () => {
     const raft = (node: string) => JSON.stringify({ msg: 'raft', node, event: voted(1, 'n1') });
     const text = [
       '{"msg":"listening","node":"n1"}',

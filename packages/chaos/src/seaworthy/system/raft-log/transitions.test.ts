@@ -21,7 +21,7 @@ const voted = (term: number, candidate = 'n1'): RaftEvent => ({ type: 'voted', t
 const told = (...events: RaftEvent[]): string[] =>
   checkTransitions({ node: 'n1', events }).map(({ sentence }) => sentence);
 
-it('lets a node be elected, be deposed, and start again', () => {
+it('the check of transitions allows a node to be elected, deposed and restarted', () => {
   expect(
     told(
       started(0),
@@ -59,6 +59,6 @@ it.each<[string, RaftEvent[]]>([
       { type: 'truncated', term: 1, from: 1 },
     ],
   ],
-])('knows no step in which %s', (sentence, events) => {
+])('the check of transitions reports that %s', (sentence, events) => {
   expect(told(...events)).toEqual([sentence]);
 });

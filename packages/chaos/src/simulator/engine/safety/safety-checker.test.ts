@@ -34,7 +34,7 @@ describe('an ordinary run', () => {
     expect(cluster.see('n4', { snapshot: 3, applied: 3, durable: 3 })).toBeNull();
   });
 
-  it('is what a simulation sees', async () => {
+  it('of the real store has no violation either', async () => {
     for (const seed of [2, 4]) {
       const { violation, exercised } = await simulate(choosePlan(seed, { durationMs: 5_000 }));
       expect(violation).toBeNull();
@@ -163,7 +163,7 @@ describe('leader-append-only', () => {
     expect(cluster.see('n1', { log, durable: 0 })).toBe('leader-append-only');
   });
 
-  it('is violated by a leader that replaces entries by as many, so that nothing else shows', () => {
+  it('is violated by a leader that replaces entries without changing the length of its log', () => {
     lead();
     expect(cluster.seeAgain('n1')).toBeNull();
     expect(cluster.seeAgain('n1', [1, 2, 2])).toBe('leader-append-only');
@@ -201,19 +201,19 @@ describe('log-matching', () => {
     expect(cluster.see('n3', { incarnation: 2, log: [1, 1, 3] })).toBe('log-matching');
   });
 
-  it('is violated by what is only remembered to have been in a log', () => {
+  it('is violated by a conflict with an entry that has since been replaced', () => {
     cluster.see('n1', { term: 3, log: [1, 2, 3] });
     cluster.see('n1', { term: 4, log: [1, 2, 4], votedFor: null });
     expect(cluster.see('n2', { term: 3, log: [1, 1, 3] })).toBe('log-matching');
   });
 
-  it('allows logs to part, whatever their lengths', () => {
+  it('allows logs to diverge, whatever their lengths', () => {
     cluster.see('n1', { term: 4, log: [1, 1, 2, 2] });
     expect(cluster.see('n2', { term: 4, log: [1, 1, 3] })).toBeNull();
     expect(cluster.see('n3', { term: 4, log: [1, 1, 2, 4, 4, 4] })).toBeNull();
   });
 
-  it('compares only what both still have', () => {
+  it('compares only the entries that both logs still have', () => {
     cluster.see('n1', { term: 3, log: [1, 2, 3], commit: 0 });
     const behind = { snapshot: 2, applied: 2, commit: 2, firstStored: 3, baseTerm: 2, durable: 3 };
     expect(cluster.see('n2', { term: 3, log: [3], ...behind })).toBeNull();
@@ -221,7 +221,7 @@ describe('log-matching', () => {
 });
 
 describe('log-terms', () => {
-  it('is violated by a term that falls along a log', () => {
+  it('is violated by a term that decreases along a log', () => {
     expect(cluster.see('n1', { term: 3, log: [1, 3, 2] })).toBe('log-terms');
   });
 
@@ -279,7 +279,7 @@ describe('leader-completeness', () => {
     expect(cluster.see('n3', { log: [1, 3, 3] })).toBeNull();
   });
 
-  it('allows a leader whose snapshot stands for what was committed', () => {
+  it('allows a leader whose snapshot contains the committed entries', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2'], { term: 1, log: [1, 1], commit: 2 });
     cluster.see('n2', { snapshot: 2, firstStored: 3, baseTerm: 1, log: [] });
@@ -308,7 +308,7 @@ describe('state-machine-safety', () => {
 });
 
 describe('current-term-commit', () => {
-  it('is violated by a leader that commits an entry of an earlier term for being held by many (figure 8)', () => {
+  it('is violated by a leader that commits an entry of an earlier term by counting replicas (figure 8)', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2', 'n3'], { term: 2, log: [1, 2] });
     expect(cluster.see('n1', { commit: 1 })).toBe('current-term-commit');
@@ -401,7 +401,7 @@ describe('committed-on-quorum', () => {
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
-  it('goes by the configuration before, where this very commit brought the next into effect', () => {
+  it('uses the previous configuration if this very commit activated the next one', () => {
     const all = { term: 1, votedFor: 'n1', configuration: joint(['n2', 'n3', 'n4'], ALL) };
     cluster.seeAll(['n2', 'n3', 'n4'], all);
     cluster.lead('n1', { ...all, log, durable: 2, configurationIndex: 2 });
@@ -430,14 +430,14 @@ describe('committed-durable', () => {
     );
   });
 
-  it('is violated by a node that has it removed, though it does not know that it is committed', () => {
+  it('is violated by a node that removes a committed entry, even if it does not know of the commit', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n3'], { term: 1, log: [1, 1], commit: 2 });
     cluster.see('n2', { term: 1, log: [1, 1], durable: 2 });
     expect(cluster.see('n2', { term: 2, log: [1], durable: 1 })).toBe('committed-durable');
   });
 
-  it('is violated by the loss of what others committed while nothing showed on the node', () => {
+  it('is violated by a node that loses an entry which others committed while its own state was unchanged', () => {
     cluster.seeAll(ALL, {});
     cluster.see('n2', { term: 1, log: [1, 1], durable: 2 });
     cluster.reign('n1', ['n3'], { term: 1, log: [1, 1], commit: 2 });
@@ -445,7 +445,7 @@ describe('committed-durable', () => {
     expect(cluster.see('n2', { term: 2, log: [1], durable: 1 })).toBe('committed-durable');
   });
 
-  it('allows a node to lose it that knows of damage, and watches what it holds from then on', () => {
+  it('allows a node that detected damage to lose a committed entry, and checks its later entries again', () => {
     commit();
     const short = { incarnation: 2, log: [1, 1], durable: 2, commit: 0, applied: 0 };
     cluster.watch.lost('n2');
@@ -466,13 +466,13 @@ describe('committed-durable', () => {
     expect(other.see('n2', { incarnation: 2, log: [1] })).toBeNull();
   });
 
-  it('allows a snapshot to stand for it', () => {
+  it('allows a snapshot to replace a committed entry', () => {
     commit();
     expect(cluster.see('n2', { snapshot: 3, firstStored: 4, baseTerm: 1, log: [] })).toBeNull();
     expect(cluster.see('n2', { incarnation: 2 })).toBeNull();
   });
 
-  it('allows a node to lose another branch, of the same length', () => {
+  it('allows a node to lose a conflicting log of the same length', () => {
     cluster.seeAll(ALL, {});
     cluster.see('n2', { term: 2, log: [1, 1, 1], durable: 3 });
     cluster.reign('n1', ['n3'], { term: 3, log: [3, 3, 3], commit: 3 });
@@ -490,13 +490,13 @@ describe('leader-is-member', () => {
     for (const follower of ['n2', 'n3']) cluster.see(follower, { ...removal, durable: 3 });
   };
 
-  it('is violated by a leader that leads on after its removal has committed', () => {
+  it('is violated by a leader that keeps leading after its removal has committed', () => {
     lead();
     expect(cluster.see('n1', removal)).toBeNull();
     expect(cluster.see('n1', { ...removal, commit: 3 })).toBe('leader-is-member');
   });
 
-  it('allows a leader to lead until then, and to follow from then on', () => {
+  it('allows a leader to lead until its removal has committed, and to follow afterwards', () => {
     lead();
     expect(cluster.see('n1', removal)).toBeNull();
     expect(cluster.see('n1', { ...removal, commit: 3, role: 'follower' })).toBeNull();
@@ -540,21 +540,21 @@ describe('configuration-safety', () => {
     expect(cluster.see('n1', change([1, 2, 2], voters(...ALL, 'n4')))).toBe('configuration-safety');
   });
 
-  it('is violated by a node that goes by another configuration than its log holds', () => {
+  it('is violated by a node that uses a different configuration from the one in its log', () => {
     lead();
     cluster.see('n1', change([1, 2, 2], joint(['n1', 'n4', 'n5'], ALL)));
     expect(cluster.see('n2', { log: [1, 2, 2] })).toBe('configuration-safety');
     expect(cluster.see('n3', change([1, 2, 2], voters('n1', 'n2')))).toBe('configuration-safety');
   });
 
-  it('is violated by a node that goes by a configuration that was removed from its log', () => {
+  it('is violated by a node that uses a configuration that was removed from its log', () => {
     lead();
     cluster.see('n1', change([1, 2, 2], joint(['n1', 'n4', 'n5'], ALL)));
     cluster.see('n2', change([1, 2, 2], joint(['n1', 'n4', 'n5'], ALL)));
     expect(cluster.see('n2', { log: [1, 2] })).toBe('configuration-safety');
   });
 
-  it('is violated by a node that keeps it when another entry has taken its place', () => {
+  it('is violated by a node that keeps a configuration whose entry has been replaced', () => {
     lead();
     const wanted = joint(['n1', 'n4', 'n5'], ALL);
     cluster.see('n1', change([1, 2, 2], wanted));
@@ -569,7 +569,7 @@ describe('configuration-safety', () => {
     expect(cluster.see('n2', { term: 3, votedFor: 'n3', log: [1, 2, 3] })).toBe('configuration-safety');
   });
 
-  it('allows a follower to go back to the one before with its log, and to get several at once', () => {
+  it('allows a follower to revert a configuration along with its log, and to receive several at once', () => {
     lead();
     cluster.see('n1', change([1, 2, 2], joint(['n4', 'n5', 'n6'], ALL)));
     cluster.see('n2', change([1, 2, 2], joint(['n4', 'n5', 'n6'], ALL)));
@@ -578,14 +578,14 @@ describe('configuration-safety', () => {
     expect(cluster.see('n2', change([1, 2, 2, 2], voters('n4', 'n5', 'n6')))).toBeNull();
   });
 
-  it('is violated when two configurations commit one after the other that cannot', () => {
+  it('is violated when two consecutive committed configurations have disjoint majorities', () => {
     lead();
     // No leader was seen to propose the configuration, only to use and commit it.
     cluster.see('n2', change([1, 2, 2], voters('n3', 'n4', 'n5')));
     expect(cluster.see('n2', { commit: 3, applied: 3 })).toBe('configuration-safety');
   });
 
-  it('allows newcomers to have been told other members at their start', () => {
+  it('allows a new node to start with a different list of members', () => {
     lead();
     expect(cluster.see('n9', { configuration: voters('n1', 'n9') })).toBeNull();
     expect(cluster.see('n8', { configuration: voters() })).toBeNull();
@@ -614,7 +614,7 @@ describe('state-order', () => {
     expect(cluster.see('n1', { ...node, restoring })).toBe(violated);
   });
 
-  it('allows equality everywhere, and a received snapshot that is being put in its place', () => {
+  it('allows equal indexes, and a received snapshot that is being installed', () => {
     expect(cluster.see('n1', { ...baseline, snapshot: 4, applied: 4, commit: 4 })).toBeNull();
     expect(
       cluster.see('n2', {
@@ -630,7 +630,7 @@ describe('state-order', () => {
   });
 });
 
-describe('what never goes back', () => {
+describe('the monotonic properties', () => {
   const grown = { term: 3, log: [1, 1, 1], snapshot: 1, applied: 2, commit: 3, durable: 3 };
 
   it.each([
@@ -643,12 +643,12 @@ describe('what never goes back', () => {
     expect(cluster.see('n1', change)).toBe(property);
   });
 
-  it('may, across a restart, where it was not promised', () => {
+  it('allow a restart to lower values that were not durable', () => {
     cluster.see('n1', grown);
     expect(cluster.see('n1', { incarnation: 2, term: 2, applied: 1, commit: 1 })).toBeNull();
   });
 
-  it('may not, across a restart, where it was', () => {
+  it('are violated by a restart that lowers the snapshot index or a durable term', () => {
     cluster.see('n1', grown);
     expect(cluster.see('n1', { incarnation: 2, snapshot: 0 })).toBe('monotonic-snapshot');
     cluster.see('n2', { term: 3, votedFor: 'n1' });

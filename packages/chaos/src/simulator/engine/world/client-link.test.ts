@@ -23,7 +23,7 @@ function arrivals(directions: readonly ('up' | 'down')[], cuts: ClientLinkOption
 }
 
 describe("a client's link", () => {
-  it('has its bandwidth and half of its round trip in each direction', () => {
+  it('applies its full bandwidth and half of its round-trip time in each direction', () => {
     expect(arrivals(['up', 'down'])).toEqual([1_150, 1_150]);
   });
 
