@@ -9,7 +9,7 @@ const MIB = 1_048_576;
 const MOST_MS = 250;
 /** The limit is higher by this factor for a single step, and in a short run. */
 const TOLERANCE = 2;
-/** With fewer requests, the 99th percentile is that of a handful. */
+/** With fewer requests, a handful of them would decide the 99th percentile. */
 const ENOUGH_REQUESTS = 500;
 /** If other programs use a larger share of the CPU, latencies cannot be attributed to the servers. */
 const MOST_OF_OTHERS = 0.25;
@@ -50,8 +50,8 @@ export function isTimely({ others }: LatencyStats): boolean {
 }
 
 /**
- * In a short run, cold servers meet several kinds at once, and a single disk stall is more than 1 % of the
- * time. So the worst step is forgiven there, and the second worst is judged.
+ * In a short run, cold servers meet several kinds at once, and a single disk stall is more than 1 % of the time. Such a
+ * run is therefore judged by its second-worst step.
  */
 function judgeAll({ steps, beside, alone }: HostileResults): string[] {
   const isShort = steps.length > 0 && steps.every(({ kinds }) => kinds.length > 1);

@@ -40,7 +40,7 @@ export class NaiveNode {
     this.#send = send;
   }
 
-  /** The living node of the lowest name. */
+  /** The live node with the lowest name. */
   get leader(): string {
     const now = performance.now();
     const alive = this.#peers.filter((peer) => now - (this.#lastContact.get(peer) ?? -Infinity) < SILENCE_MS);

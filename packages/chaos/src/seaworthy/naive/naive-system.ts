@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { SystemUnderTest } from '../../runner/environment/system.ts';
 import { httpStatus } from '../system/status.ts';
 
-/** The program as it was built, be this module the source or its build. */
+/** The built program, whether this module runs from its source or from the build. */
 const PROGRAM = fileURLToPath(new URL('../../../dist/seaworthy/naive/naive-server.js', import.meta.url));
 
 /** The deliberately wrong store of `NaiveNode`, which a run with partitions must find invalid. */

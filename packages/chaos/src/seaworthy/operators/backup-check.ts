@@ -1,6 +1,9 @@
 import { BackupError, openBackup } from '@seaworthy/client/backup';
 
-/** What is wrong with a backup that was begun after the write of `revision` was acknowledged; null where it is whole and current. */
+/**
+ * Checks a backup that began after the write of `revision` was acknowledged. Returns the problem, or null if the backup
+ * is complete and current.
+ */
 export async function findBackupProblem(file: string, revision: number): Promise<string | null> {
   try {
     const { header, chunks } = await openBackup(file, null);

@@ -12,7 +12,7 @@ export function chooseLoads(
   const keys = new SeededRandom(plan.seed ^ 0x6b65);
   const keysLoad = chooseKeysLoad(keys);
   const history = chooseHistory(keys, keysLoad);
-  // A source of their own, so that the rest of the plan is unaffected.
+  // These draws have their own random source, so that the rest of the plan is unaffected.
   const extras = new SeededRandom(plan.seed ^ 0xd15c);
   const reads = extras.pick([{}, {}, { diskReadMs: 3 }, { diskReadMs: 30 }]);
   const answers = extras.pick([{}, {}, { maxSessionAnswerBytes: 64 }]);

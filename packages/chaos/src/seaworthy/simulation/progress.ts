@@ -8,7 +8,9 @@ const FOUND = 10;
 const REDRAW_MS = 200;
 const REPEAT_MS = 3_000;
 
-/** The progress of many runs as one line: drawn anew on a terminal, written now and then elsewhere. */
+/**
+ * Shows the progress of many runs in one line. The line is redrawn on a terminal, and printed periodically elsewhere.
+ */
 export class SeedsProgressLine {
   readonly #output: Output;
   readonly #intervalMs: number;

@@ -63,7 +63,7 @@ async function simulatePlan(plan: Plan, options: SimulateOptions): Promise<RunRe
   return withTrial(result, await playSiteTrial(tunedTo(trialSite, plan), trialSite, observers));
 }
 
-/** The trial's elections and snapshots are not counted, or no run could ever be found to have exercised nothing. */
+/** The trial's elections and snapshots are not counted. Otherwise, every run would seem to have exercised something. */
 function withTrial(run: RunResult, trial: ClusterRunResult): RunResult {
   const { violation, traceHash } = trial;
   return {
@@ -144,7 +144,7 @@ async function playWithPasswords(world: StoreWorld, run: SimulatedLoad): Promise
   }
 }
 
-/** Checks the history. Says why there is no verdict, if there is none. */
+/** Checks the history. Returns the reason if the run has no verdict, and otherwise null. */
 function judge(world: StoreWorld, recorder: Recorder, watchers: NodeWatchers): string | null {
   const why = checkOrderedKeys(world, recorder, watchers);
   if (world.violation !== null) return null;

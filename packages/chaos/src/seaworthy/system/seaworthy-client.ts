@@ -19,7 +19,8 @@ export class SeaworthyClient implements TestClient {
   #client: LibraryClient | HttpClient | undefined;
 
   async open(context: ClientContext): Promise<void> {
-    // A lock takes three requests in a row, for which the time of one is too short on a busy machine.
+    // A lock takes three requests in a row, and the timeout of a single request is too short for them on a busy
+    // machine.
     const lockTimeoutMs = 2.5 * context.timeoutMs;
     this.#client =
       context.routing === 'follow' ? new LibraryClient({ discover: true }, lockTimeoutMs) : new HttpClient();

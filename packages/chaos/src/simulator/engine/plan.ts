@@ -15,7 +15,7 @@ export interface LinkQuality {
 
 /** Where a cluster runs. Unlike a fault, a site is never healed. Times are virtual milliseconds. */
 export interface Site {
-  /** The nodes are dealt to this many regions in turn. Only messages between two regions are delayed. */
+  /** The nodes are assigned to this many regions, round-robin. Only messages between two regions are delayed. */
   readonly regions: number;
   /** The longest round trip between two regions. */
   readonly roundTripMs: number;
@@ -50,7 +50,10 @@ export const MOMENTS = [
 
 export type Moment = (typeof MOMENTS)[number];
 
-/** What bit rot can be aimed at: any segment of the log, the header or the end of its last, the watermark, the newest snapshot. */
+/**
+ * The parts of a disk at which bit rot can be aimed: any log segment, the header of the last segment, the end of the
+ * last segment, the watermark, and the newest snapshot.
+ */
 export const DISK_PARTS = ['log', 'log-header', 'log-end', 'watermark', 'snapshot'] as const;
 
 export type DiskPart = (typeof DISK_PARTS)[number];
@@ -152,7 +155,7 @@ type Act =
       readonly change: 'remove' | 'promote' | 'lead';
       readonly member: Target;
     }
-  /** Nodes of release 0.1.0 are stopped, and started with this one. */
+  /** Nodes of release 0.1.0 are stopped, and restarted with the current release. */
   | { readonly type: 'upgrade'; readonly atMs: number; readonly nodes: readonly number[] };
 
 /** A cluster, its faults and the pace of its clients. The same plan gives the same run, to the last byte of its trace. */
@@ -169,10 +172,10 @@ export interface ClusterPlan {
   readonly heartbeatMs: number;
   readonly snapshotEveryEntries: number;
   readonly keepEntries: number;
-  /** Bytes of commands in one message between nodes: the fewer, the more a log is sent in pieces. */
+  /** The maximum bytes of commands in one message between nodes. A low value splits the log into many messages. */
   readonly maxAppendBytes: number;
   /**
-   * How much of the log nodes keep in memory: the less, the more is read back from disk for lagging
+   * How much of the log a node keeps in memory. A low value makes the leader read entries from disk for lagging
    * followers.
    */
   readonly maxLogMemoryBytes: number;
@@ -245,7 +248,7 @@ export interface Violation {
 export interface ClusterRunResult<Plan extends ClusterPlan = ClusterPlan> {
   readonly plan: Plan;
   readonly verdict: 'valid' | 'invalid' | 'unknown';
-  /** Why, where the verdict is `unknown`. */
+  /** The reason for the verdict `unknown`; otherwise null. */
   readonly reason: string | null;
   readonly violation: Violation | null;
   readonly exercised: ClusterExercised;
@@ -276,7 +279,7 @@ export interface Observation {
   readonly durable: number;
   readonly last: number;
   readonly firstStored: number;
-  /** The term of a stored entry; undefined for what is compacted away or not there. */
+  /** The term of a stored entry; undefined if the entry was compacted or does not exist. */
   readonly termAt: (index: number) => number | undefined;
   /** The configuration in effect, and the index of its entry (0 for the first one). */
   readonly configuration: Configuration;

@@ -3,7 +3,7 @@ import { ChaosError } from '../../errors.ts';
 const HIGHEST_SEED = 4_294_967_295;
 const MOST_SEEDS = 10_000_000;
 
-/** The seeds from `first` to `last`, both among them. */
+/** The seeds from `first` to `last`, inclusive. */
 export interface SeedRange {
   readonly first: number;
   readonly last: number;

@@ -4,7 +4,7 @@ import type { ClusterPlan, ClusterRunResult, Fault, LinkQuality, Violation } fro
 /** Runs a plan; resolves with null if the run gave no result. */
 type Run<Plan extends ClusterPlan> = (plan: Plan) => Promise<ClusterRunResult<Plan> | null>;
 
-/** A search for a shorter plan, as the user's step of it sees it. */
+/** The search for a shorter plan, as the `simplify` callback sees it. */
 export interface ShrinkSearch<Plan extends ClusterPlan> {
   /** The shortest failing plan so far. */
   readonly plan: Plan;

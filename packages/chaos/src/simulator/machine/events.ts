@@ -5,7 +5,7 @@ import { ms } from '../engine/plan-schema.ts';
 
 /** What happens to the whole cluster in a run, beside the faults of single members. */
 export type ClusterEvent =
-  /** The clients rest, and all clocks move on by `forMs`. */
+  /** The clients pause, and all clocks advance by `forMs`. */
   | { readonly type: 'quiet'; readonly atMs: number; readonly forMs: number }
   /** A new cluster is made of a backup or of one member's disk. Nothing that was committed is lost. */
   | { readonly type: 'restore' | 'recover'; readonly atMs: number }
@@ -17,7 +17,9 @@ export const clusterEvent: z.ZodType<ClusterEvent> = z.union([
   z.strictObject({ type: z.enum(['restore', 'recover', 'keep-backup', 'keep-disk']), atMs: ms }),
 ]);
 
-/** Longer than a member trusts its reading of the others' clocks, than an hour, and than a day. */
+/**
+ * These times exceed, in turn, how long a member trusts its reading of the other members' clocks, an hour, and a day.
+ */
 const QUIET_MS = [90_000, 7_200_000, 172_800_000];
 
 /** Any three seeds in a row have every kind of event. */

@@ -67,7 +67,8 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   constructor(plan: MachinePlan, settings: Settings) {
     const program: Program<ReplicaProcess> = {
       start: (context) => this.#start(context),
-      // Compared with the reference instead of each other, which names the difference.
+      // Members are compared with the reference instead of with each other, because that comparison can name the
+      // difference.
       digest: ({ machine }) => void machine.checkFinal(),
     };
     const pause = async (): Promise<void> => {
@@ -129,8 +130,8 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   }
 
   /**
-   * Lets the clients rest, and then moves all clocks on. To a state machine that is a time without commands; simulating
-   * its heartbeats would take minutes of real time for each day.
+   * Pauses the clients, and then advances all clocks. A state machine sees only a period without commands. Simulating
+   * the heartbeats of that period would take minutes of real time for each day.
    */
   keepQuiet(forMs: number): void {
     this.restsUntilMs = this.scheduler.nowMs + REST_MS;

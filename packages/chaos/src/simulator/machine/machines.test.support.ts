@@ -60,7 +60,7 @@ interface Sums {
 /** Adds the first byte of each command. Nothing of its state is visible, and its snapshot is `v8.serialize`. */
 export class Hidden {
   #sums: Sums = { total: 0, highest: 0 };
-  /** It stands for whatever makes the bytes of equal states differ. */
+  /** This counter imitates anything that makes equal states serialize to different bytes. */
   #restores = 0;
   readonly #forgets: boolean;
 

@@ -111,8 +111,9 @@ export function chooseMachinePlan(
 }
 
 /**
- * A new cluster is made of the members that the first one began with. It grows from one voter, so the loss of any disk
- * may be that of its majority, also if the disk was a learner's when it was damaged.
+ * Whether a plan may have this fault together with a restore or recovery at `atMs`. The new cluster consists of the
+ * original founders, so the members must not change. It grows from a single voter, so losing any disk may cost it its
+ * majority, even if that disk belonged to a learner when it was damaged.
  */
 function allowsRebuild(fault: Fault, atMs: number): boolean {
   if (fault.type === 'join' || (fault.type === 'member' && fault.change !== 'lead')) return false;

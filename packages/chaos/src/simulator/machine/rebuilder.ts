@@ -157,7 +157,7 @@ export class Rebuilder {
     this.#isBusy = false;
   }
 
-  /** Runs the restore or the recovery on a computer whose clock is right, and gives its disk. */
+  /** Runs the restore or the recovery on a computer whose clock is right, and returns that computer's disk. */
   async #found(source: Source, stateMachine: () => AnyStateMachine): Promise<SimulatedFileSystem> {
     const world = this.#world;
     const { host } = source.node;

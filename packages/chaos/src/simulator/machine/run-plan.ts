@@ -129,7 +129,10 @@ class WorkloadRun implements SimulatedLoad {
     return this.#whyUndecided;
   }
 
-  /** Faults may have kept an event from happening, or every command after it from being applied. Then the clients go on without them. */
+  /**
+   * Faults may have kept an event from happening, or every command after it from being applied. In that case, the
+   * faults are healed and the clients continue.
+   */
   async #followEvents(faults: FaultInjector): Promise<void> {
     const world = this.#world;
     const isDone = (): boolean =>
@@ -141,7 +144,7 @@ class WorkloadRun implements SimulatedLoad {
     await world.run(world.scheduler.nowMs + AFTER_EVENT_MS, isDone);
   }
 
-  /** Runs `atEnd` and the model. Says why there is no verdict, if there is none. */
+  /** Runs `atEnd` and the model. Returns the reason if they reach no verdict, and otherwise null. */
   #check(): string | null {
     const world = this.#world;
     const { atEnd, model } = this.#settings;

@@ -13,7 +13,7 @@ import { SimulationError } from './simulation-error.ts';
 import { addRun, NOTHING } from './summary.ts';
 import type { SimulationOptions, SimulationSummary } from './types.ts';
 
-/** Without `seeds` and `timeLimitMs`. Each kind of event comes twice. */
+/** The number of seeds if neither `seeds` nor `timeLimitMs` is set. Six seeds include each kind of event twice. */
 const DEFAULT_SEEDS = 6;
 /** Shrinking gets this many steps of the scheduler on every machine, or a quarter of `timeLimitMs` if that is more. */
 const SHRINK_STEPS = 10_000;
@@ -65,7 +65,7 @@ function whyNoPass({ commands, undecided, seeds }: SimulationSummary, { seen }: 
 }
 
 async function shrinkRun(failure: MachineRun, { trace: _, ...settings }: Settings): Promise<MachineRun> {
-  // Another run that hangs, or of a workload that has real effects, tells nothing more.
+  // Shrinking would reveal nothing more about a run that hangs, or about a workload that has real effects.
   if (settings.plan !== undefined || failure.hasStalled || failure.violation?.property === 'workload')
     return failure;
   const endMs = realMs() + (settings.timeLimitMs ?? 0) / 4;
@@ -109,7 +109,7 @@ function errorOf(run: MachineRun, violation: Violation, settings: Settings): Sim
   });
 }
 
-/** By the one clock that fake timers leave alone. */
+/** Uses `process.uptime`, the only clock that fake timers do not replace. */
 function realMs(): number {
   return process.uptime() * 1_000;
 }

@@ -15,14 +15,14 @@ export interface SimulatedClient<Machine extends AnyStateMachine, Shared = undef
   readonly random: Random;
   /** The members. Each stays valid when its process restarts; while that is down, calls reject. */
   readonly replicas: readonly Replica<Machine>[];
-  /** A member chosen by chance, if possible one that runs. */
+  /** Returns a random member, if possible one that is running. */
   readonly replica: () => Replica<Machine>;
   readonly sleep: (ms: number) => Promise<void>;
   /** False once the faults are over. A workload with a loop of its own must end then. */
   readonly isRunning: () => boolean;
   /**
    * Records `call` as one operation for the model: `input` is what was asked, and its result the output. If it rejects,
-   * its outcome is unknown. Proposals that this client makes meanwhile are not recorded by themselves.
+   * its outcome is unknown. Proposals that this client makes meanwhile are not recorded separately.
    */
   readonly record: <Output>(input: unknown, call: () => Output | Promise<Output>) => Promise<Output>;
 }
@@ -38,7 +38,7 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
   readonly workload: (client: SimulatedClient<Machine, Shared>) => unknown;
   /** What must hold after every command, by name. An invariant fails by returning false or by throwing. */
   readonly invariants?: Readonly<Record<string, (stateMachine: Machine) => boolean | void>>;
-  /** Makes what the clients of one run share, such as a list of what was acknowledged. */
+  /** Creates the value that the clients of one run share, such as a list of what was acknowledged. */
   readonly shared?: () => Shared;
   /** Checks the final state against what the clients saw. Fails by returning false or by throwing. */
   readonly atEnd?: (stateMachine: Machine, shared: Shared) => boolean | void;
@@ -47,21 +47,24 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
    * command as input and its result as output; see {@link SimulatedClient.record} for others.
    */
   readonly model?: Model<unknown, unknown, unknown>;
-  /** How many seeds to run, from 1, or which. Default: as many as fit `timeLimitMs`, or 6 without it. */
+  /**
+   * The number of seeds to run, starting at seed 1, or a list of seeds. Default: as many as fit `timeLimitMs`, or 6
+   * without it.
+   */
   readonly seeds?: number | readonly number[];
-  /** Real milliseconds after which no further seed is begun. */
+  /** The real time, in milliseconds, after which no further seed is started. */
   readonly timeLimitMs?: number;
   /** The most clients of a run. Default 3. */
   readonly clients?: number;
-  /** The virtual time for which a run has faults and begins rounds. Default 8,000. */
+  /** The virtual time during which a run injects faults and starts new rounds. Default 8,000. */
   readonly durationMs?: number;
-  /** The longest time for which all clients rest; 0 for never. Default 30 days. */
+  /** The longest quiet time, in which all clients pause. 0 turns quiet times off. Default 30 days. */
   readonly maxQuietMs?: number;
   /** The previous release of the state machine. Members begin with it, and are upgraded one by one. */
   readonly upgradeFrom?: () => AnyStateMachine;
   /** Names of fields that are not replicated state, such as caches and metrics. They are not compared. */
   readonly ignoreFields?: readonly string[];
-  /** Whether it is a failure to use the real clock, chance, timers, time zone or locale. Default true. */
+  /** Whether it is a failure to use the real clock, randomness, timers, time zone or locale. Default true. */
   readonly guards?: boolean;
   /** Runs this plan of a {@link SimulationError} instead of seeds. */
   readonly plan?: string;
@@ -87,6 +90,6 @@ export interface SimulationSummary {
   readonly rebuilds: number;
   /** Runs whose history the model's checker could not decide within its budget. */
   readonly undecided: number;
-  /** The same in a sentence. */
+  /** These figures as one sentence. */
   readonly text: string;
 }

@@ -93,7 +93,7 @@ export const garbageFrames: Kind = {
       Buffer.from([1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0x7f, 17]),
       Buffer.alloc(5 * MIB, 1),
       Buffer.alloc(0),
-      // A request that is well-formed in its frame, and means nothing.
+      // A meaningless request in a well-formed frame.
       Buffer.from([1, 0, 0, 0, 0, 3, 0, 0, 0, 1, 2, 3]),
     ];
     await runClients(context, 20, async () => {

@@ -46,7 +46,10 @@ class Draft {
     return { succeeded, results: actions.map((action) => this.#do(action)) };
   }
 
-  /** A condition holds for a range if it does for each key that exists; where there is none, as for a key that does not exist. */
+  /**
+   * A condition holds for a range if it holds for every key in the range. An empty range is treated like one key that
+   * does not exist.
+   */
   #holds({ of, exists, value, is = 'equal', ...numbers }: KeysCondition): boolean {
     const items = this.#in(of);
     if (exists !== undefined && exists !== items.length > 0) return false;

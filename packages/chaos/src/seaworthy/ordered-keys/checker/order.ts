@@ -39,7 +39,7 @@ export function revisionsMade(makers: Replayed['makers']): { from: number; revis
 
 /** Bounds the revision at a point of the history by the writes that were invoked after it. */
 export class LaterWrites {
-  /** In the order in which they began, with the lowest revision from there on. */
+  /** The writes in the order of their invocations, each with the lowest revision of itself and all later writes. */
   readonly #writes: readonly { readonly from: number; readonly revision: number }[];
 
   constructor(writes: readonly { readonly from: number; readonly revision: number }[]) {
@@ -51,7 +51,7 @@ export class LaterWrites {
       .toReversed();
   }
 
-  /** The highest revision that there can have been at `at`. */
+  /** The highest revision that the store can have had at `at`. */
   limit(at: number): number {
     return (this.#writes[firstWhere(this.#writes, ({ from }) => from > at)]?.revision ?? Infinity) - 1;
   }

@@ -182,7 +182,7 @@ class Replay {
     return revision > (before?.revision ?? 0) && this.#makes(operation, revision, reported);
   }
 
-  /** The lease whose end these changes are: all keys that it had were deleted, and nothing else happened. */
+  /** The lease whose end explains these changes: they delete all of its keys, and change nothing else. */
   #endedLease(revision: number, reported: readonly Item[]): number | null {
     const before = this.#store.find((reported[0] as Item).key, revision - 1);
     const lease = before?.lease ?? 0;

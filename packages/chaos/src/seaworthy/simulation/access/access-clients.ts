@@ -19,7 +19,7 @@ import type { Passwords } from './passwords.ts';
 
 /** The share of requests that change or inspect users, roles, tokens, rules and alarms. */
 const HTTP_SHARE = 0.25;
-/** A client then goes on with its next request. An answer that comes later is still judged. */
+/** After this time, a client sends its next request. An answer that comes later is still judged. */
 const PATIENCE_MS = 40;
 const HTTP_TIMEOUT_MS = 8_000;
 const WATCH_MS = 1_500;

@@ -49,7 +49,8 @@ export function encode(command: UnaryCommand): Uint8Array {
 }
 
 export function describeReply(command: UnaryCommand, reply: Reply): string {
-  // The model knows no revisions, so all ends of a compaction that its rights and the alarms allow are one to it.
+  // The model knows no revisions, so it treats all outcomes of a compaction alike, provided that rights and alarms
+  // allow the compaction.
   if (!reply.ok) return reply.refusal.code === 'future_revision' ? 'compacted' : reply.refusal.code;
   const { succeeded, current, session, result } = reply.answer;
   if (result !== undefined) {

@@ -40,7 +40,7 @@ export class Audits {
     this.#nodes = new Map(world.nodes.map((node) => [node, new NodeAudit(node, shared)]));
   }
 
-  /** The context of a process that starts, led through the audits. */
+  /** Wraps the context of a starting process, so that the audits see its calls. */
   follow(context: ProcessContext): ProcessContext {
     const [, audit] = [...this.#nodes].find(([{ host }]) => host === context.host) ?? [];
     return audit?.follow(context) ?? context;
@@ -51,7 +51,7 @@ export class Audits {
     this.#beginClients();
   }
 
-  /** Comes when the cluster has healed and caught up. Stops its nodes. */
+  /** Runs after the cluster has healed and caught up, and stops its nodes. */
   async finish(): Promise<void> {
     const world = this.#world;
     try {
@@ -132,7 +132,10 @@ export class Audits {
   }
 }
 
-/** Unlike `SimulatedNode.stop`, leaves the event loop running, as a program does that goes on without its server. */
+/**
+ * Unlike `SimulatedNode.stop`, leaves the event loop running, like a program that keeps running after it has stopped
+ * its server.
+ */
 async function stop({ process, loop }: StoreNode): Promise<void> {
   const raft = process?.node;
   loop.enter();

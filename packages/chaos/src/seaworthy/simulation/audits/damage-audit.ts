@@ -15,7 +15,7 @@ const EDGE_BYTES = [16, 100];
 
 interface Damage {
   readonly what: string;
-  /** Whether it is one bit behind the header of a segment, which fills a sector. */
+  /** Whether the damage is a single bit after the segment's header. The header fills one sector. */
   readonly isOfOneRecord: boolean;
 }
 
@@ -106,7 +106,10 @@ function isRepairOf(
   );
 }
 
-/** Of entries of one term, a single damaged record costs one at most, if it leaves their beginning and their end known. */
+/**
+ * If all entries have the same term, a single damaged record may cost at most one entry, provided that the log's
+ * beginning and end are still known.
+ */
 function keepsRest(written: StoredLog, { entries, lost, salvaged = [] }: StoredLog): boolean {
   if (entries.length === 0 || (lost?.last ?? null) === null) return true;
   return entries.length + salvaged.length >= written.entries.length - 1;

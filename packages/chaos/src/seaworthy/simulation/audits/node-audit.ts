@@ -37,7 +37,7 @@ export class NodeAudit {
     this.#files = new OpenFiles(node.disk);
   }
 
-  /** The context of a process that starts, led through the audit. */
+  /** Wraps the context of a starting process, so that the audit sees its calls. */
   follow(context: ProcessContext): ProcessContext {
     const { options, createTransport, host, loop } = context;
     const { world, random, snapshots } = this.#shared;

@@ -3,7 +3,7 @@ import { KvStateMachine } from '@seaworthy/kv-server';
 
 import { assertAudit, outcomeOf } from './properties.ts';
 
-/** Restoring a snapshot takes long, so only these are: the ones during whose writing most was applied. */
+/** Restoring is slow, so check only the four snapshots that overlapped the most applied entries. */
 const CHECKED = 4;
 
 interface Written {

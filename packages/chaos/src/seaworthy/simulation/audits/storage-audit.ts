@@ -23,7 +23,10 @@ const LARGEST_SEGMENT_BYTES = 65_536;
 const RETRY_MS = 1_100;
 const FAILURES = 8;
 
-/** Gives copies of a stopped node's storage the wrong calls, shortages and damage that would end a node in a run. */
+/**
+ * Subjects copies of a stopped node's storage to wrong calls, shortages and damage. During a run, these would stop the
+ * node.
+ */
 export async function auditStorage(
   copy: StorageCopy,
   configuration: Configuration,

@@ -19,7 +19,10 @@ interface Open {
   readonly break: () => void;
 }
 
-/** Stands between one client and its sockets. It announces `limits` in the place of the server's, and holds the client to them. */
+/**
+ * Stands between one client and its sockets. It announces `limits` instead of the server's limits, and checks that the
+ * client obeys them.
+ */
 export class WireCheck {
   readonly #world: StoreWorld;
   readonly #limits: Limits;

@@ -67,7 +67,7 @@ export class ProcessChecks {
     this.#shared = shared;
   }
 
-  /** The options of the process that lead through the checks. */
+  /** Wraps the options of the process, so that the checks see its calls. */
   get options(): Pick<ProcessContext['options'], 'watchSteps' | 'openStorage'> {
     return {
       watchSteps: (begin) => this.#follow(begin),

@@ -97,7 +97,7 @@ export class SessionCheck {
     return position === -1 ? undefined : this.#sessions.splice(position, 1)[0];
   }
 
-  /** Sessions that keep at least the average end, the one that was used least recently first. */
+  /** Closes sessions that use at least the average amount of memory, beginning with the least recently used one. */
   #limitMemory({ maxAnswerMemoryBytes: maxBytes = Infinity }: Settings): void {
     const total = (): number => this.#sessions.reduce((sum, session) => sum + memoryOf(session), 0);
     while (total() > maxBytes) {

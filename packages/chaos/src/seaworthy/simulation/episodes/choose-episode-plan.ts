@@ -18,8 +18,9 @@ export function hasEpisodes(seed: number): boolean {
 }
 
 /**
- * A short plan whose faults come in episodes. Independent faults hardly ever meet as the rare branches need it, such as a
- * damaged log on one follower while the other lags and the leader is gone. The seeds take turns in their main kind.
+ * A short plan whose faults come in episodes. Independent faults hardly ever combine in the way that rare code paths
+ * need, such as a damaged log on one follower while the other lags and the leader is gone. The main kind of episode
+ * rotates with the seed.
  */
 export function chooseEpisodePlan(seed: number): Plan {
   const random = new SeededRandom(seed ^ 0xe915);

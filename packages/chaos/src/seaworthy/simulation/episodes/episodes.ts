@@ -131,7 +131,10 @@ function chooseResumption(random: SeededRandom, { all, leader, follower }: Roles
   return { faults, forMs: 2_000 };
 }
 
-/** Writes take effect and their answers are lost; until the retries, sessions expire, move to a new leader or pass a snapshot. */
+/**
+ * Writes take effect, but their answers are lost. Before the clients retry, their sessions expire, move to a new
+ * leader, or pass through a snapshot.
+ */
 function chooseSession(random: SeededRandom, { all, leader, follower }: Roles): Episode {
   const forMs = random.pick([30, 150, 500, 1_200, 1_200, 3_200]);
   const meanwhile = random.pick<readonly Fault[]>([

@@ -7,11 +7,12 @@ import { boundSeconds } from './scenario.ts';
 
 /** The share of seeds whose plans have {@link Features}. */
 const SHARE = 1 / 8;
-/** The share of the plans without access control and quiet that end with an empty cluster. */
+/** Among plans with neither access control nor a quiet time, the share that ends with a wiped cluster. */
 const WIPE_SHARE = 0.5;
 const MINUTE_MS = 60_000;
 /**
- * Longer than the default history retention, than a session's TTL, than a login's lifetime, and two hours.
+ * The first three times exceed the default history retention, a session's TTL and a login's lifetime. The last is two
+ * hours.
  */
 const QUIET_MINUTES = [7, 20, 65, 130] as const;
 const USUAL_PACE = { heartbeatMs: 100, electionTimeoutMs: 500 } as const;

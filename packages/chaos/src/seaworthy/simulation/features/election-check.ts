@@ -22,7 +22,10 @@ export class ElectionCheck {
     return this.#current;
   }
 
-  /** A campaign was won. Not for one whose key was deleted: its answer may arrive after its successor's. */
+  /**
+   * Records a won campaign. Do not call it for a campaign whose key was deleted, because that answer may arrive after
+   * the successor's.
+   */
   elected({ key, token }: Pick<Leader, 'key' | 'token'>): void {
     this.#checkKey(key, token);
     if (token <= this.#highestElected)

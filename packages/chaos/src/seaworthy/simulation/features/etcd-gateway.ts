@@ -116,7 +116,7 @@ export class EtcdGateway {
         { create_request: { ...keys, start_revision: next } },
         signal,
       )) {
-        // A watch needs a valid login to begin, but not to go on.
+        // A watch needs a valid login to begin, but not to continue.
         if (answer.created === true && answer.cancel_reason?.includes(INVALID_TOKEN) === true) {
           this.#token = null;
           break;

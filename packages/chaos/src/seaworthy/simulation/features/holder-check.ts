@@ -11,7 +11,7 @@ export interface Holding {
     readonly name: string;
     readonly key: string;
     readonly isNotifiedOfDeletion: boolean;
-    /** For a permit of a semaphore: how many its holder takes there to be. */
+    /** For a permit of a semaphore: the number of permits that its holder assumes. */
     readonly permits?: number;
   } | null;
 }

@@ -38,7 +38,7 @@ export class WatchCheck {
   #clusterBeganMs = 0;
   /** The highest revision that a client has tried to compact to. */
   #compactedTo = 0;
-  /** Since when guests certainly lack the right to read; null while they may have it. */
+  /** The time since which guests have certainly lacked the right to read; null while they may have that right. */
   revokedAtMs: number | null = null;
 
   constructor(deadlines: LivenessCheck, violate: Violate) {

@@ -5,7 +5,7 @@ import { removeAtExit } from '../../../runner/environment/process/cleanup/remove
 import { ProcessTree } from '../../../runner/environment/process/process-tree.ts';
 import { PROGRESS } from './serve-jobs.ts';
 
-/** Several times what a run needs, and little enough that as many fit as there are cores. */
+/** Several times the memory that a run needs, but small enough for one worker per core. */
 const HEAP_MIB = 1_024;
 /** How many characters at the end of a worker's stderr are kept for the error message. */
 const STDERR_TAIL_LENGTH = 4_000;

@@ -98,7 +98,10 @@ class QuietPhase {
     }
   }
 
-  /** The only request for which Raft needs a timer, so it alone shows whether a leader's tick is brought forward. */
+  /**
+   * This is the only request for which Raft needs a timer, so no other request shows whether the leader's tick is
+   * brought forward.
+   */
   async #readDuringPause(leader: StoreNode, key: string): Promise<void> {
     const world = this.#world;
     // The pause would delay the events that are still due.

@@ -41,7 +41,7 @@ export function tunedTo(site: Site, plan: Plan): Plan {
   return { ...plan, electionTimeoutMs: Math.max(plan.electionTimeoutMs, neededMs) };
 }
 
-/** What a call may take longer because of the site, if it needs a session and waits behind another write. */
+/** The extra time that the site may add to a call that needs a session and waits behind another write. */
 export function allowanceMs(site: Site | undefined): number {
   return site === undefined ? 0 : Math.ceil(4 * (site.roundTripMs + site.syncMs));
 }

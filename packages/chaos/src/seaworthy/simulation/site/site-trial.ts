@@ -20,7 +20,7 @@ import { catchUpMs, failoverMs, joinMs, type SiteTiming } from './time-limits.ts
 
 const KEY = Buffer.from('site');
 const WRITE_EVERY_MS = 50;
-/** The manual states no time for the steps that only prepare a demand. */
+/** The manual states no time for the steps that only prepare a timed step. */
 const PREPARATION_MS = 120_000;
 
 type Observers = Pick<WorldOptions<never, Plan>, 'trace' | 'onProgress' | 'hash'>;

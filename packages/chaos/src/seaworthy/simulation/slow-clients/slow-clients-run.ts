@@ -27,7 +27,7 @@ import {
 import { contend, readQueue } from './waiters.ts';
 
 const OBSERVE_EVERY_MS = 1_000;
-/** A client may be this far into a backoff or a hopeless attempt when an outage ends. */
+/** When an outage ends, a client may need this long to finish a backoff or an attempt that cannot succeed. */
 const RETRY_MS = 5_000;
 /** More than the requests by which one waiter joins the queue and leaves it. */
 const WAITER_BYTES = 1_000;

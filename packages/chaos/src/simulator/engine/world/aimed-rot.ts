@@ -7,7 +7,7 @@ const SEGMENT_HEADER_BYTES = 512;
 /** About the last two records of a log. */
 const END_BYTES = 150;
 
-/** Inverts one bit of a part of the data. A bit anywhere on the disk mostly hits space that is not in use yet. */
+/** Flips one bit in the given part of the data. A bit chosen from the whole disk would usually lie in unused space. */
 export function rotIn(disk: SimulatedFileSystem, part: DiskPart, random: SeededRandom): void {
   const suffix = part === 'snapshot' ? '.snap' : part === 'watermark' ? '/watermark' : '.wal';
   const files = disk.files().filter((path) => path.endsWith(suffix));

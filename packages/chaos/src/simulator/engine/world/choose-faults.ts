@@ -33,7 +33,7 @@ const KINDS: readonly Kind[] = [
 /** Faults that usually change the leader. */
 const DISRUPTIVE: readonly Kind[] = ['crash', 'partition', 'transfer'];
 
-/** Generates the faults and operator actions of a run. The latter are drawn from `operatorRandom`. */
+/** Generates the faults and operator actions of a run. The operator actions are drawn from `operatorRandom`. */
 export function chooseFaults(
   random: SeededRandom,
   plan: ClusterPlan,

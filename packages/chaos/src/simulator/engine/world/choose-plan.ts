@@ -42,7 +42,7 @@ export function chooseClusterPlan(
   };
   const plan = { ...base, ...overrides };
   if (overrides.faults !== undefined) return plan;
-  // Operators have their own random source, so that the faults are the same with and without them.
+  // Operators have their own random source, so that adding operators to a plan does not change its faults.
   const operatorRandom = new SeededRandom(seed ^ 0x0b5);
   const operated = chooseOperators(operatorRandom, plan, overrides);
   return {

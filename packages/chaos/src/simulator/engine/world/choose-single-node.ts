@@ -53,7 +53,7 @@ function aimAtOneNode(random: SeededRandom, fault: Fault): Fault {
   }
 }
 
-/** No damage to the disk: there is no second copy to repair it from. */
+/** Never corrupts the disk, because a single node has no second copy to repair it from. */
 function chooseDamage(random: SeededRandom, atMs: number): Fault {
   const type = random.pick(['crash', 'crash', 'disk-full', 'sync-failure'] as const);
   if (type === 'crash') return crash(random, atMs);

@@ -12,7 +12,7 @@ const STEERED_PER_RUN = 4;
 /** Timing for a wide-area network. */
 const SLOW = { heartbeatMs: 250, electionTimeoutMs: 1_250 } as const;
 
-/** Draws the user's part of a plan. */
+/** Draws the fields that a particular simulation adds to the general plan. */
 export type ChooseOwn = (random: SeededRandom, plan: ClusterPlan) => object;
 
 /**
@@ -56,7 +56,10 @@ function combineFault(random: SeededRandom, plan: ClusterPlan, fault: Fault): re
 
 const COMBINABLE: ReadonlySet<Fault['type']> = new Set([...INSTANT, 'transfer', 'snapshot']);
 
-/** Each seed takes the next few pairs of a fault and a moment, so that every pair comes as often as every other. */
+/**
+ * Each seed takes the next few pairs of a fault and a trigger point, so that all pairs occur equally often across
+ * seeds.
+ */
 function steer(random: SeededRandom, plan: ClusterPlan): readonly Fault[] {
   const pairs = STEERED.length * MOMENTS.length;
   return Array.from({ length: STEERED_PER_RUN }, (_, position) => {

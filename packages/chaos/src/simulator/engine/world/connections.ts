@@ -129,7 +129,8 @@ export class Connections {
     Server.prototype.listen = function (this: Server, ...at: unknown[]) {
       return listen(this, at);
     } as typeof before.listen;
-    // Hono's adapter for Node waits for a timer without a delay before it sends a stream; a real one fires at no fixed step.
+    // Hono's adapter for Node waits for a timer without a delay before it sends a stream; a real timer would fire at an
+    // unpredictable step.
     globalThis.setTimeout = ((run: () => void, ...rest: [delayMs?: number]) =>
       rest.length === 0 && EventLoop.current !== null
         ? EventLoop.current.schedule('timers', 0, run)
@@ -182,7 +183,7 @@ export class Connections {
     }
   }
 
-  /** Gives `near` its other end, and returns the way there. */
+  /** Creates the remote end of `near`, and returns the function that sends to it. */
   #establish(near: SimulatedSocket, address: string, link?: ClientLink): Send {
     const found = this.#find(address);
     const [from, to] = [near.loop, found?.loop ?? near.loop];

@@ -270,7 +270,8 @@ export class FaultInjector {
 
   #upgrade(fault: Fault & { readonly type: 'upgrade' }): void {
     const world = this.#world;
-    // Before the first election a member may have stored nothing, and would rightly be taken for one whose disk was emptied.
+    // Before the first election, a member may have stored nothing. After the upgrade, its peers would rightly treat it
+    // as a member whose disk was wiped.
     if (world.exercised.elections === 0) {
       world.scheduler.schedule(UPGRADE_MS, () => this.#upgrade(fault));
       return;
@@ -291,7 +292,8 @@ export class FaultInjector {
   #damage(node: SimulatedNode, kind: 'bit-rot' | 'torn-write' | 'misdirected-write', where?: DiskPart): void {
     const world = this.#world;
     if (node.state !== 'up' || this.#operators?.canSpare(node) === false) return;
-    // On a slow site, the cluster may not be founded yet. Its founders rightly wait for one whose disk is beyond repair.
+    // On a slow site, the cluster may not have formed yet. The bootstrap needs all founders, so it would rightly wait
+    // for ever for a founder whose disk is beyond repair.
     if (world.plan.site !== undefined && world.exercised.elections === 0) return;
     const random = new SeededRandom(world.random.uint32());
     node.damaged = true;

@@ -4,7 +4,7 @@ import type { SimulatedProcess } from './program.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import type { World } from './world.ts';
 
-/** A healed cluster must be at work again after this many election timeouts. */
+/** A healed cluster must accept a write within this many election timeouts. */
 const RECOVERY_TIMEOUTS = 20;
 const CATCH_UP_TIMEOUTS = 60;
 
@@ -18,7 +18,7 @@ export interface FinishingClients {
   probe(done: () => void): void;
 }
 
-/** Something more that a healed cluster must be able to do. */
+/** An additional task that a healed cluster must complete. */
 export interface FinalStep {
   /** Returns the condition under which the step is complete. */
   readonly begin: () => () => boolean;
@@ -70,13 +70,16 @@ export async function converge(world: World, whyUnsettled: () => string | null):
   compareStates(world);
 }
 
-/** Runs the world for up to `ms`. Resolves with whether `condition` has come to hold, or a property was violated meanwhile. */
+/**
+ * Runs the world for up to `ms`. Resolves with true if `condition` became true or a property was violated, and with
+ * false if the time ran out.
+ */
 export async function within(world: World, ms: number, condition: () => boolean): Promise<boolean> {
   const held = await world.run(world.scheduler.nowMs + ms, condition);
   return held || world.violation !== null;
 }
 
-/** Members of the leader's configuration, save those whose disks are beyond repair. */
+/** Members of the leader's configuration, except those whose disks are beyond repair. */
 export function members<Process extends SimulatedProcess>(world: World<Process>): SimulatedNode<Process>[] {
   const configuration = world.leader?.process?.node?.status().configuration;
   if (configuration === undefined) return [];

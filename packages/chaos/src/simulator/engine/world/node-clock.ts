@@ -35,7 +35,7 @@ export class ComputerClock {
     return this.monotonicMs + this.#wallOffsetMs;
   }
 
-  /** Moves both clocks on, while no timer fires. */
+  /** Advances both clocks without firing any timer. */
   skip(ms: number): void {
     this.#shownMs += ms;
   }

@@ -31,7 +31,8 @@ interface HostPlan {
 }
 
 /**
- * The remedy for a server that refused to run: the right command, another disk, or none as it is to stay out.
+ * What operators do about a server that refused to run: correct its command, replace its disk, or nothing, because it
+ * should stay out of the cluster.
  */
 type Remedy = 'command' | 'disk' | 'none';
 
@@ -41,7 +42,7 @@ type Remedy = 'command' | 'disk' | 'none';
  */
 export class Operators implements OperatorActions {
   readonly #world: World;
-  /** Their mistakes with copies of disks. */
+  /** The operators' mistakes with copies of disks. */
   readonly staleDisks: StaleDisks;
   readonly #transport: MemoryTransport;
   readonly #hostPlans = new Map<SimulatedNode, HostPlan>();
@@ -255,7 +256,7 @@ export class Operators implements OperatorActions {
     if (members === undefined) return;
     const wanted = [...this.#hostPlans].filter(([, hostPlan]) => hostPlan.wanted);
     for (const [node] of wanted) this.#repointJoin(node);
-    // A node that joins as a voter replaces earlier members of its name by itself.
+    // A node that joins as a voter automatically replaces earlier members with the same name.
     const left = membersOf(members).find((id) =>
       wanted.every(([node, { usual }]) => node.id !== id && !(id.startsWith(node.host) && votes(usual))),
     );

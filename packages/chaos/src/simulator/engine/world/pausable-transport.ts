@@ -15,7 +15,7 @@ export interface PausableTransportOptions {
   readonly peers: readonly NodeId[];
   readonly network: MemoryNetwork;
   readonly loop: EventLoop;
-  /** Called before something is sent that a fault may have waited for. */
+  /** Called before the node sends a message that is a trigger point for faults. */
   readonly onMoment: (moment: Moment) => void;
 }
 

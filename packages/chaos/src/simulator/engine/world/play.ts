@@ -9,7 +9,7 @@ export interface SimulatedLoad {
   start(): void;
   /** The liveness phase, after the plan's time, unless a property was violated; see `finish`. */
   finish(faults: FaultInjector): Promise<void>;
-  /** The last checks, also after a violation. Says why there is no verdict, if there is none. */
+  /** Runs the last checks, even after a violation. Returns the reason if they reach no verdict, and otherwise null. */
   judge?(): string | null;
   close(): void;
 }
@@ -41,7 +41,7 @@ export async function play<Plan extends ClusterPlan>(
   }
 }
 
-/** `unknown`: why there is no verdict, if there is none. */
+/** `unknown` is the reason why the run has no verdict, or null if it has one. */
 function resultOf<Plan extends ClusterPlan>(
   world: World<SimulatedProcess, Plan>,
   unknown: string | null,

@@ -16,17 +16,17 @@ import type { Address, LaunchMode, LaunchOptions, RaftOptions } from './launch-o
 
 /** What the simulated nodes run. */
 export interface Program<Process extends SimulatedProcess> {
-  /** Starts a process. It must reach time, chance, disk and network only through `context`. */
+  /** Starts a process. The process must use time, randomness, disk and network only through `context`. */
   start(context: ProcessContext): Promise<Process>;
   /** Equal on members that hold the same state; undefined if the process cannot say. */
   digest(process: Process): string | undefined;
 }
 
-/** One start of a {@link Program}. Operators change the members by requests to its transport. */
+/** A running instance of a {@link Program}. Operators change the members by sending requests to its transport. */
 export interface SimulatedProcess {
   /** Null until the process belongs to a cluster. */
   readonly node: RaftNode<unknown> | null;
-  /** The clean end. */
+  /** Shuts the process down gracefully. */
   stop(): Promise<void>;
 }
 

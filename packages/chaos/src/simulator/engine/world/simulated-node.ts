@@ -16,14 +16,14 @@ import type { ProcessContext, Program, SimulatedProcess } from './program.ts';
 import type { Scheduler } from './scheduler.ts';
 import { syncDelayMs } from './site.ts';
 
-/** Small, so that a run of a minute goes through many of them. */
+/** Log segments are small, so that a run of one minute fills many of them. */
 const SEGMENT_BYTES = 32 * 1024;
 /** The trigger point that each disk operation reaches. */
 const MOMENT_OF: Readonly<Record<string, Moment>> = { write: 'write', datasync: 'sync', rename: 'rename' };
 /** The time of a disk operation other than a sync, which a slow disk multiplies. */
 const OPERATION_MS = 0.05;
 export const DIRECTORY = '/data';
-/** How long a supervisor waits before it starts a process again that ended by itself. */
+/** How long a supervisor waits before it restarts a process that has exited. */
 const SUPERVISOR_MS = 1_000;
 
 /**
@@ -73,7 +73,7 @@ export interface SimulatedNodeOptions<Process extends SimulatedProcess> {
   readonly onRepaired: () => void;
 }
 
-/** A computer with its disk and clocks, and the server that runs on it now and then. */
+/** A computer with its disk and clocks, and the server process that currently runs on it, if any. */
 export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> {
   readonly number: number;
   readonly host: NodeId;
@@ -97,7 +97,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   damaged = false;
   /** Whether the disk was copied or is an old copy, so that peers may reject the node. */
   isSuspect = false;
-  /** Whether its server is of release 0.1.0, which kept nothing of its members beside the log. */
+  /** Whether its server is of release 0.1.0, which stored no membership data outside the log. */
   isOldRelease = false;
   /** Whether the disk is suspect and no leader has accepted the node since. */
   awaitsAdmission = false;
@@ -144,7 +144,10 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     return hasData && !this.damaged && !this.isSuspect && this.#state !== 'lost';
   }
 
-  /** Whether damage may have hit what has no second copy. Aimed bit rot never does, and the disk does not record it. */
+  /**
+   * Whether damage may have hit data that cannot be repaired from another copy. Aimed bit rot never hits such data, and
+   * does not appear in `disk.damage`.
+   */
   get mayBeBeyondRepair(): boolean {
     return this.damaged && this.disk.damage.length > 0;
   }
@@ -202,8 +205,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     if (this.#state !== 'down' || launch === null) return;
     this.#state = 'starting';
     this.#launched = launch;
-    // Releases the locks and files of a process that exited by itself only now, as it may still have been
-    // closing them.
+    // A process that exited may still have been closing its locks and files, so they are released only now.
     if (this.#hasEnded) this.disk.restart();
     this.#hasEnded = false;
     this.#incarnation++;
@@ -331,7 +333,10 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     return this.damaged && (last < this.#before.durable || term < this.#before.term);
   }
 
-  /** A node that knows of its loss goes on: an earlier process repaired the log, and ended while it started. */
+  /**
+   * A node whose log has become shorter may continue only if it knows of the loss. That happens if an earlier process
+   * repaired the log and then died during its start.
+   */
   #onShorterLog(): void {
     if ((this.#process?.node?.inspect().view.lost ?? null) === null) this.#markLost();
     else this.#options.onRepaired();

@@ -4,7 +4,10 @@ interface Numbered {
   readonly number: number;
 }
 
-/** What the site adds to a message between two nodes. A process that is no node, such as a client, is near all of them. */
+/**
+ * The delay that the site adds to a message between two nodes. Messages of other processes, such as clients, get no
+ * extra delay.
+ */
 export function oneWayDelayMs(site: Site | undefined, from?: Numbered, to?: Numbered): number {
   if (site === undefined || from === undefined || to === undefined) return 0;
   return from.number % site.regions === to.number % site.regions ? 0 : site.roundTripMs / 2;
@@ -14,6 +17,7 @@ export function oneWayDelayMs(site: Site | undefined, from?: Numbered, to?: Numb
 export function syncDelayMs(site: Site | undefined, draw: number, factor: number): number {
   const localMs = 0.2 + draw;
   if (site === undefined) return localMs * factor;
-  // A fault adds the same time on every site. As a multiple of a slow sync, it would last long after the healing.
+  // A `slow-disk` fault adds the same time on every site. If it multiplied the time of an already slow sync, that sync
+  // would continue long after the fault was healed.
   return site.syncMs * (0.75 + draw / 4) + localMs * Math.max(0, factor - 1);
 }

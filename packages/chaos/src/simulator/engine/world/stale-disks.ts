@@ -58,7 +58,7 @@ export class StaleDisks {
     return this.#copies.has(node);
   }
 
-  /** Whether a second server runs on a copy of its disk. */
+  /** Whether a second server runs on a copy of this node's disk. */
   hasCopy(node: SimulatedNode): boolean {
     return [...this.#copies.values()].includes(node);
   }
@@ -84,13 +84,14 @@ export class StaleDisks {
     });
   }
 
-  /** `last`: where the log of the copy ends, at most. */
+  /** `last` is an upper bound for the last index in the copy's log. */
   #putBack(node: SimulatedNode, copy: SimulatedFileSystem, start: string, last: number): void {
     if (node.state !== 'down') return;
     const { leader } = this.#world;
     const { peers = [], commit = 0 } = leader?.process?.node?.inspect().view ?? {};
     const match = peers.find(({ id }) => id === node.id)?.match ?? 0;
-    // A leader that was elected after the kill knows only the marks, which lack the last seconds.
+    // A leader that was elected after the kill knows the node's progress only from the commit marks, which lag by a few
+    // seconds.
     const mark = markOf(node, leader);
     if ((match > 0 || mark > last) && this.#isFullyConnected(node) && this.#operators.canSpare(node)) {
       this.#operators.recordMistake(`an old copy of its disk is put back on ${node.id}`);

@@ -63,12 +63,12 @@ export interface InvariantChecker {
   returned(node: Observation): void;
 }
 
-/** What the simulator needs of a checker. One that was written as a `Watch` may lack `returned`. */
+/** A checker that the world accepts. A checker written for the older type `Watch` may lack `returned`. */
 export interface GivenChecker extends Omit<InvariantChecker, 'returned'> {
   returned?(node: Observation): void;
 }
 
-/** Found by a {@link InvariantChecker}, or by the world itself. */
+/** A violated property, found by an {@link InvariantChecker} or by the world itself. */
 export class ViolationError extends Error {
   override readonly name = 'ViolationError';
   readonly property: string;
@@ -97,7 +97,7 @@ export interface WorldOptions<Process extends SimulatedProcess, Plan extends Clu
 /** The number of steps after which the simulation yields to Node's event loop. */
 const YIELD_EVERY_STEPS = 5_000;
 
-/** Hears when a step has changed a node's observable state. */
+/** Is notified when a step has changed a node's observable state. */
 export interface ChangeListener<Process extends SimulatedProcess> {
   changed(node: SimulatedNode<Process>): void;
 }
@@ -140,7 +140,7 @@ export class World<
   readonly cuts = new Set<string>();
   /** The node that reached the current fault's trigger point. */
   triggerNode: SimulatedNode<Process> | null = null;
-  /** Each kind of fault with each phase of the protocol in which it came. */
+  /** The pairs of a fault type and the protocol phase in which it was injected, such as `crash × joint`. */
   readonly faultPhases = new Set<string>();
   readonly exercised: Counts<ClusterExercised> = zeroCounts(CLUSTER_EXERCISED);
   readonly yieldToNode: () => Promise<void>;
@@ -273,7 +273,7 @@ export class World<
       onWarning: (message) => this.note(`${node.id} says that it ${message}`),
       onUnexpected: (error) => {
         this.violate('crash', `${node.id} ended by itself: ${error.message}`);
-        // Only a run that is traced has stacks; both must have the same hash.
+        // The stack stays out of the hash, because only traced runs have stacks and tracing must not change the hash.
         this.#trace?.(error.stack ?? '');
       },
       onRefused: (error) => this.#onRefused(node, error),
@@ -329,7 +329,10 @@ export class World<
     this.note(`VIOLATION ${property}: ${message}`);
   }
 
-  /** Lets exactly `ms` pass, by an event of its own: {@link run} would stop at the last event before. */
+  /**
+   * Advances virtual time by exactly `ms`. It schedules an event for that time, because {@link run} would otherwise
+   * stop at the last earlier event.
+   */
   async pass(ms: number): Promise<void> {
     let hasPassed = false;
     this.scheduler.schedule(ms, () => (hasPassed = true));

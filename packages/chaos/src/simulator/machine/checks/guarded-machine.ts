@@ -20,7 +20,7 @@ export interface MachineContext {
 
 export type BinaryCommand = Entry & ApplyContext;
 
-/** A command of the log. That of a JSON state machine is text, so that no two state machines share an object. */
+/** A command of the log. A JSON command is kept as text, so that no two state machines share an object. */
 export type Command =
   BinaryCommand | { readonly index: number; readonly json: string; readonly context: ApplyContext };
 
@@ -53,7 +53,7 @@ export class GuardedMachine {
     this.takesBatches = this.isBinary && (this.user as BinaryStateMachine).takesBatches === true;
   }
 
-  /** One result for each command. `advice` is what is said if it throws. */
+  /** One result for each command. `advice` is added to the violation's message if `apply` throws. */
   apply(commands: readonly Command[], advice = APPLY_ADVICE): readonly unknown[] {
     const [first] = commands as [Command];
     const run = (): unknown =>
@@ -151,7 +151,7 @@ export function compareStates(one: State, other: State): Difference | null {
   );
 }
 
-/** A state machine may keep and change what it gets, so each gets its own. */
+/** A state machine may keep and modify its arguments, so each state machine gets its own copy. */
 function copyOf(command: BinaryCommand): BinaryCommand {
   return { ...command, data: Buffer.from(command.data) };
 }

@@ -17,7 +17,7 @@ export interface MemberMachineOptions {
   readonly machine: GuardedMachine;
   /** Whether it is of the previous release, whose results are compared, but not its state. */
   readonly isOld: boolean;
-  /** Whether the run begins with the previous release, so that a snapshot may be one of its. */
+  /** Whether the run begins with the previous release, so that a snapshot may have been written by that release. */
   readonly isUpgrade: boolean;
   readonly reference: Reference;
   readonly realWork: RealWork;
@@ -32,7 +32,7 @@ export class MemberMachine {
   readonly #options: MemberMachineOptions;
   /** The state that `apply` left; null if it has not been looked at since a restore. */
   #state: State | null = null;
-  /** Whether a client has had the state machine in hand since `#state` was checked. */
+  /** Whether a client has had direct access to the state machine since `#state` was checked. */
   #isExposed = false;
   /** The index of the last command that it has applied; null if a restore came after that. */
   #index: number | null = null;

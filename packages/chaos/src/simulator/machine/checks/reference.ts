@@ -37,7 +37,7 @@ export interface Applied {
   readonly after: State | null;
 }
 
-/** A state machine that is compared with the reference, and what is said if it differs. */
+/** A state machine that is compared with the reference, and the message to report if it differs. */
 export interface Suspect {
   readonly property: string;
   readonly who: string;
@@ -160,8 +160,8 @@ export class Reference {
 
   /**
    * Reports if `query` gives another value on the reference than it gave on the suspect, or than it gives on the copy.
-   * That shows a part of the state which neither reflection nor a result does. Does nothing if the suspect, whose last
-   * command has `index`, is behind.
+   * A query can reveal a part of the state that neither reflection nor a result shows. Does nothing if the suspect,
+   * whose last command has `index`, is behind.
    */
   compareRead(
     suspect: Suspect,
@@ -200,7 +200,9 @@ export class Reference {
     }
   }
 
-  /** An invariant that sorts in place would else be reported as a mistake of whatever looks at the state next. */
+  /**
+   * Without this check, an invariant that sorts the state in place would be blamed on whatever reads the state next.
+   */
   #checkOwnInvariants(): void {
     const { invariants, violate } = this.#options;
     if (Object.keys(invariants).length === 0) return;
@@ -303,7 +305,10 @@ export class Reference {
   }
 }
 
-/** Runs a check of the user's. Null if it holds; `detail` continues a sentence that says that it does not. */
+/**
+ * Runs one of the user's checks. Returns null if it holds. Otherwise, `detail` is the end of the sentence that reports
+ * the failure.
+ */
 export function runCheck(check: () => unknown): { detail: string; cause?: unknown } | null {
   try {
     const verdict = check();
@@ -326,7 +331,7 @@ function describeDifference(who: string, { path, one, other }: Difference, when:
   return `${who} differs from one that applied every command without a restart: ${when}, ${path} is ${other} instead of ${one}.`;
 }
 
-/** Two parts, as a state machine must not count on how its bytes are cut. */
+/** Uses two parts, because a state machine must not depend on how its snapshot is split into chunks. */
 function halvesOf(bytes: Uint8Array): Uint8Array[] {
   const half = bytes.length >> 1;
   return half > 0 ? [bytes.slice(0, half), bytes.slice(half)] : [bytes.slice()];

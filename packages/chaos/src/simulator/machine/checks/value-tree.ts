@@ -1,6 +1,6 @@
 import { inspect, types } from 'node:util';
 
-/** A copy of a value that later changes do not reach. A leaf is a primitive. */
+/** A deep copy of a value, which later changes to the value do not affect. A leaf is a primitive. */
 export type ValueTree = Branch | string | number | bigint | boolean | null | undefined;
 
 interface Branch {

@@ -23,7 +23,9 @@ export interface ClientOptions {
   readonly seen: Observations;
 }
 
-/** What faults make a correct service get. Any other error of a replica is a mistake of its caller. */
+/**
+ * The errors that a correct service can get because of faults. Any other error from a replica is the caller's mistake.
+ */
 const EXPECTED: ReadonlySet<string | undefined> = new Set([
   'outcome_unknown',
   'timeout',
@@ -46,11 +48,11 @@ const NEVER_YIELDS =
 export const REAL_WAIT =
   'The workload waits for something outside the simulation, such as a file, a socket, import(), a real timer or a promise that nothing resolves, so the run could not be replayed. Await only replicas and sleep(), and load what it needs beforehand.';
 
-/** Calls the workload, round after round, and is what that reaches the simulation through. */
+/** Calls the workload round after round, and provides the workload's interface to the simulation. */
 export class Client {
   readonly #options: ClientOptions;
   readonly #handles: readonly ReplicaHandle[];
-  /** The workload's own, so that it draws the same when a fault is left out. */
+  /** The workload has its own random source, so that it draws the same numbers when shrinking removes a fault. */
   readonly #random: SeededRandom;
   readonly #chance: SeededRandom;
   /** The operations of `record` that are open, and whether a proposal of theirs may have run. */
@@ -100,7 +102,9 @@ export class Client {
     this.#state = 'closed';
   }
 
-  /** Notices a workload that runs at a time that the simulation did not choose, or that never lets it go on. */
+  /**
+   * Detects a workload that runs outside the simulation's steps, or that never gives control back to the simulation.
+   */
   touch(): void {
     const { world } = this.#options;
     const { nowMs } = world.scheduler;
@@ -229,7 +233,7 @@ export class Client {
     this.#records.add(record);
     try {
       const returned = call();
-      // Without an await, which would let the state move on under an answer that is a part of it.
+      // There is no await here, because the answer may refer to the state, which could change in the meantime.
       const output = returned instanceof Promise ? await returned : returned;
       operation.complete(output);
       return output;
@@ -313,7 +317,7 @@ export class Client {
       record: (input, call) => handled(this.#record(input, call)),
     };
     if (this.#round > 1) return settings.workload(client);
-    // Only a script can be given a time limit. That costs a thread, so later rounds go without.
+    // Node.js can put a time limit only on a script. The limit costs a thread, so later rounds run without it.
     Reflect.set(globalThis, CALLED, () => settings.workload(client));
     try {
       return runInThisContext(`globalThis[Symbol.for('${CALLED.description}')]()`, {

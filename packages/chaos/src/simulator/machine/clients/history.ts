@@ -2,9 +2,9 @@ import { check, type Model, type Operation } from '@seaworthy/porcupine';
 
 /** An operation while it is being recorded. */
 export interface OpenOperation {
-  /** Null stands for an output of undefined, which means to the checker that it is unknown. */
+  /** An output of undefined is recorded as null, because the checker reads undefined as an unknown output. */
   complete(output: unknown): void;
-  /** It has certainly had no effect. */
+  /** Removes an operation that certainly had no effect. */
   drop(): void;
 }
 
@@ -55,7 +55,7 @@ export class History {
       times.push(atMs);
       return (atMs / 1_000).toFixed(3);
     };
-    // The checker speaks of processes, and of places in the history.
+    // The checker's sentence names processes and history indexes, but the user knows clients and times.
     const why = (sentence ?? 'no order of the operations fits the model')
       .replaceAll(/\bprocess (?=\d)/g, 'client ')
       .replaceAll(
@@ -71,7 +71,7 @@ export class History {
   }
 }
 
-/** An answer may be a part of the state, which goes on changing. */
+/** An answer may refer to the state, which keeps changing. */
 function copyOf(value: unknown): unknown {
   try {
     return typeof value === 'object' ? structuredClone(value) : value;

@@ -24,7 +24,7 @@ export function callMember<Value>(
   return new Promise<Value>((resolve, reject) => {
     const onEnd = (): void => {
       controller.abort();
-      // For a call that had not begun, or heeds no signal.
+      // This ends a call that had not begun, or that ignores the signal.
       scheduler.schedule(0, () => reject(notRunning(node.host)));
     };
     process.onEnd.add(onEnd);
@@ -39,7 +39,10 @@ export function callMember<Value>(
   });
 }
 
-/** A replica copies a command at the call, which a paused process gets late. A malformed one is left for it to refuse. */
+/**
+ * A replica copies a command when it receives the call, but a paused process receives the call late, so the copy is
+ * made here. A malformed command is passed on for the replica to refuse.
+ */
 export function copyOfCommand(command: unknown): unknown {
   if (command instanceof Uint8Array) return Uint8Array.from(command);
   return whyNotJson(command, 'command') === null ? JSON.parse(JSON.stringify(command)) : command;

@@ -16,7 +16,10 @@ import type { Client } from './client.ts';
 import { callMember, copyOfCommand, notRunning } from './member-calls.ts';
 import { whileLeader } from './while-leader.ts';
 
-/** While there are faults, no call waits longer, or one member without a leader would hold up a client for a whole run. */
+/**
+ * The longest timeout of a call during faults. Otherwise, one member without a leader could block a client for the
+ * whole run.
+ */
 const PATIENCE_MS = 700;
 /** Long enough for a proposal to leave, and too short for its answer. */
 const LOSS_MS = 1;
@@ -89,7 +92,7 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
     return this.#call('ready()', options, PATIENCE_MS, ({ replica }, bounded) => replica.ready(bounded));
   }
 
-  /** Goes on across the member's restarts, and resolves when the faults are over. */
+  /** Continues across the member's restarts, and resolves when the faults are over. */
   whileLeader(work: (leadership: Leadership<AnyStateMachine>) => unknown): Promise<void> {
     const [node, client] = [this.#node, this.#client];
     return client.wait(`${node.host}.whileLeader()`, () => whileLeader(node, client, work));

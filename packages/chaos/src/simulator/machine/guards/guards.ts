@@ -30,8 +30,9 @@ const IN_WORKLOAD: Readonly<Partial<Record<SourceKind, string>>> = {
 };
 
 /**
- * Replaces the platform's clocks, chance, timers, time zone and locale while a simulation has the thread to itself. A
- * state machine that uses one is reported. A workload reads virtual time, and is reported for chance and timers.
+ * Replaces the platform's clocks, randomness, timers, time zone and locale while a simulation has the thread to itself.
+ * A state machine that uses one is reported. A workload reads virtual time, and is reported only if it uses randomness
+ * or timers.
  */
 export class Guards {
   /** Set while an asynchronous `snapshot()` or `restore()` runs, which may use timers, and random names for its files. */

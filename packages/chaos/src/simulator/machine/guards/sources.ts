@@ -57,7 +57,7 @@ function hrtimeAt(nowMs: number, [since]: readonly unknown[]): [number, number] 
   return [Math.floor(passed / 1e9), passed % 1e9];
 }
 
-/** Looked up anew for each use, as fake timers replace some of the owners. `Date` itself is not among them. */
+/** Looked up again for each use, as fake timers replace some of the owners. `Date` itself is not among them. */
 export function listSources(): readonly Source[] {
   return [
     ...group(performance, 'performance.', ['now'], { kind: 'clock', at: (nowMs) => nowMs }),
@@ -87,7 +87,10 @@ export function listSources(): readonly Source[] {
   ];
 }
 
-/** Whether `new Date(...args)` takes its arguments for local time, as it does any text without an offset but an ISO date. */
+/**
+ * Whether `new Date(...args)` interprets its arguments as local time. It does so for any text without an offset, except
+ * for an ISO date without a time.
+ */
 export function isLocalDate(args: readonly unknown[]): boolean {
   const [text] = args;
   if (args.length > 1) return true;

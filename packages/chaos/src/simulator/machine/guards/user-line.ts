@@ -11,7 +11,7 @@ function pathOf(place: string): string {
   return (place.startsWith('file:') ? fileURLToPath(place) : place).replaceAll('\\', '/');
 }
 
-/** Whether a frame is of Node, of a test runner, or of Seaworthy's own packages but for their tests. */
+/** Whether a frame is of Node, of a test runner, or of Seaworthy's own packages, except for their tests. */
 function isPlatform(place: string): boolean {
   return FOREIGN.test(place) || (place.startsWith(PACKAGES) && OWN.test(place.slice(PACKAGES.length)));
 }

@@ -36,7 +36,7 @@ export function noteProgress(): void {
 function start(): Int32Array {
   const shared = new Int32Array(new SharedArrayBuffer(4));
   const workerData = { count: shared, stalledMs: STALLED_MS, message: MESSAGE };
-  // Without it, a simulation only lacks this message.
+  // The watchdog is optional: without it, a simulation only lacks this message.
   new Worker(PROGRAM, { eval: true, execArgv: [], workerData }).on('error', () => undefined).unref();
   return shared;
 }

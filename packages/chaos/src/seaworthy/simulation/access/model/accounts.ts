@@ -111,11 +111,14 @@ function setRole(state: State, name: string, when: When, permissions: readonly P
   refuseIf(state.roles.size > state.limits.capacities.names, 'quota_exceeded');
 }
 
-/** Drops "the oldest login of the user who has the most", counting the new one. Of equal users, its own goes first. */
+/**
+ * Drops "the oldest login of the user who has the most", counting the new one. In a tie, the requester's own login is
+ * dropped.
+ */
 function makeRoomForLogin(state: State, requester: string): void {
   const logins = [...state.tokens].filter(([, { isLogin }]) => isLogin);
   if (logins.length < state.limits.capacities.names) return;
-  // The half decides a tie against the requester.
+  // The extra 0.5 breaks a tie, so that the requester loses a login first.
   const weightOf = ({ user }: Token): number =>
     logins.filter(([, other]) => other.user === user).length + (user === requester ? 1.5 : 0);
   const order = (one: string, other: string): number => Number(one > other) - Number(one < other);

@@ -68,7 +68,10 @@ function isOwnPassword(state: State, credential: Credential, request: Request): 
   );
 }
 
-/** Permissions cover an interval together unless its first key, or the key at which one of them ends, is in none. */
+/**
+ * Several permissions may cover an interval together. A gap can begin only at the interval's first key or where a
+ * permission ends, so only those keys are tested.
+ */
 function isGranted(state: State, roles: readonly string[], need: Need): boolean {
   if (need === ROOT) return false;
   const permissions = roles.flatMap((role) => state.roles.get(role) ?? []).filter((each) => each[need.to]);
