@@ -336,7 +336,7 @@ describe('a workload', () => {
           replica().propose(1),
         ])),
     });
-    expect(message).toMatch(/Likely cause: Client \d proposed 1 .* a record\(\) of its own/);
+    expect(message).toMatch(/Likely cause: Client \d proposed 1 .* its own record\(\)/);
   });
 
   it('that reads the local copy is reported, with that cause', async () => {
