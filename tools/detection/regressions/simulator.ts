@@ -16,7 +16,7 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${KEYS}/checker/check-keys.test.ts`,
-    test: 'reports no holder that may have released the lock',
+    test: 'does not report a holder that may have released the lock',
     failure: 'equal []',
   },
   {
@@ -30,7 +30,7 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${KEYS}/checker/check-keys.test.ts`,
-    test: 'not to an equal one that was never answered',
+    test: 'not to an equal move that got no answer',
     failure: 'equal []',
   },
   {
