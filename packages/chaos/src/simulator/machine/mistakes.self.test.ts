@@ -188,7 +188,7 @@ describe('a state machine', () => {
       workload: ({ replica }) => replica().propose(Uint8Array.of(1)),
     });
     expect(property).toBe('batching');
-    expect(message).toContain('Members cut their batches at different places');
+    expect(message).toContain('Each member splits the log into batches differently');
   });
 
   it.each<[string, number, (context: ApplyContext, first: ApplyContext) => number]>([
@@ -281,7 +281,9 @@ describe('a state machine', () => {
 
   it('whose previous release gets a new command is reported with that cause', async () => {
     const { message } = await failureOf({ ...counter, upgradeFrom: doing(() => assert.fail('unknown')) });
-    expect(message).toContain('It runs the previous release; propose a new command with the level');
+    expect(message).toContain(
+      'This member runs the previous release. Propose a new kind of command with the level',
+    );
   });
 
   it('whose new release answers an old command differently is reported', async () => {

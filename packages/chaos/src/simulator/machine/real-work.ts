@@ -98,7 +98,7 @@ export class RealWork {
       for (const { method, run } of this.#jobs.splice(0)) {
         if (await this.#ends(run())) continue;
         return onStalled(
-          `The state machine's ${method} has not ended within ${LIMIT_MS / 1_000} s of real time, so it cannot be simulated. It may wait for I/O, such as a file. But the cluster stands still meanwhile, so it must not wait for a command, another state machine or a fake timer.`,
+          `The state machine's ${method} has not ended within ${LIMIT_MS / 1_000} s of real time, so it cannot be simulated. This method may wait for I/O, such as a file. But the cluster is paused meanwhile, so the method must not wait for a command, another state machine or a fake timer.`,
         );
       }
     } finally {

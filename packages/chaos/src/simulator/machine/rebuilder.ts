@@ -185,7 +185,7 @@ export class Rebuilder {
   #fail(error: unknown): void {
     this.#world.fail(
       'rebuild',
-      `No new cluster could be made of a backup or a disk: ${messageOf(error)}`,
+      `The cluster could not be restored from a backup or recovered from a disk: ${messageOf(error)}`,
       error,
     );
   }

@@ -116,7 +116,7 @@ class WorkloadRun implements SimulatedLoad {
     if (clients.some(({ isBusy, waits }) => isBusy && waits > 0))
       world.fail(
         'workload',
-        `The workload has not ended ${LAST_ROUND_MS / 1_000} s of virtual time after the faults. It is called again and again, so it needs no loop; one that it has must end when isRunning() is false.`,
+        `The workload has not ended ${LAST_ROUND_MS / 1_000} s of virtual time after the faults. The workload is called repeatedly, so it needs no loop. If it has a loop, that loop must end when isRunning() is false.`,
       );
     else if (clients.some(({ isBusy }) => isBusy)) world.fail('workload', REAL_WAIT);
     // Again, for the commands of the last rounds.

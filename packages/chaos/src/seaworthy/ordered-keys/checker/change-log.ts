@@ -28,7 +28,7 @@ export function changeLogOf(watchLogs: readonly WatchLog[], scope: string): Chan
         changes.set(revision, told);
         reporters.set(revision, name);
       } else if (!areSame(known, told)) {
-        const sentence = `${name} was told that revision ${revision} changed ${describeChanges(told)}, but ${reporters.get(revision) ?? ''} ${describeChanges(known)}`;
+        const sentence = `${name} was told that revision ${revision} changed ${describeChanges(told)}, but ${reporters.get(revision) ?? ''} was told that it changed ${describeChanges(known)}`;
         violations.push({ check: 'watches', sentence, operations: [] });
       }
     }

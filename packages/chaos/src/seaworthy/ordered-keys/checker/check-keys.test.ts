@@ -76,7 +76,7 @@ describe('the check of revisions', () => {
         (request) => request.op === 'watch' && !isWitness(request),
         (reply) => altered(reply, { result: new Uint8Array(0) }),
       ),
-      /was told that it had seen everything up to revision \d+, but not of revision \d+, which changed/,
+      /was told that it had seen everything up to revision \d+, but never received revision \d+, which changed/,
     ],
     [
       'a watch that says it is further than it is',
@@ -97,7 +97,7 @@ describe('the check of revisions', () => {
           refusal: { code: 'busy', message: 'no', leader: null, leaderUrl: null },
         }),
       ),
-      /was told that nothing was done \(busy: no\), but made revision/,
+      /was told that it had no effect \(busy: no\), but made revision/,
     ],
   ])('detects %s', async (_, spoil, sentence) => {
     const results = await judged(7, spoil);
@@ -168,7 +168,7 @@ describe('the check of leases', () => {
     expect(sentences(begin, put(7), ...wait, end)).toEqual([]);
     expect(sentences(begin, put(7), ...wait.slice(3), renew, end)).toEqual([
       expect.stringMatching(
-        /^lease 7 ended at revision 2, 150 ms after process \d's txn .* began, which renewed it for 1000 ms$/,
+        /^lease 7 ended at revision 2, 150 ms after process \d's txn .* began, which renewed the lease for 1000 ms$/,
       ),
     ]);
   });
@@ -195,7 +195,7 @@ describe('the check of locks', () => {
     expect(sentences(lock(1, 1), lock(2, 2), sees(3), watched(...changes))).toEqual([]);
     expect(sentences(lock(1, 1), lock(2, 2), sees(2), watched(...changes.slice(0, 2)))).toEqual([
       expect.stringMatching(
-        /^process 1's txn .* holds x\/lock\/a with token 2, while process 0's txn .* had not let go of it$/,
+        /^process 1's txn .* holds x\/lock\/a with token 2, while process 0's txn .* had not released it$/,
       ),
     ]);
   });
@@ -222,7 +222,7 @@ describe('the check of locks', () => {
       item('x/held/a', 2, { value: '8', createRevision: 1, version: 2 }),
     ];
     expect(sentences(put(9, 1), put(8, 2), watched(...changes))).toEqual([
-      'x/held/a was written by the holder of token 8 at revision 2, after that of token 9',
+      'x/held/a was written by the holder of token 8 at revision 2, after a write by the holder of token 9',
     ]);
   });
 });
@@ -258,7 +258,7 @@ describe('the check of moves', () => {
 
   it('reports an acknowledged move whose changes appear in no revision', () => {
     expect(judge(historyOf([[move, moved(5)], [move, moved(10)], later, [watch, told]]))).toEqual([
-      expect.stringMatching(/^process 1's txn .* was told that it is done, but no revision has its changes$/),
+      expect.stringMatching(/^process 1's txn .* was acknowledged, but no revision contains its changes$/),
     ]);
   });
 });

@@ -21,14 +21,14 @@ export function findDifference(expected: ExpectedResult, reported: ReportedResul
   if (expected.isRefused) return plain(`was carried out, but ${expected.why}`);
   if (expected.succeeded !== reported.succeeded)
     return plain(
-      `told that its conditions ${reported.succeeded ? 'hold' : 'do not hold'}, but they ${reported.succeeded ? 'do not' : 'do'}`,
+      `reported that its conditions ${reported.succeeded ? 'held' : 'did not hold'}, but they ${reported.succeeded ? 'did not' : 'did'}`,
     );
   return findInAll(expected.results, reported.results);
 }
 
 function findInAll(expected: readonly PartResult[], reported: readonly PartResult[]): Difference | null {
   if (expected.length !== reported.length)
-    return plain(`told of ${reported.length} parts, not ${expected.length}`);
+    return plain(`returned ${reported.length} results instead of ${expected.length}`);
   for (const [position, part] of expected.entries()) {
     const difference = findIn(part, reported[position] as PartResult);
     if (difference !== null) return difference;
@@ -40,23 +40,28 @@ function findIn(expected: PartResult, reported: PartResult): Difference | null {
   if (expected.did === 'get' && reported.did === 'get') {
     const difference = compareItems(expected.items, reported.items);
     if (difference !== null) return difference;
-    if (reported.count !== expected.count) return plain(`counted ${reported.count}, not ${expected.count}`);
+    if (reported.count !== expected.count)
+      return plain(`counted ${reported.count} keys instead of ${expected.count}`);
     // The store may report `more` needlessly, because it keeps tombstones of deleted keys.
-    return expected.more && !reported.more ? plain('told that there is no more, but there is') : null;
+    return expected.more && !reported.more
+      ? plain('reported that the range has no more keys, but it has')
+      : null;
   }
   if ((expected.did === 'put' || expected.did === 'append') && reported.did === expected.did)
     return compareItems([expected.previous ?? []].flat(), [reported.previous ?? []].flat());
   if (expected.did === 'add' && reported.did === 'add')
     return expected.value === reported.value
       ? null
-      : plain(`came to ${reported.value}, not ${expected.value}`);
+      : plain(`returned the sum ${reported.value} instead of ${expected.value}`);
   if (expected.did === 'delete' && reported.did === 'delete')
     return expected.deleted === reported.deleted
       ? compareItems(expected.previous, reported.previous)
       : plain(`deleted ${reported.deleted} keys, not ${expected.deleted}`);
   if (expected.did === 'choose' && reported.did === 'choose')
     return findDifference({ ...expected, isRefused: false, changes: new Map() }, reported);
-  return expected.did === reported.did ? null : plain(`did ${reported.did}, not ${expected.did}`);
+  return expected.did === reported.did
+    ? null
+    : plain(`returned the result of ${reported.did} instead of ${expected.did}`);
 }
 
 function compareItems(expected: readonly Item[], reported: readonly Item[]): Difference | null {
@@ -65,11 +70,11 @@ function compareItems(expected: readonly Item[], reported: readonly Item[]): Dif
     if (isSame(right, found)) continue;
     if (right !== undefined && (found === undefined || found.key !== right.key))
       return {
-        text: `did not find ${describeItem(right)} where it is`,
+        text: `did not find ${describeItem(right)} at its position in the result`,
         key: right.key,
         revision: right.modRevision,
       };
-    const instead = right === undefined ? 'it is not there' : `it is ${describeItem(right)}`;
+    const instead = right === undefined ? 'no such key was expected' : `the store had ${describeItem(right)}`;
     const { key } = found as Item;
     return {
       text: `found ${describeItem(found as Item)}, but ${instead}`,

@@ -65,7 +65,7 @@ export function checkLeases(
       const what = `lease ${source.lease} ended at revision ${revision}, ${lastedMs.toFixed(0)} ms after ${nameOf(renewal.operation)} began`;
       violations.push(
         violate(
-          `${what}, which ${renewal.isGrant ? 'was given it' : 'renewed it'} for ${renewal.ttlMs} ms`,
+          `${what}, which ${renewal.isGrant ? 'was granted the lease' : 'renewed the lease'} for ${renewal.ttlMs} ms`,
           renewal,
         ),
       );
@@ -93,7 +93,7 @@ function findOverdue(
     if (last === undefined) return [];
     const overMs = (read.began - Math.max(last.operation.ended, healedAt)) / 1e6;
     if (overMs <= last.ttlMs * rate + LATE_MS) return [];
-    const what = `${key} was still there at ${nameOf(read)}, ${(overMs / 1_000).toFixed(1)} s after ${nameOf(last.operation)}`;
+    const what = `${key} still existed at ${nameOf(read)}, ${(overMs / 1_000).toFixed(1)} s after ${nameOf(last.operation)}`;
     return [violate(`${what}, the last to renew its lease ${lease} for ${last.ttlMs} ms`, last)];
   });
 }

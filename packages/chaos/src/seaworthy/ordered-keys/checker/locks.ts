@@ -53,7 +53,7 @@ export function checkLocks(
     if (early !== undefined)
       violations.push(
         violate(
-          `${describeHolder(holder)}, after ${nameOf(early.operation)} had a higher one, ${early.token}`,
+          `${describeHolder(holder)}, after ${nameOf(early.operation)} had held it with the higher token ${early.token}`,
           holder,
           early,
         ),
@@ -62,10 +62,11 @@ export function checkLocks(
     const before = until > through ? null : findPredecessor(past, holder, until);
     if (before === null) continue;
     const owner = holders.find(({ key }) => key === before.key);
-    const who = owner === undefined ? `the one of token ${before.createRevision}` : nameOf(owner.operation);
+    const who =
+      owner === undefined ? `the waiter with token ${before.createRevision}` : nameOf(owner.operation);
     violations.push(
       violate(
-        `${describeHolder(holder)}, while ${who} had not let go of it`,
+        `${describeHolder(holder)}, while ${who} had not released it`,
         holder,
         ...(owner === undefined ? [] : [owner]),
       ),
@@ -102,7 +103,7 @@ function checkGuarded(
       last.set(key, Math.max(token, before));
       if (token >= before) continue;
       const involved = [before, token].flatMap((one) => holders.filter((holder) => holder.token === one));
-      const sentence = `${key} was written by the holder of token ${token} at revision ${revision}, after that of token ${before}`;
+      const sentence = `${key} was written by the holder of token ${token} at revision ${revision}, after a write by the holder of token ${before}`;
       violations.push(violate(sentence, ...involved));
     }
   return violations;

@@ -123,7 +123,7 @@ export function checkWithoutRevision(
     if (operation.outcome === 'ok' && operation.request.do === 'move' && later.limit(operation.to) <= through)
       violations.push({
         check: 'transactions',
-        sentence: `${nameOf(operation)} was told that it is done, but no revision has its changes`,
+        sentence: `${nameOf(operation)} was acknowledged, but no revision contains its changes`,
         operations: [operation.from],
       });
   for (const operation of operations) {

@@ -213,8 +213,8 @@ class Replay {
     if (!write.isRefused && write.changes.size > 0) {
       const instead =
         reported.length === 0
-          ? 'nothing changed there'
-          : `what changed there is ${describeChanges(reported)}`;
+          ? 'that revision changed nothing'
+          : `that revision changed ${describeChanges(reported)}`;
       this.#violate(
         [operation, this.#sources.get(revision)],
         `${nameOf(operation)} was told that it made revision ${revision} (${describeChanges([...write.changes.values()])}), but ${instead}${this.#describeSource(revision)}`,
@@ -242,7 +242,7 @@ class Replay {
     if (failed !== undefined)
       return this.#violate(
         [failed],
-        `${nameOf(failed)} was told that nothing was done (${failed.error ?? ''}), but made revision ${revision} (${describeChanges(reported)})`,
+        `${nameOf(failed)} was told that it had no effect (${failed.error ?? ''}), but made revision ${revision} (${describeChanges(reported)})`,
       );
     const elsewhere = [...this.#answered].find(([other, operations]) => {
       return (

@@ -55,7 +55,7 @@ export function checkWatch(
     const left = missed(Math.min(through, changeLog.through) + 1);
     if (left !== null)
       return violation(
-        `was told that it had seen everything up to revision ${through}, but not of ${left}`,
+        `was told that it had seen everything up to revision ${through}, but never received ${left}`,
         through,
       );
     last = Math.max(last, through);
@@ -97,14 +97,14 @@ function compare(
   if (!areSame(right, told))
     return right.length === 0
       ? `${describeChanges(told)}, which it did not ask for or which did not happen`
-      : `${describeChanges(told)}, but that was ${describeChanges(right)}`;
+      : `${describeChanges(told)}, but that revision really changed ${describeChanges(right)}`;
   for (const { key, previous } of told) {
     const before = watch.previous === true ? past.find(key, revision - 1) : null;
     if (isSame(before ?? undefined, previous ?? undefined)) continue;
     const [found, expected] = [previous, before].map((item) =>
       item === null ? 'nothing' : describeItem(item),
     );
-    return `${key}, which was ${found ?? ''} before, but that was ${expected ?? ''}`;
+    return `${key} from ${found ?? ''}, but its previous version was really ${expected ?? ''}`;
   }
   return null;
 }

@@ -34,7 +34,8 @@ export interface State {
 
 export const FILES_ADVICE =
   'A simulation has many state machines at once. If they keep files, each call of stateMachine must choose a new folder.';
-const APPLY_ADVICE = 'That stops every member, again at each restart; return a refusal as a result.';
+const APPLY_ADVICE =
+  'An exception stops every member, and does so again after each restart. Return a refusal as the result instead.';
 
 /** A state machine of the user, of either kind. Its methods run under the guards, and what they throw is reported. */
 export class GuardedMachine {

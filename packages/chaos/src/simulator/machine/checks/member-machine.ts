@@ -25,7 +25,8 @@ export interface MemberMachineOptions {
   readonly onRestore: () => void;
 }
 
-const OLD_THREW = 'It runs the previous release; propose a new command with the level of the new one.';
+const OLD_THREW =
+  'This member runs the previous release. Propose a new kind of command with the level of the new release.';
 
 /** The state machine of one process. Checks it against the reference after every command, and for changes by others. */
 export class MemberMachine {

@@ -52,7 +52,7 @@ const COPY: Suspect = {
 };
 
 export const BATCH_ADVICE =
-  'Members cut their batches at different places, so nothing may depend on which entries arrive together, and a result must not refer to state that a later entry changes.';
+  'Each member splits the log into batches differently, so nothing may depend on which entries arrive together, and a result must not refer to state that a later entry changes.';
 
 const BATCHED: Suspect = {
   property: 'batching',
@@ -211,7 +211,7 @@ export class Reference {
     if (found !== null)
       violate(
         'changed-outside-apply',
-        `An invariant changed the state ${this.#where()}: ${found.path} was ${found.one}, and is ${found.other}. Let it work on a copy, as toSorted() does. ${IGNORE_ADVICE}`,
+        `An invariant changed the state ${this.#where()}: ${found.path} was ${found.one}, and is ${found.other}. Make the invariant work on a copy, for example with toSorted(). ${IGNORE_ADVICE}`,
       );
   }
 
@@ -295,7 +295,7 @@ export class Reference {
       return state;
     }
     const advice = isUsed
-      ? 'restore() must replace the whole state: here it ran on a state machine that had an older one.'
+      ? 'restore() must replace the whole state: here it ran on a state machine that already had an older state.'
       : `snapshot() must hold all of the state as it is at the call, and restore() must put it back.${found.path.startsWith('stateMachine') ? ` ${IGNORE_ADVICE}` : ''}`;
     this.#options.violate(
       'snapshot',

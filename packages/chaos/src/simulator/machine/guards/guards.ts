@@ -14,12 +14,12 @@ export interface GuardsOptions {
 }
 
 const IN_MACHINE: Readonly<Record<SourceKind, string>> = {
-  clock: 'every member reads another time. Use context.time, or put the time into the command',
+  clock: 'every member reads a different time. Use context.time, or put the time into the command',
   chance:
-    'every member draws another value. Draw it before proposing and put it into the command, or use context.index',
+    'every member draws a different value. Draw it before proposing and put it into the command, or use context.index',
   timer:
-    'a timer fires at another place of the log on every member. Keep a deadline in the state, and propose a command when it is due',
-  zone: 'the result depends on the time zone or locale of the computer. Use the UTC methods, or name both',
+    'a timer fires at a different position of the log on every member. Keep a deadline in the state, and propose a command when it is due',
+  zone: 'the result depends on the time zone or locale of the computer. Use the UTC methods, or specify both the time zone and the locale',
   locale: 'the result depends on the locale of the computer. Name a locale, or compare with < and >',
 };
 
