@@ -34,7 +34,7 @@ it('counts a pause of any node as a pause of the leader if no leader is known', 
   expect(findUnmetGoals(view).map(({ what }) => what)).not.toContain('pause');
 });
 
-it('takes the leader of the time of the fault', () => {
+it('judges a fault by the node that was the leader when the fault began', () => {
   expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe(
     'the run did not test a kill on all nodes at once, n2 or a majority',
   );

@@ -4,7 +4,7 @@ import type { FaultWindow as Window } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { goalsOf, victimOf, type Goal } from './goals.ts';
 
-/** The goals that no fault has met so far, without the goals that cannot apply to a system of this shape. */
+/** The goals that no fault has met so far, less those that a system of this shape rules out. */
 export function findUnmetGoals(view: RunView, installed: readonly Window[] = view.faults.installed): Goal[] {
   return findAllUnmet(view, installed).filter(
     ({ isThorough }) => isThorough !== true || view.run?.depth === 'thorough',
@@ -41,7 +41,7 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
     ((fault.to ?? Infinity) - fault.from) / 1e6 >= (goal.leastMs ?? 0) &&
     Number(fault.measured?.['missedWrites'] ?? Infinity) >= (goal.leastWrites ?? 0) &&
     (goal.isSlowedDown !== true || isSlowedDown(fault)) &&
-    // A sequence lists every node that it might hit, so its list does not prove that a particular node was hit.
+    // A sequence lists all nodes that it may hit.
     (goal.on === 'any node' || !hasEffect(fault, 'interrupts-recovery')) &&
     hits(goal, fault);
   const applies = ({ effect }: Goal): boolean =>
@@ -54,10 +54,7 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
   );
 }
 
-/**
- * Whether a thorough run would have the faults for this goal. Histories of older releases do not record that, so for
- * them the answer is true.
- */
+/** Whether a thorough run would have the faults for this goal. A history of an older release does not tell, and gets a yes. */
 function isPlannable({ end }: RunView, { effect, isSlowedDown = false }: Goal): boolean {
   const needed: Effect[] = isSlowedDown ? [effect, 'degrades-links'] : [effect];
   return needed.every((one) => end?.thoroughEffects?.includes(one) ?? true);
@@ -96,7 +93,7 @@ export function describeUnmet(view: RunView): string[] {
   const refused = ofThorough.map(({ what }) => what).filter((what) => !thorough.has(what));
   const notTried = new Set([...untried.values(), ...refused]);
   return [
-    ...[...missed].map(([what, victims]) => `no ${what} hit ${[...victims].join(', ')}`),
+    ...[...missed].map(([what, victims]) => describeMissed(what, [...victims])),
     ...(notTried.size === 0 ? [] : [`not tried: ${[...notTried].join(', ')}`]),
     ...(thorough.size === 0 ? [] : [`only with --thorough: ${[...thorough].join(', ')}`]),
   ];
