@@ -4,7 +4,7 @@ import type { FaultWindow as Window } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { goalsOf, victimOf, type Goal } from './goals.ts';
 
-/** The goals that no fault has met so far, less those that a system of this shape rules out. */
+/** The goals that no fault has met so far, without the goals that cannot apply to a system of this shape. */
 export function findUnmetGoals(view: RunView, installed: readonly Window[] = view.faults.installed): Goal[] {
   return findAllUnmet(view, installed).filter(
     ({ isThorough }) => isThorough !== true || view.run?.depth === 'thorough',
@@ -41,7 +41,7 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
     ((fault.to ?? Infinity) - fault.from) / 1e6 >= (goal.leastMs ?? 0) &&
     Number(fault.measured?.['missedWrites'] ?? Infinity) >= (goal.leastWrites ?? 0) &&
     (goal.isSlowedDown !== true || isSlowedDown(fault)) &&
-    // A sequence lists all nodes that it may hit.
+    // A sequence lists every node that it might hit, so its list does not prove that a particular node was hit.
     (goal.on === 'any node' || !hasEffect(fault, 'interrupts-recovery')) &&
     hits(goal, fault);
   const applies = ({ effect }: Goal): boolean =>
@@ -54,7 +54,10 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
   );
 }
 
-/** Whether a thorough run would have the faults for this goal. A history of an older release does not tell, and gets a yes. */
+/**
+ * Whether a thorough run would have the faults for this goal. Histories of older releases do not record that, so for
+ * them the answer is true.
+ */
 function isPlannable({ end }: RunView, { effect, isSlowedDown = false }: Goal): boolean {
   const needed: Effect[] = isSlowedDown ? [effect, 'degrades-links'] : [effect];
   return needed.every((one) => end?.thoroughEffects?.includes(one) ?? true);
