@@ -11,13 +11,13 @@ const OF_JEPSEN: ReadonlySet<HistoryFormat | undefined> = new Set(['edn', 'jepse
 
 /** What decides a history without a search; as in docs/reference/checker-models.md. */
 const QUICK: Readonly<Record<string, string>> = {
-  register: 'every value is written once, and a refused cas tells what it found',
-  'cas-register': 'every value is written once, and a refused cas tells what it found',
-  kv: 'every value is written once, a refused cas tells what it found, and nothing is appended or deleted',
-  counter: 'always the same amount is added',
-  set: 'every value is added once, and not removed where the whole set is read',
-  queue: 'every value is enqueued once, and the queue is correct or no dequeue is lost',
-  mutex: 'owners do one thing after the other, and nothing is refused',
+  register: 'every value is written once, and every refused cas returns the current value',
+  'cas-register': 'every value is written once, and every refused cas returns the current value',
+  kv: 'every value is written once, every refused cas returns the current value, and nothing is appended or deleted',
+  counter: 'all additions have the same amount',
+  set: 'every value is added once, and a history that reads the whole set removes nothing',
+  queue: 'every value is enqueued once, and either the history is valid or no dequeue has an unknown outcome',
+  mutex: 'each owner has one operation at a time, and none is refused',
   'list-append': 'every value is appended once',
 };
 
@@ -70,13 +70,13 @@ export function adviseOn<S, I, O>(
     input.f === 'read' && output === null;
   if (!knowsNil && OF_JEPSEN.has(history.format) && partitions.some((each) => blamed(each).some(isNilRead))) {
     advice.push(
-      'A read of nil counts as one that found nothing. Knossos takes it for one that tells nothing; so does --nil unknown.',
+      'A read of nil is taken to mean that the key was missing. To ignore such reads, as Knossos does, pass --nil unknown.',
     );
   }
   const found = knowsInitial ? undefined : partitions.map(findInitial).find((value) => value !== undefined);
   if (found !== undefined) {
     const value = typeValue(found);
-    advice.push(`Registers hold nothing at first. If they hold ${value}, say so: --initial ${value}.`);
+    advice.push(`Registers are assumed to start empty. If they start at ${value}, pass --initial ${value}.`);
   }
   return advice;
 }
@@ -111,17 +111,17 @@ function adviseOnLimits<S, I, O>(
   const limit = reason === 'time' ? '--time-limit' : '--memory-limit';
   const quick = QUICK[model.name];
   return [
-    ...(options.includes(limit) ? [`More ${reason} may do: ${limit}.`] : []),
+    ...(options.includes(limit) ? [`The check may finish with more ${reason}: raise ${limit}.`] : []),
     ...(reason === 'time' && open.length > 1 && options.includes('--workers')
-      ? [`${open.length} keys are open. Threads check them side by side: --workers.`]
+      ? [`${open.length} keys are undecided. To check them in parallel, pass --workers.`]
       : []),
     ...(stats.optional > 0
       ? [
-          `Operations of unknown outcome (${stats.optional}) make the search long: clients that wait longer leave fewer.`,
+          `Operations of unknown outcome (${stats.optional}) slow down the search. Longer client timeouts leave fewer of them.`,
         ]
       : []),
     ...(quick === undefined || open.every(({ method }) => method !== 'search')
       ? []
-      : [`No search is needed where ${quick}.`]),
+      : [`The check is much faster, and needs no search, if ${quick}.`]),
   ];
 }

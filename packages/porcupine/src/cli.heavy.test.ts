@@ -29,12 +29,12 @@ describe('porcupine check', () => {
     expect(code).toBe(1);
     expect(out.split('\n').slice(1)).toEqual([
       'key k: invalid',
-      '  process 3\'s read (index 4–5) on key k returned nothing, but process 1\'s write of "a" (index 0–1) had ' +
-        'finished before it began and nothing deleted the key afterwards',
+      '  process 3\'s read (index 4–5) on key k returned nothing, but it began after process 1\'s write of "a" (index 0–1) had ' +
+        'finished, and nothing deleted the key afterwards',
       '  These operations cannot be ordered:',
       '    process 1: write "a"  [0, 1]',
       '    process 3: read -> nothing  [4, 5]',
-      '  All can be ordered up to the return of operation 4: 2 had completed, the state was "a"',
+      '  The history is linearizable until just before operation 4 returns. By then 2 operations had completed, and the state was: "a"',
       '',
     ]);
   });
@@ -133,7 +133,7 @@ describe('porcupine check', () => {
     [
       'an unknown encoding',
       ['check', 'a', '--model', 'kv', '--encoding', 'klingon'],
-      'expected --encoding to be one such as utf-8, utf-16le or latin1, found klingon',
+      'expected --encoding to be an encoding such as utf-8, utf-16le or latin1, found klingon',
     ],
     [
       'an unknown meaning',
@@ -143,7 +143,7 @@ describe('porcupine check', () => {
     [
       'a value to begin with where there is none',
       ['check', 'a', '--model', 'queue', '--initial', '0'],
-      'expected --initial with a model of registers or keys, found queue',
+      '--initial applies only to the built-in models of registers and keys, not to queue',
     ],
     ['an unknown option', ['--hlep'], 'unknown option --hlep\nTry porcupine --help.\n'],
     ['an unknown short option', ['check', 'a', '--json', '-x'], 'unknown option -x\n'],
@@ -376,7 +376,7 @@ describe('the command', () => {
       const { status, stderr } = await finish(command);
       expect(status).toBe(255);
       expect(stderr).toContain(
-        'porcupine: the step of model broken threw on operation 2: RangeError: no reads, please\noperation: {"id":2,',
+        'porcupine: the step function of model broken threw on operation 2: RangeError: no reads, please\noperation: {"id":2,',
       );
     },
   );

@@ -73,7 +73,7 @@ export class ModelError extends PorcupineError {
   constructor(model: string, method: string, cause: unknown, operation?: Operation<unknown, unknown>) {
     const what = cause instanceof Error ? `${cause.name}: ${cause.message}` : String(cause);
     const where = operation === undefined ? '' : ` on operation ${operation.id}`;
-    super('model_threw', `the ${method} of model ${model} threw${where}: ${what}`, { cause });
+    super('model_threw', `the ${method} function of model ${model} threw${where}: ${what}`, { cause });
     this.operation = operation;
   }
 }

@@ -260,7 +260,7 @@ describe('arguments', () => {
     const error = catchError(() => check([operation], broken));
     expect(error).toBeInstanceOf(ModelError);
     expect(error).toMatchObject({ code: 'model_threw', operation, cause });
-    expect((error as Error).message).toBe('the step of model broken threw on operation 1: RangeError: boom');
+    expect((error as Error).message).toBe('the step function of model broken threw on operation 1: RangeError: boom');
   });
 
   it.each(['init', 'partition', 'equal', 'hash'])('errors of %s are those of the model', (method) => {

@@ -44,8 +44,8 @@ describe('violations that have a name', () => {
     expect(explain(register, lines)).toEqual({
       kind: 'stale-read',
       sentence:
-        "process 3's read (index 4–5) on key k1 returned 7, but process 2's write of 9 (index 2–3) had finished " +
-        'before it began and nothing wrote 7 afterwards',
+        "process 3's read (index 4–5) on key k1 returned 7, but it began after process 2's write of 9 (index 2–3) " +
+        'had finished, and nothing wrote 7 afterwards',
       operations: [0, 2, 4],
       culprit: 4,
     });
@@ -65,8 +65,8 @@ describe('violations that have a name', () => {
     expect(explain(register, lines)).toEqual({
       kind: 'stale-read',
       sentence:
-        "process 4's read (index 5–6) on key k1 returned 7, but process 3's read (index 3–4) had found 9 " +
-        'before it began and nothing wrote 7 afterwards',
+        "process 4's read (index 5–6) on key k1 returned 7, but it began after process 3's read (index 3–4) " +
+        'had found 9, and nothing wrote 7 afterwards',
       operations: [0, 3, 5],
       culprit: 5,
     });
@@ -76,8 +76,8 @@ describe('violations that have a name', () => {
     expect(explain(kv, ['1 invoke put "a"', '1 ok put', '2 invoke get', '2 ok get null'])).toEqual({
       kind: 'lost-write',
       sentence:
-        'process 2\'s read (index 2–3) on key k1 returned nothing, but process 1\'s write of "a" (index 0–1) had ' +
-        'finished before it began and nothing deleted the key afterwards',
+        'process 2\'s read (index 2–3) on key k1 returned nothing, but it began after process 1\'s write of "a" (index 0–1) had ' +
+        'finished, and nothing deleted the key afterwards',
       operations: [0, 2],
       culprit: 2,
     });
@@ -96,7 +96,7 @@ describe('violations that have a name', () => {
       kind: 'lost-update',
       sentence:
         "process 1's compare-and-set from 1 to 2 (index 2–4) and process 2's compare-and-set from 1 to 3 (index 3–5) " +
-        'on key k1 both succeeded from 1, although that value was not written again in between',
+        'on key k1 both succeeded in replacing 1, although that value was not written again in between',
       operations: [0, 2, 3],
       culprit: 3,
     });
@@ -107,8 +107,8 @@ describe('violations that have a name', () => {
     expect(explain(register, lines)).toEqual({
       kind: 'dirty-read',
       sentence:
-        "process 2's read (index 2–3) on key k1 returned 5, but only process 1's write of 5 (index 0–1) wrote that, " +
-        'and it was reported as failed',
+        "process 2's read (index 2–3) on key k1 returned 5, but that value can only come from " +
+        "process 1's write of 5 (index 0–1), which was reported as failed",
       operations: [2],
       culprit: 2,
     });
@@ -154,7 +154,7 @@ describe('violations that have a name', () => {
       kind: 'diverging-reads',
       sentence:
         'process 3\'s read (index 2–4) on key k1 returned "ab" and process 4\'s read (index 3–5) returned "ba": ' +
-        'neither value can grow into the other',
+        'neither value is a prefix of the other',
       operations: [2, 3],
       culprit: 3,
     });
@@ -172,8 +172,8 @@ describe('violations that have a name', () => {
     expect(explain(kv, lines)).toEqual({
       kind: 'lost-append',
       sentence:
-        'process 2\'s read (index 4–5) on key k1 returned "a", but process 1\'s append of "b" (index 2–3) had finished ' +
-        'before it began and is missing',
+        'process 2\'s read (index 4–5) on key k1 returned "a", but it began after process 1\'s append of "b" (index 2–3) ' +
+        'had finished, and the appended value is missing',
       operations: [2, 4],
       culprit: 4,
     });
@@ -184,8 +184,8 @@ describe('violations that have a name', () => {
     expect(explain(register, lines)).toEqual({
       kind: 'wrong-refusal',
       sentence:
-        "process 2's compare-and-set from 1 to 2 (index 2–3) on key k1 was refused, although the value was 1 all " +
-        "the time, as process 1's write of 1 (index 0–1) shows",
+        "process 2's compare-and-set from 1 to 2 (index 2–3) on key k1 was refused, although the key held 1 " +
+        "the whole time, as process 1's write of 1 (index 0–1) shows",
       operations: [0, 2],
       culprit: 2,
     });

@@ -89,11 +89,11 @@ function explain<S, I, O>(
   for (const { process, input, output, call, return: end } of find(operations, explanation.operations)) {
     lines.push(`    process ${process}: ${describe(input, output)}  [${call}, ${end ?? 'unknown'}]`);
   }
-  if (!explanation.minimal) lines.push('  Fewer may do: there was no time to find out.');
+  if (!explanation.minimal) lines.push('  A smaller set may prove the violation too, but the search for one reached its limit.');
   if (explanation.prefix !== undefined) {
     const { before, completed, state } = explanation.prefix;
     lines.push(
-      `  All can be ordered up to the return of operation ${before}: ${completed} had completed, the state was ${state}`,
+      `  The history is linearizable until just before operation ${before} returns. By then ${count(completed, 'operation')} had completed, and the state was: ${state}`,
     );
   }
   return lines;

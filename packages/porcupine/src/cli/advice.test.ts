@@ -9,20 +9,20 @@ describe('porcupine check', () => {
     const nil = jepsen(':type :invoke, :f :write, :value 3', ':type :ok, :f :write', ...read('nil'));
     const first = await run(['check', 'h', '--model', 'register'], nil);
     expect(first.code).toBe(1);
-    expect(first.out).toContain('\nA read of nil counts as one that found nothing. Knossos ');
+    expect(first.out).toContain('\nA read of nil is taken to mean that the key was missing. To ignore such reads, as Knossos ');
     expect((await run(['check', 'h', '--model', 'register', '--nil', 'unknown'], nil)).code).toBe(0);
     const zero = jepsen(...read('0'));
     const second = await run(['check', 'h', '--model', 'register', '--json'], zero);
     expect(JSON.parse(second.out)).toMatchObject({
       verdict: 'invalid',
-      advice: ['Registers hold nothing at first. If they hold 0, say so: --initial 0.'],
+      advice: ['Registers are assumed to start empty. If they start at 0, pass --initial 0.'],
     });
     for (const workers of ['1', '2']) {
       const args = ['check', 'h', '--model', 'register', '--initial', '0', '--workers', workers];
       expect(await run(args, zero)).toMatchObject({ code: 0, err: '' });
     }
     const text = await run(['check', 'h', '--model', 'register', '--initial', '"0"'], zero);
-    expect(text).toMatchObject({ code: 254, err: expect.stringContaining('write --initial 0') as string });
+    expect(text).toMatchObject({ code: 254, err: expect.stringContaining('pass --initial 0') as string });
   });
 
   it('says what would help when time runs out', async () => {
@@ -35,9 +35,9 @@ describe('porcupine check', () => {
       events.join('\n'),
     );
     expect(out.split('\n').slice(2)).toEqual([
-      'More time may do: --time-limit.',
-      'Operations of unknown outcome (1) make the search long: clients that wait longer leave fewer.',
-      'No search is needed where every value is written once, and a refused cas tells what it found.',
+      'The check may finish with more time: raise --time-limit.',
+      'Operations of unknown outcome (1) slow down the search. Longer client timeouts leave fewer of them.',
+      'The check is much faster, and needs no search, if every value is written once, and every refused cas returns the current value.',
       '',
     ]);
   });

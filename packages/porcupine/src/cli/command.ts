@@ -22,7 +22,7 @@ const OPTIONS = {
     type: 'string',
     placeholder: 'LEVEL',
     description:
-      'with list-append and rw-register: read-uncommitted, read-committed, read-atomic, causal, snapshot-isolation, repeatable-read, serializable, strict-serializable (default), or one of them after strong-session- or strong-',
+      'with list-append and rw-register: read-uncommitted, read-committed, read-atomic, causal, snapshot-isolation, repeatable-read, serializable, strict-serializable (default), or one of these with the prefix strong-session- or strong-',
   },
   'commit-order': {
     type: 'string',
@@ -33,9 +33,9 @@ const OPTIONS = {
   total: {
     type: 'string',
     placeholder: 'NUMBER',
-    description: 'with bank: the sum of all balances (default: that of the first read)',
+    description: 'with bank: the sum of all balances (default: the sum in the first read)',
   },
-  'negative-balances': { type: 'boolean', description: 'with bank: a balance may be below 0' },
+  'negative-balances': { type: 'boolean', description: 'with bank: allow balances below 0' },
   format: {
     type: 'string',
     placeholder: 'NAME',
@@ -59,7 +59,7 @@ const OPTIONS = {
   order: {
     type: 'string',
     placeholder: 'WAY',
-    description: 'order of events if line order and time differ: lines or time',
+    description: 'what orders the events if line order and timestamps disagree: lines or time',
   },
   html: {
     type: 'string',
@@ -85,7 +85,7 @@ const OPTIONS = {
     type: 'string',
     placeholder: 'MB',
     description:
-      'stop with "unknown" above this memory (default 512, more for histories with over two million operations)',
+      'stop with "unknown" if the check needs more memory than this (default 512, more for histories with over two million operations)',
   },
   version: { type: 'boolean', description: 'print the version' },
   help: { type: 'boolean', short: 'h', description: 'print this help' },
@@ -98,14 +98,14 @@ function describeOption([name, option]: [string, { placeholder?: string; descrip
 
 export const USAGE = `Usage: porcupine check FILE --model NAME [options]
 
-Checks whether a history is linearizable, or whether its transactions keep an isolation level.
+Checks whether a history is linearizable, or whether its transactions satisfy an isolation level.
 FILE can be - for standard input.
 
 Options:
 ${Object.entries(OPTIONS).map(describeOption).join('\n')}
 
 Ctrl-C stops a search and prints what is known so far; a second Ctrl-C exits immediately.
-A check of transactions does not search: it needs no limits, and Ctrl-C ends it at once.
+Transactions are checked without a search, so the limits do not apply and Ctrl-C exits at once.
 
 Exit codes: 0 valid, 1 invalid, 2 unknown, 254 invalid arguments or history, 255 crash
 
@@ -230,7 +230,7 @@ function readEncoding(label: string | undefined): string | undefined {
   try {
     return label === undefined ? undefined : new TextDecoder(label).encoding;
   } catch {
-    throw new UsageError(`expected --encoding to be one such as utf-8, utf-16le or latin1, found ${label}`);
+    throw new UsageError(`expected --encoding to be an encoding such as utf-8, utf-16le or latin1, found ${label}`);
   }
 }
 

@@ -23,7 +23,7 @@ export async function loadModel(name: string, initial?: string): Promise<LoadedM
   const loaded = await load(name);
   if (initial === undefined) return loaded;
   if (!mayStartAnywhere(loaded.model) || loaded.reference !== name)
-    throw new UsageError(`expected --initial with a model of registers or keys, found ${name}`);
+    throw new UsageError(`--initial applies only to the built-in models of registers and keys, not to ${name}`);
   const value = parseValue(initial);
   return { model: startingAt(loaded.model, value), reference: { name, initial: value } };
 }

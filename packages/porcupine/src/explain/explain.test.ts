@@ -119,7 +119,7 @@ describe('explanations for a model without hints', () => {
     expect(partition?.explanation).toEqual({
       kind: 'unorderable',
       sentence:
-        'no order of these operations agrees with both their times and the model counter: ' +
+        'these operations cannot be put in an order that respects both real time and the model counter: ' +
         `process 1's "add" -> null (index 1–2); process 1's "add" -> null (index 3–4); process 2's "get" -> 1 (index 5–6)`,
       operations: [1, 2, 3],
       culprit: 3,

@@ -101,9 +101,9 @@ function explainAnything<S, I, O>(model: Model<S, I, O>, { core, culprit }: Viol
     nameOperation(operation, describeOperation(model, operation)),
   );
   const more = core.length - list.length;
-  const rest = more > 0 ? `; and ${more} earlier ones` : '';
+  const rest = more > 0 ? `; and ${more} more` : '';
   return {
     kind: 'unorderable',
-    sentence: `no order of these operations agrees with both their times and the model ${model.name}: ${list.join('; ')}${rest}`,
+    sentence: `these operations cannot be put in an order that respects both real time and the model ${model.name}: ${list.join('; ')}${rest}`,
   };
 }

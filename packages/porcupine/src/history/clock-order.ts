@@ -27,7 +27,7 @@ export class ClockOrder {
   pointOf(event: HistoryEvent): number {
     const { time, process } = event;
     if (time === undefined) {
-      const expected = 'a "time" in every event, as the option "order" says that it counts';
+      const expected = 'a "time" in every event, because the option "order" is set to time';
       throw problem(event, 'INVALID_EVENT', expected, 'none', 'time');
     }
     if (process === 'nemesis') return time;
@@ -60,10 +60,10 @@ export class ClockOrder {
       isOwn && isCompletion
         ? 'the invocation'
         : own === this.#last && isOwn
-          ? 'the event before'
-          : `what came before line ${own.line}`;
-    const expected = `"time" not to run backwards: at least ${latest}, as of ${what}`;
-    const way = isOwn ? '' : ' (the option "order" tells what counts: lines, or time)';
+          ? 'the previous event'
+          : `an event at or before line ${own.line}`;
+    const expected = `"time" not to run backwards: at least ${latest}, which is the time of ${what}`;
+    const way = isOwn ? '' : ' (set the option "order" to lines or time to choose which order counts)';
     return problem(event, 'INDEX_ORDER', expected, `${time}${way}`, 'time');
   }
 }

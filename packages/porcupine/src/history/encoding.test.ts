@@ -43,7 +43,7 @@ describe('the bytes of a history', () => {
     const bytes = Buffer.from(TEXT, 'latin1');
     for (const size of [1, 1_000]) {
       await expect(read(bytes, size)).rejects.toThrow(
-        'line 1, column 52: expected text in UTF-8, found the byte 0xfc (the option "encoding" names another)',
+        'line 1, column 52: expected text in UTF-8, found the byte 0xfc (set the option "encoding" to read another encoding)',
       );
     }
     expect(await read(bytes, 9, 'latin1')).toEqual(['für']);
@@ -51,9 +51,9 @@ describe('the bytes of a history', () => {
   });
 
   it.each([
-    [gzipSync(TEXT).subarray(0, 30), 'expected a whole gzip file'],
-    [Buffer.concat([gzipSync(TEXT).subarray(0, 10), Buffer.from('nonsense')]), 'expected a whole gzip file'],
-    [Buffer.from('PK\u0003\u0004....'), 'found a file packed by zip'],
+    [gzipSync(TEXT).subarray(0, 30), 'expected a complete gzip file'],
+    [Buffer.concat([gzipSync(TEXT).subarray(0, 10), Buffer.from('nonsense')]), 'expected a complete gzip file'],
+    [Buffer.from('PK\u0003\u0004....'), 'found a file compressed with zip'],
     [Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'found bytes that look like UTF-32'],
     [le(`\ufeff${TEXT}`).subarray(0, 41), 'expected text in UTF-16LE'],
   ])('are refused where they are something else', async (bytes, message) => {

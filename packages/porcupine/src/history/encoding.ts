@@ -36,8 +36,8 @@ export async function* decodeText(
     throw new HistoryTextError(
       'UNKNOWN_FORMAT',
       START,
-      'text, or text packed by gzip',
-      `a file packed by ${archive}`,
+      'plain text, or text compressed with gzip',
+      `a file compressed with ${archive}`,
     );
   }
   const decoder = decoderOf(label ?? guessEncoding(head));
@@ -106,7 +106,7 @@ class OtherDecoder implements Decoder {
       return text;
     } catch (cause) {
       const expected = `text in ${this.#decoder.encoding.toUpperCase()} from here on`;
-      throw new HistoryTextError('INVALID_ENCODING', this.#place, expected, 'other bytes', { cause });
+      throw new HistoryTextError('INVALID_ENCODING', this.#place, expected, 'bytes that are not valid in that encoding', { cause });
     }
   }
 }

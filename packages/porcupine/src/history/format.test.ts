@@ -226,7 +226,7 @@ describe("Jepsen's EDN", () => {
     const text =
       '{:process 0 :type :invoke :f :read :time 5}\n{:process 0 :type :ok :f :read :value 1 :time 4}';
     expect(() => parseHistory(text, register)).toThrow(
-      'line 2, column 47: expected "time" not to run backwards: at least 5, as of the invocation, found 4',
+      'line 2, column 47: expected "time" not to run backwards: at least 5, which is the time of the invocation, found 4',
     );
   });
 

@@ -15,8 +15,8 @@ export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   } catch (cause) {
     await fed;
     if (source.failure !== undefined) throw source.failure.cause;
-    const found = `what cannot be unpacked: ${cause instanceof Error ? cause.message : String(cause)}`;
-    throw new HistoryTextError('INVALID_ENCODING', { line: 1, column: 1 }, 'a whole gzip file', found, {
+    const found = `data that cannot be decompressed: ${cause instanceof Error ? cause.message : String(cause)}`;
+    throw new HistoryTextError('INVALID_ENCODING', { line: 1, column: 1 }, 'a complete gzip file', found, {
       cause,
     });
   }

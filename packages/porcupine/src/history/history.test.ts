@@ -154,7 +154,7 @@ describe('a history that is wrong', () => {
       'runs backwards in time',
       'INDEX_ORDER',
       lines(invoke({ time: 7 }), ok({ time: 9, value: 1 }), invoke({ time: 8 })),
-      '"time" not to run backwards: at least 9, as of the event before',
+      '"time" not to run backwards: at least 9, which is the time of the previous event',
     ],
     [
       'has numbers that were rounded',
@@ -284,7 +284,7 @@ describe('a history that is wrong', () => {
     ['{"process":1,"type":"invoke",}', 30, 'the name of a field in quotes', '}'],
     ['{"process":1 "type":"invoke"}', 14, '"," or "}"', '"type":"invoke"}'],
     ['{"process" 1}', 12, '":" after the name of a field', '1}'],
-    ['{"f":"a\\x"}', 8, 'an escape that JSON knows', '\\x"}'],
+    ['{"f":"a\\x"}', 8, 'a valid JSON escape sequence', '\\x"}'],
     ['{"f":"get', 10, 'a closing quote', 'the end of the line'],
     ['{"value":[1,]}', 13, 'a JSON value', ']}'],
     ['{"value":[1 2]}', 13, '"," or "]"', '2]}'],

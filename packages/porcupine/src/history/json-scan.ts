@@ -111,7 +111,7 @@ class JsonScan {
     this.#at += 1;
     for (; this.#text[this.#at] !== '"';) {
       if (this.#text[this.#at] === '\\') {
-        if (!this.#skip(ESCAPE)) throw new Fault(this.#at, 'an escape that JSON knows');
+        if (!this.#skip(ESCAPE)) throw new Fault(this.#at, 'a valid JSON escape sequence');
       } else if (!(this.#text.charCodeAt(this.#at) >= 0x20)) {
         throw new Fault(this.#at, 'a closing quote');
       } else {

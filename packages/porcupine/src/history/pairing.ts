@@ -91,7 +91,7 @@ export class Pairing<I, O> {
     const before = this.#open.get(process);
     if (before !== undefined) {
       const { f, index } = before.invocation;
-      const found = `a second invocation while its ${f} of index ${index} is open`;
+      const found = `a second invocation while its ${f} at index ${index} is open`;
       const expected = `process ${process} to complete one operation at a time`;
       throw problem(invocation, 'ALREADY_OPEN', expected, found);
     }

@@ -128,8 +128,8 @@ describe('times that disagree with lines', () => {
       timed(1, 'ok', 'read', 1, 220),
     );
     expect(() => verdictOf(text)).toThrow(
-      'line 6, column 54: expected "time" not to run backwards: at least 400, as of what came before line 5, ' +
-        'found 220 (the option "order" tells what counts: lines, or time)',
+      'line 6, column 54: expected "time" not to run backwards: at least 400, which is the time of an event at or before line 5, ' +
+        'found 220 (set the option "order" to lines or time to choose which order counts)',
     );
     expect(verdictOf(text, 'register', { order: 'lines' })).toBe('invalid');
     expect(verdictOf(text, 'register', { order: 'time' })).toBe('valid');

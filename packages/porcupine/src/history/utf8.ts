@@ -37,7 +37,7 @@ export class Utf8Decoder implements Decoder {
     const place = placeAfter(this.#place, before, before.length);
     // The byte before may have begun a character that this one does not go on with.
     const byte = bytes[new TextEncoder().encode(before).length];
-    const found = `the byte 0x${byte?.toString(16).padStart(2, '0')} (the option "encoding" names another)`;
+    const found = `the byte 0x${byte?.toString(16).padStart(2, '0')} (set the option "encoding" to read another encoding)`;
     return new HistoryTextError('INVALID_UTF8', place, 'text in UTF-8', found);
   }
 }

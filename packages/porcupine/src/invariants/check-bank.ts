@@ -104,7 +104,7 @@ class Bank {
     const accounts = [...new Set([...Object.keys((first ?? reads[0]!).balances), ...this.#inTransfers])];
     const origin = this.#init === undefined ? 'the read' : 'init';
     const source =
-      this.#options.total === undefined ? ` The total is that of ${origin} in line ${first!.line}.` : '';
+      this.#options.total === undefined ? ` The expected total comes from ${origin} in line ${first!.line}.` : '';
     const anomalies = new Map<string, InvariantViolation>();
     for (const { id, line, balances } of reads) {
       const fault = findBankFault(balances, { accounts, total, negativeBalances });

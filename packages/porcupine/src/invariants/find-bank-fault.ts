@@ -30,7 +30,7 @@ export function findBankFault(
   if (empty !== undefined) return { type: 'nil-balance', what: `found no balance in the account ${empty}` };
   const sum = totalOf(balances);
   if (sum !== total) {
-    const what = `found a total of ${sum} in place of ${total}`;
+    const what = `found a total of ${sum} instead of ${total}`;
     const missing = accounts.find((account) => !Object.hasOwn(balances, account));
     if (missing === undefined) return { type: 'wrong-total', what };
     return { type: 'missing-account', what: `lacks the account ${missing}, and ${what}` };

@@ -90,7 +90,7 @@ describe('outcomes', () => {
 
   it('says how it knows that an unknown outcome was a commit', () => {
     expect(lists('info x+1 y+1', 'x:1 y:').anomalies[0]?.sentence).toContain(
-      'The outcome of T0 was unknown, but T2 read its 1 from key "x".',
+      'The outcome of T0 was unknown, but it must have committed: T2 read the 1 that it wrote to key "x".',
     );
   });
 });

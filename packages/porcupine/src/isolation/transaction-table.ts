@@ -199,8 +199,8 @@ export class TransactionTable {
     return new HistoryError(
       'DUPLICATE_WRITE',
       this.#line.data[row]!,
-      'no write of the initial value, so that a read tells its writer',
-      `a mistake of the test: ${show(this.initial)} was written to key ${show(key)}`,
+      'no write of the initial value, so that each read identifies the write that it saw',
+      `a mistake in the test: ${show(this.initial)} was written to key ${show(key)}`,
     );
   }
 
@@ -210,8 +210,8 @@ export class TransactionTable {
     return new HistoryError(
       'DUPLICATE_WRITE',
       lineOf(second),
-      'each value to be written to a key at most once, so that a read tells its writer',
-      `a mistake of the test: ${show(value)} was written to key ${show(key)} in line ${lineOf(first)} too`,
+      'each value to be written to a key at most once, so that each read identifies the write that it saw',
+      `a mistake in the test: ${show(value)} was written to key ${show(key)} in line ${lineOf(first)} too`,
     );
   }
 }

@@ -25,7 +25,7 @@ export function oneOperation(event: HistoryEvent): HistoryEvent {
 /** Says that transactions are not checked for linearizability, and how they are checked. */
 export function refuseTransaction(event: HistoryEvent): HistoryError {
   const expected =
-    'single operations: transactions of several are checked for isolation, as in ' +
+    'single operations; to check transactions of several operations, use ' +
     '--model list-append or rw-register with --isolation serializable';
   return problem(event, 'UNKNOWN_FUNCTION', expected, `the transaction ${show(event.fields.value)}`, 'value');
 }

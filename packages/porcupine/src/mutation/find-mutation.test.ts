@@ -10,7 +10,7 @@ import { renderPicture } from '../picture/render.ts';
 import { toText } from '../report.ts';
 import { createChecker } from '../stream/checker.ts';
 
-const WARNING = /the step of model \S+ changed the state that it was given/;
+const WARNING = /the step function of model \S+ changed the state that it was given/;
 
 type Input = 'set' | 'get';
 type Flag<S = unknown> = Model<S, Input, boolean>;

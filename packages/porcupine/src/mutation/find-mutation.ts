@@ -59,7 +59,7 @@ export function* findMutation<S, I, O>(
 
 function warnOf<S, I, O>(model: Model<S, I, O>, culprit: NonNullable<Culprit<I, O>>): string {
   return (
-    `the step of model ${model.name} changed the state that it was given (on ${describeOperation(model, culprit)}), ` +
+    `the step function of model ${model.name} changed the state that it was given (on ${describeOperation(model, culprit)}), ` +
     'so this violation may be false. Make step return a new state instead of mutating the old one, and check again'
   );
 }

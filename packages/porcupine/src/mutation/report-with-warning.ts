@@ -28,7 +28,7 @@ export function reportWithWarning<I, O>(
   }
   const { explanation } = result;
   if (explanation === undefined) return { ...result, warning };
-  const sentence = `${warning}. With the model as it is, ${explanation.sentence}`;
+  const sentence = `${warning}. With the current model, ${explanation.sentence}`;
   return { ...result, warning, explanation: { ...explanation, sentence } };
 }
 

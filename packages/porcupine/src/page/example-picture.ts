@@ -17,8 +17,8 @@ const edgeNames: Readonly<Record<EdgeType, string>> = {
   ww: 'write, then write',
   wr: 'write, then read',
   rw: 'read, then write',
-  process: 'order of a session',
-  realtime: 'order in real time',
+  process: 'session order',
+  realtime: 'real-time order',
 };
 
 const outcomeWords = { ok: 'committed', fail: 'failed', info: 'outcome unknown' } as const;
@@ -53,7 +53,7 @@ function hintOf({ violates, count: times, transactions, edges, omitted }: Exampl
   return [
     violates.length > 0 && `Violates ${violates.join(', ')} and all stronger levels.`,
     size > 0 && `A cycle of ${plural(size, 'transaction')}.`,
-    times !== undefined && times > 1 && `One of ${count(times)}.`,
+    times !== undefined && times > 1 && `One of ${count(times)} occurrences.`,
   ]
     .filter((part) => part !== false)
     .join(' ');

@@ -53,7 +53,7 @@ export function drawLevels({ isolation, levels }: Levels): HTMLElement {
   return h(
     'table',
     { class: 'levels' },
-    h('caption', { class: 'hint' }, `Levels grow stronger downward and to the right. Framed: ${isolation}.`),
+    h('caption', { class: 'hint' }, `Levels grow stronger downward and to the right. The frame marks ${isolation}.`),
     h('thead', {}, h('tr', {}, h('td'), ...COLUMNS.map((name) => head('col', name)))),
     h('tbody', {}, ...ROWS.map(([name, ...cells]) => h('tr', {}, head('row', name), ...cells.map(cell)))),
   );

@@ -134,7 +134,7 @@ describe('checkParallel', () => {
     expect(error).toMatchObject({
       code: 'model_threw',
       message: expect.stringMatching(
-        /^the step of model broken threw on operation \d+: RangeError: unlucky$/,
+        /^the step function of model broken threw on operation \d+: RangeError: unlucky$/,
       ) as string,
       operation: { input: { value: 13 } },
       cause: { name: 'RangeError', message: 'unlucky' },

@@ -38,7 +38,7 @@ export async function importModel(reference: ModelReference): Promise<Model<unkn
   if (typeof portable !== 'string' && 'initial' in portable) {
     const started = builtInModels.get(portable.name);
     if (started !== undefined && mayStartAnywhere(started)) return startingAt(started, portable.initial);
-    throw new ArgumentError(`expected registers that may start at a value, found ${portable.name}`);
+    throw new ArgumentError(`expected a model of registers, since only those take an initial value, found ${portable.name}`);
   }
   const model = typeof portable === 'string' ? builtInModels.get(portable) : await importFrom(portable);
   if (isModel(model)) return model;

@@ -39,7 +39,7 @@ describe('renderPicture', () => {
     const invalid = renderPicture(staleRead, check(staleRead, kv), { model: kv });
     const noscript = /<noscript>(.*)<\/noscript>/.exec(invalid)?.[1];
     expect(noscript).toContain('Invalid: kv');
-    expect(noscript).toContain('returned 1, but process 2&#39;s write of 2');
+    expect(noscript).toContain('returned 1, but it began after process 2&#39;s write of 2');
   });
 
   it('holds data and two pieces of code, whatever the values are', () => {

@@ -156,8 +156,8 @@ class Checker<S, I, O> implements StreamChecker {
     const known = checker.finding;
     if (type === 'invoke') {
       if ((this.#model.expand?.([operation], 0) ?? [operation])[0] !== operation) {
-        const expected = 'operations that take effect at one point, as long as the history goes on';
-        throw new HistoryError('UNKNOWN_FUNCTION', this.#line, expected, 'one that takes several');
+        const expected = 'operations that take effect at a single point, which online checking requires';
+        throw new HistoryError('UNKNOWN_FUNCTION', this.#line, expected, 'an operation that takes several steps');
       }
       this.#operations += 1;
       checker.call(operation);

@@ -74,9 +74,9 @@ export function chooseTransactionCheck(model: string, flags: ModelFlags): Transa
 /** @throws {ArgumentError} for a flag that would change what a history means, if it applied. */
 export function refuseFlagsOfLinearizability({ initial, nil, order, orders }: ModelFlags): void {
   const refusals: readonly (readonly [isGiven: boolean, flag: string, reason: string])[] = [
-    [initial !== undefined, '--initial', 'only those of rw-register can start at a value'],
-    [nil === 'unknown', '--nil unknown', 'a read of nil found nothing'],
-    [order === 'time', '--order time', 'their order is that of the lines'],
+    [initial !== undefined, '--initial', 'only the keys of rw-register can start at a value'],
+    [nil === 'unknown', '--nil unknown', 'a read of nil always means that the key was empty'],
+    [order === 'time', '--order time', 'they are always ordered by their lines'],
     [orders === true, '--orders', 'they have no linearization'],
   ];
   const [, flag, reason] = refusals.find(([isGiven]) => isGiven) ?? [];

@@ -3,7 +3,7 @@ import { count } from '../report.ts';
 
 const REASONS: Readonly<Record<NonNullable<InvariantResult['reason']>, string>> = {
   'no-reads': 'no read found anything',
-  'multiple-writes': 'a key has several values, and long-fork writes each once; try --model rw-register',
+  'multiple-writes': 'a key has several values, but long-fork requires that each key is written only once; try --model rw-register',
 };
 
 /** The result as a person reads it in a terminal, line by line. The first line follows the verdict. */
@@ -22,7 +22,7 @@ export function describeInvariant({
       '',
       `${name === type.replaceAll('-', ' ') ? type : `${type} (${name})`}, in ${count(times, 'read')}`,
       `  ${sentence}`,
-      ...(type === 'negative-value' ? ['  If the test allows overdrafts, say so: --negative-balances.'] : []),
+      ...(type === 'negative-value' ? ['  If the test allows overdrafts, pass --negative-balances.'] : []),
     ]),
   ];
 }

@@ -12,8 +12,8 @@ const MAX_ROWS = 20;
 
 const REASONS: Readonly<Record<NonNullable<IsolationResult['reason']>, string>> = {
   'nothing-committed': 'no transaction committed',
-  'no-processes': 'the level speaks of sessions, and the history does not tell the processes',
-  'no-invocations': 'the level speaks of real time, and the history lacks invocations',
+  'no-processes': 'this level depends on sessions, but the history does not name the process of every transaction',
+  'no-invocations': 'this level depends on real-time order, but the history lacks invocations',
 };
 
 /** The result as a person reads it in a terminal, line by line. The first line follows the verdict. */
@@ -47,7 +47,7 @@ function headline({ verdict, reason, proved, isolation }: IsolationResult): stri
     return `${isolation} cannot be judged${reason === undefined ? '' : `: ${REASONS[reason]}`}`;
   return proved
     ? `${isolation} holds (proved)`
-    : `no violation found of ${isolation} (not proved: the order of some writes is open)`;
+    : `no violation found of ${isolation} (not proved: the history does not determine the order of some writes)`;
 }
 
 function section(heading: string, lines: readonly string[]): string[] {
@@ -87,7 +87,7 @@ function columns<T>(
   const width = rows.reduce((widest, [first]) => Math.max(widest, first.length), 0);
   const lines = rows.map(([first, second]) => `${first.padEnd(width)}  ${second}`);
   if (items.length > MAX_ROWS)
-    lines.push(`and ${count(items.length - MAX_ROWS, `more ${noun}`)}; --json has all`);
+    lines.push(`and ${count(items.length - MAX_ROWS, `more ${noun}`)}; --json lists them all`);
   return lines.length === 0 ? [] : ['', ...lines];
 }
 

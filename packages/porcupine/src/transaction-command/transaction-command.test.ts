@@ -30,7 +30,7 @@ describe('porcupine check with transactions', () => {
 
   it.each([
     ['a serial history', '[:r 1 1] [:w 1 2]', 0, /^valid: strict-serializable holds/],
-    ['a lost update', '[:r 1 0] [:w 1 2]', 1, /both saw key 1 as 0/],
+    ['a lost update', '[:r 1 0] [:w 1 2]', 1, /both saw key 1 with the value 0/],
     ['a stale read', '[:r 1 0]', 1, /read 0 from key 1, which T0 overwrote with 1/],
     ['a key that is missing', '[:r 2 nil]', 1, /read nothing from key 2, but every key starts at 0/],
     ['a write of the initial value', '[:w 2 0]', 254, /no write of the initial value/],
@@ -55,7 +55,7 @@ describe('porcupine check with transactions', () => {
     const anonymous = history('[:append 1 1]', '[:r 1 nil]').replace(/:process \d/g, '');
     expect((await check('--model list-append', anonymous)).out).toMatch(/^invalid: strict-serializable/);
     const twice = history('[:append 1 1]', '[:append 1 1]', '[:r 1 [1 1]] [:r 2 nil]');
-    expect((await check('--model list-append', twice)).err).toContain('a mistake of the test');
+    expect((await check('--model list-append', twice)).err).toContain('a mistake in the test');
   });
 
   it('prints a commit order beyond numbers as JSON, and draws the result', async () => {
@@ -81,7 +81,7 @@ describe('porcupine check with transactions', () => {
     const ring = history(...Array.from({ length: 60 }, (_, at) => `[:r ${at} nil] [:w ${(at + 1) % 60} 1]`));
     const forbidden = (await check('--model rw-register --isolation serializable', ring)).out;
     expect(forbidden.match(/ -rw-> /g)).toHaveLength(20);
-    expect(forbidden).toContain('and 40 more edges; --json has all');
+    expect(forbidden).toContain('and 40 more edges; --json lists them all');
     expect(forbidden).toContain('and 40 more transactions');
     const allowed = (await check('--model rw-register --isolation read-committed', ring)).out;
     expect(allowed).toMatch(/write skew\): (T\d+, ){20}and 40 more;/);
@@ -99,14 +99,14 @@ describe('porcupine check with transactions', () => {
     const ring = history(...keys.map((key) => `[:append ${key} 1] [:append ${(key + 1) % 7} 2]`));
     const text = `${ring.replaceAll(':ok', ':info')} {:type :ok :value [${keys.map((key) => `[:r ${key} [2 1]]`).join(' ')}]}`;
     const { out } = await check('--model list-append --isolation serializable', text);
-    expect(out).toContain('each other. The outcomes of 7 transactions were unknown');
+    expect(out).toContain('contradictory orders. The outcomes of 7 transactions were unknown');
   });
 
   it('suspects the order of the lines where times contradict a stale read', async () => {
     const timed = (...times: number[]): string =>
       history('[:w 1 1]', '[:r 1 nil]').replaceAll(':ts', () => `:time ${times.shift()} :ts`);
     const joined = await check('--model rw-register', timed(10, 20, 1, 2));
-    expect(joined.out).toMatch(/at fault:\n.*By its time, line 4 is earlier than line 2/);
+    expect(joined.out).toMatch(/at fault:\n.*Line 4 has an earlier timestamp than line 2/);
     // A process may read the clock some time before it writes its invocation.
     expect((await check('--model rw-register', timed(10, 20, 15, 30))).out).not.toContain('at fault');
   });

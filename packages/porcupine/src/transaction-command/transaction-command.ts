@@ -79,7 +79,7 @@ async function checkTransactions(
  */
 export function reportFullHeap(error: unknown): TransactionReport {
   if (!(error instanceof MemoryExhausted)) throw error;
-  const text = 'the history does not fit into the heap; raise it with NODE_OPTIONS=--max-old-space-size=MB';
+  const text = 'the history does not fit into the heap; raise the heap limit with NODE_OPTIONS=--max-old-space-size=MB';
   const json = JSON.stringify({ verdict: 'unknown', reason: 'memory', advice: [text] }, null, 2);
   return { verdict: 'unknown', text, json };
 }
@@ -136,7 +136,7 @@ function report(
   { givenLimits }: CommandIo,
 ): TransactionReport {
   const advice = givenLimits.map(
-    (flag) => `${flag} has no effect: this check does not search, and its verdict depends on no limit.`,
+    (flag) => `${flag} has no effect: transactions are checked without a search, so no limit can change the verdict.`,
   );
   const json = JSON.stringify(
     { ...result, ...(advice.length > 0 ? { advice } : {}) },

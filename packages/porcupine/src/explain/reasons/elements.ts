@@ -44,10 +44,10 @@ function neverPut<I, O>(collection: Collection<I, O>, { key, core, operations, f
     }
     const refused = failed.find((other) => collection.puts(other) === value);
     if (refused !== undefined) {
-      const sentence = `${claim}, but only ${namePutting(collection, refused)} put that in, and it was reported as failed`;
+      const sentence = `${claim}, but that value can only come from ${namePutting(collection, refused)}, which was reported as failed`;
       return { kind: 'dirty-read', sentence };
     }
-    return { kind: 'phantom-value', sentence: `${claim}, which nothing had put in` };
+    return { kind: 'phantom-value', sentence: `${claim}, which was never added to the ${collection.name}` };
   }
   return undefined;
 }
@@ -62,11 +62,11 @@ function takenTwice<I, O>(collection: Collection<I, O>, { key, core, operations 
     const other =
       core.find((each) => each !== taking && takers.includes(each)) ?? takers.find((each) => each !== taking);
     const times = sources.length === 1 ? 'once' : `${sources.length} times`;
-    const too = takers.length === 2 ? 'both' : `and ${takers.length - 2} more`;
+    const more = takers.length === 2 ? '' : ` (as did ${takers.length - 2} more)`;
     if (other === undefined) continue;
     const sentence =
-      `${nameTaking(collection, other)} and ${nameTaking(collection, taking)}${onKey(key)} ${too} returned ` +
-      `${describeValue(value)}, which was put in only ${times}`;
+      `${nameTaking(collection, other)} and ${nameTaking(collection, taking)}${onKey(key)} both returned ` +
+      `${describeValue(value)}${more}, which was added to the ${collection.name} only ${times}`;
     return { kind: 'duplicate', sentence };
   }
   return undefined;
@@ -86,7 +86,7 @@ function notEmpty<I, O>(collection: Collection<I, O>, { key, core, operations }:
       if (takers.some((taker) => mayPrecede(taker, taking))) continue;
       const sentence =
         `${nameTaking(collection, taking)}${onKey(key)} found the ${collection.name} empty, but ` +
-        `${namePutting(collection, putting)} had finished before it began and nothing had taken ${describeValue(value)} out`;
+        `it began after ${namePutting(collection, putting)} had finished, and nothing had removed ${describeValue(value)}`;
       return { kind: 'lost-element', sentence };
     }
   }

@@ -27,7 +27,7 @@ export function describeEdge(model: TransactionModel, edge: Evidence): string {
         return `${from} read ${list} from key ${key}, without the ${later} that ${to} appended`;
       }
       if (edge.earlier === null)
-        return `${from} found key ${key} empty, without the ${later} that ${to} wrote`;
+        return `${from} found key ${key} empty, so it missed the ${later} that ${to} wrote`;
       const read = `${from} read ${show(edge.earlier)} from key ${key}`;
       return `${read}, which ${to} overwrote with ${later}: ${describeReason(model, edge)}`;
     }

@@ -11,18 +11,18 @@ import { enumerate, nameOf, show } from './words.ts';
 const NAMED = 6;
 
 const MEANINGS: Readonly<Record<CycleName, string>> = {
-  'dirty write': 'wrote in orders that contradict each other',
+  'dirty write': 'wrote their keys in contradictory orders',
   'circular information flow':
-    'depend on each other: a transaction saw the effect of one that comes after it',
-  'cyclic versions': 'each wrote before the next, so the versions of a key have no order',
-  'fractured read': 'have no order: a transaction saw some writes of another, and missed the rest',
-  'causality violation': 'have no order: a transaction saw an effect of a write, and missed the write',
-  'stale read': 'have no order: a transaction missed a write that was complete before it began',
-  'lost update': 'have no order: a transaction updated a key without seeing the update before its own',
-  'read skew': 'have no order: a transaction missed a write of one that it depends on',
-  'long fork': 'have no order: their snapshots show the writes in different orders',
-  'non-adjacent anti-dependencies': 'have no order: no snapshots give all of their reads',
-  'write skew': 'have no order: a transaction missed a write of one that itself missed a write',
+    'depend on each other: a transaction saw the effect of another that must come after it',
+  'cyclic versions': 'each wrote before the next, so the versions of a key cannot be ordered',
+  'fractured read': 'cannot be ordered: a transaction saw some writes of another, but missed the rest',
+  'causality violation': 'cannot be ordered: a transaction saw an effect of a write, but missed the write itself',
+  'stale read': 'cannot be ordered: a transaction began after a write had completed, but missed that write',
+  'lost update': 'cannot be ordered: a transaction updated a key without seeing the previous update',
+  'read skew': 'cannot be ordered: a transaction depends on another, but missed one of its writes',
+  'long fork': 'cannot be ordered: their snapshots show the writes in different orders',
+  'non-adjacent anti-dependencies': 'cannot be ordered: no choice of snapshots explains all of their reads',
+  'write skew': 'cannot be ordered: one transaction missed a write of another, which also missed a write',
 };
 
 /** Puts a cycle into words, after checking each of its edges against the history. */
@@ -60,9 +60,9 @@ function explainUnknownOutcomes({ table, writes }: Analysis, collector: Evidence
       wrote(transaction, key, value) && saw(reader, key, value),
       `${nameOf(reader)} to show that commit`,
     );
-    const proof = `${nameOf(reader)} read its ${show(value)} from key ${show(key)}`;
-    return [`The outcome of ${nameOf(transaction)} was unknown, but ${proof}.`];
+    const proof = `${nameOf(reader)} read the ${show(value)} that it wrote to key ${show(key)}`;
+    return [`The outcome of ${nameOf(transaction)} was unknown, but it must have committed: ${proof}.`];
   });
   if (sentences.length <= NAMED) return sentences;
-  return [`The outcomes of ${sentences.length} transactions were unknown, but a write of each was read.`];
+  return [`The outcomes of ${sentences.length} transactions were unknown, but they must have committed: a write of each was read.`];
 }

@@ -56,17 +56,17 @@ function describeFinding(
     case 'duplicate':
       return `${seen()}, which has ${valueOf(first)} twice; ${by(first)} appended it once`;
     case 'own-write':
-      return `${seen()} after it ${verb} ${valueOf(first)} itself`;
+      return `${seen()}, although it had already ${table.model === 'list-append' ? 'appended' : 'written'} ${valueOf(first)} to that key itself`;
     case 'aborted':
       return `${seen()}, but ${by(first)}, which ${verb} ${valueOf(first)}, failed`;
     case 'dirty-update':
-      return `${seen()}: ${by(second)} appended ${valueOf(second)} on top of the ${valueOf(first)} of ${by(first)}, which failed`;
+      return `${seen()}: ${by(second)} appended ${valueOf(second)} after the ${valueOf(first)} that ${by(first)} appended, but ${by(first)} failed`;
     case 'intermediate':
-      return `${seen()}, but ${valueOf(first)} was not the last that ${by(first)} ${verb} to that key`;
+      return `${seen()}, but ${valueOf(first)} was not the last value that ${by(first)} ${verb} to that key`;
     case 'incompatible': {
       const [own, other] = [listOf(read), listOf(first)];
       const at = own.findIndex((element, position) => element !== other[position]);
-      const difference = `element ${at + 1} is ${show(own[at]!)} in one and ${show(other[at]!)} in the other`;
+      const difference = `element ${at + 1} is ${show(own[at]!)} in one list and ${show(other[at]!)} in the other`;
       return `${seen()}, and ${by(first)} read ${valueOf(first)}: ${difference}`;
     }
     case 'append-order':
@@ -76,8 +76,8 @@ function describeFinding(
     case 'non-repeatable':
       return `${by(read)} read ${valueOf(first)} from key ${key}, and then ${valueOf(read)}`;
     case 'lost-update': {
-      const version = table.model === 'list-append' ? 'up to' : 'as';
-      const initial = table.initial === null ? 'empty' : `as ${show(table.initial)}`;
+      const version = table.model === 'list-append' ? 'ending in' : 'with the value';
+      const initial = table.initial === null ? 'empty' : `with the value ${show(table.initial)}`;
       const state = writes.isInitial(read) ? initial : `${version} ${valueOf(read)}`;
       return `${by(first)} and ${by(second)} both saw key ${key} ${state}, and both committed a change: they ${verb} ${valueOf(first)} and ${valueOf(second)}`;
     }

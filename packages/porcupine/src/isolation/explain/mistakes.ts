@@ -12,7 +12,7 @@ const INDEFINITE =
 export const NOTHING_COMMITTED: TestMistake = {
   type: 'nothing-committed',
   sentence:
-    'No transaction committed, so the history says nothing about the database. Look at the errors of the client.',
+    'No transaction committed, so the history says nothing about the database. Check the errors that the client recorded.',
 };
 
 export const NO_DEPENDENCIES: TestMistake = {
@@ -52,8 +52,8 @@ function linesOutOfOrder(
   return {
     type: 'lines-out-of-order',
     sentence:
-      `By its time, line ${table.at(row).line} is earlier than line ${table.at(precedence.inTime[row]!).line}. ` +
-      'Real time is taken from the order of the lines: if files were joined, sort their events by time.',
+      `Line ${table.at(row).line} has an earlier timestamp than line ${table.at(precedence.inTime[row]!).line}. ` +
+      'The checker takes real-time order from the order of the lines, so if you joined several files, sort their events by time.',
   };
 }
 
@@ -65,7 +65,7 @@ function timeoutAsFail({ table, findings }: Analysis): TestMistake | undefined {
     return {
       type: 'timeout-as-fail',
       sentence:
-        `${nameOf(table.at(row))} is recorded as fail with the error ${show(error)}, and its write was read. ` +
+        `${nameOf(table.at(row))} is recorded as fail with the error ${show(error)}, but its write was read. ` +
         'A transaction may commit after a timeout or a lost connection: record it as info.',
     };
   }
@@ -79,7 +79,7 @@ function keyNotEmpty(analysis: Analysis): TestMistake | undefined {
   const [, key, value] = table.stepAt(read);
   const start = table.initial === null ? 'empty' : `at ${show(table.initial)}`;
   const remedy =
-    table.model === 'rw-register' ? ' If all registers start at that value, say so with --initial.' : '';
+    table.model === 'rw-register' ? ' If all registers start at that value, pass it with --initial.' : '';
   return {
     type: 'key-not-empty',
     sentence:

@@ -35,7 +35,7 @@ export class EventPairing<Open extends { readonly call: number }> {
     const before = this.#open.get(process);
     if (before !== undefined) {
       const expected = `process ${show(process)} to complete one operation at a time`;
-      const found = `a second invocation while that of index ${before.call} is open`;
+      const found = `a second invocation while the invocation at index ${before.call} is open`;
       throw problem(raw, 'ALREADY_OPEN', expected, found);
     }
     this.#open.set(process, open);

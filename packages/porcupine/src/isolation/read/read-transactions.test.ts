@@ -54,7 +54,7 @@ describe('reading transactions', () => {
       {:type :invoke :value [[:r 1 nil]]} {:type :ok :value [[:r 1 1]]} {:type :ok :value [[:r 1 nil]]}`;
     expect(rowsOf(parseTransactions(text, REGISTERS)).map(({ call }) => call)).toEqual([1, 0, undefined]);
     const unclear = text.replace(':ok :value [[:w 1 1]]', ':fail');
-    expect(() => parseTransactions(unclear, REGISTERS)).toThrow('to tell which one is completed');
+    expect(() => parseTransactions(unclear, REGISTERS)).toThrow('to identify the invocation that this event completes');
   });
 
   it('keeps keys apart that look alike', () => {
@@ -109,7 +109,7 @@ describe('reading transactions', () => {
     ['{"type":"ok"}', 'the steps of a transaction'],
     ['{"type":"ok","value":[["r",1,[9007199254740993]]]}', 'write larger ones as strings'],
     ['{"type":"ok","value":[["r",[1],[]],["r","[1]",[]]]}', 'both an array and the string'],
-    ['{"type":"ok","value":[["append",1,1],["append",1,1]]}', 'a mistake of the test'],
+    ['{"type":"ok","value":[["append",1,1],["append",1,1]]}', 'a mistake in the test'],
     [
       '{"type":"invoke","value":[["append",1,1]]}\n{"type":"ok","value":[["append",1,2]]}',
       'writes that were invoked',

@@ -97,7 +97,7 @@ export class StepReader {
     const text = isVector ? JSON.stringify(value) : value;
     if (this.#isVector.get(text) === !isVector) {
       const found = `both an array and the string ${show(text)}`;
-      throw problem(raw, 'INVALID_VALUE', 'keys and values that can be told apart as text', found);
+      throw problem(raw, 'INVALID_VALUE', 'keys and values that differ when written as text', found);
     }
     this.#isVector.set(text, isVector);
     return text;

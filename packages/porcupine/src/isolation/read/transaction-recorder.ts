@@ -167,7 +167,7 @@ export class TransactionRecorder {
     );
     if (oldest === undefined) {
       const expected =
-        '"process", or the steps of one of the open invocations, to tell which one is completed';
+        'a "process", or the same steps as an open invocation, to identify the invocation that this event completes';
       throw problem(raw, 'MISMATCHED_COMPLETION', expected, show(fields['value']), 'value');
     }
     for (const other of others) this.#interchangeable.add(other);

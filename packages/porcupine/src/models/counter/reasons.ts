@@ -27,11 +27,11 @@ function outOfRange({ key, operations }: CounterViolation, read: CounterOperatio
   const { least, most } = range(operations, read);
   const claim = `${nameRead(read)}${onKey(key)} returned ${seen}`;
   if (seen < least) {
-    const sentence = `${claim}, but what had been added before it began comes to ${least} at least`;
+    const sentence = `${claim}, but the counter must have been at least ${least} by then`;
     return { kind: 'lost-update', sentence };
   }
   if (seen > most) {
-    const sentence = `${claim}, but all that can have been added by then comes to ${most} at most`;
+    const sentence = `${claim}, but the counter can have been at most ${most} by then`;
     return { kind: 'phantom-value', sentence };
   }
   return undefined;
@@ -68,8 +68,8 @@ function backwards(
   );
   if (fell) return undefined;
   const sentence =
-    `${nameRead(read)}${onKey(key)} returned ${read.output}, but ${nameRead(earlier)} had returned ` +
-    `${earlier.output} before it began and nothing was taken away since`;
+    `${nameRead(read)}${onKey(key)} returned ${read.output}, but it began after ${nameRead(earlier)} had returned ` +
+    `${earlier.output}, and nothing decremented the counter in between`;
   return { kind: 'stale-read', sentence };
 }
 

@@ -43,10 +43,10 @@ function neverAppended({ key, appends, failedAppends }: Case, read: ListOperatio
     }
     const [refused] = failedAppends.get(value) ?? [];
     if (refused !== undefined) {
-      const sentence = `${claim}, but only ${nameAppend(refused)} appended that, and it was reported as failed`;
+      const sentence = `${claim}, but that value can only come from ${nameAppend(refused)}, which was reported as failed`;
       return { kind: 'dirty-read', sentence };
     }
-    return { kind: 'phantom-value', sentence: `${claim}, which nothing had appended` };
+    return { kind: 'phantom-value', sentence: `${claim}, which was never appended` };
   }
   return undefined;
 }
@@ -57,8 +57,8 @@ function tooOften({ key, appends }: Case, read: ListOperation): Reason | undefin
     const sources = (appends.get(value) ?? []).filter((source) => mayPrecede(source, read));
     if (times <= sources.length) continue;
     const sentence =
-      `${nameRead(read)}${onKey(key)} saw ${describeValue(value)} ${times} times, ` +
-      `but it had been appended ${sources.length === 1 ? 'once' : `${sources.length} times`} at most`;
+      `${nameRead(read)}${onKey(key)} saw the value ${describeValue(value)} a total of ${times} times, ` +
+      `but that value had been appended at most ${sources.length === 1 ? 'once' : `${sources.length} times`}`;
     return { kind: 'duplicate', sentence };
   }
   return undefined;
@@ -71,8 +71,8 @@ function missing({ key, appends }: Case, read: ListOperation): Reason | undefine
     const [append] = certain;
     if (append === undefined || (seen.get(value) ?? 0) >= certain.length) continue;
     const sentence =
-      `${nameRead(read)}${onKey(key)} returned ${show(read)}, but ${nameAppend(append)} ` +
-      'had finished before it began and is missing';
+      `${nameRead(read)}${onKey(key)} returned ${show(read)}, but it began after ${nameAppend(append)} ` +
+      'had finished, and the appended value is missing';
     return { kind: 'lost-append', sentence };
   }
   return undefined;
@@ -105,7 +105,7 @@ function diverging({ key, core }: Case, read: ListOperation): Reason | undefined
     if (theirs.every((value, i) => i >= mine.length || value === mine[i])) continue;
     const sentence =
       `${nameRead(read)}${onKey(key)} returned ${show(read)} and ${nameRead(other)} returned ${show(other)}: ` +
-      'neither list can grow into the other';
+      'neither list is a prefix of the other';
     return { kind: 'diverging-reads', sentence };
   }
   return undefined;
@@ -117,8 +117,8 @@ function backwards({ key, core }: Case, read: ListOperation): Reason | undefined
   );
   if (earlier === undefined) return undefined;
   const sentence =
-    `${nameRead(read)}${onKey(key)} returned ${show(read)}, but ${nameRead(earlier)} ` +
-    `had returned ${show(earlier)} before it began`;
+    `${nameRead(read)}${onKey(key)} returned ${show(read)}, but it began after ${nameRead(earlier)} ` +
+    `had returned ${show(earlier)}`;
   return { kind: 'stale-read', sentence };
 }
 

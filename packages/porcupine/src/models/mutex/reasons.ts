@@ -58,16 +58,15 @@ function releasedByNobody({ key, operations }: MutexViolation, release: MutexOpe
   if (acquires.length > certain.length) return undefined;
   const why =
     acquires.length === 0
-      ? `${describeValue(owner)} had never acquired the lock`
-      : `${describeValue(owner)} had released the lock as often as it had acquired it`;
+      ? `owner ${describeValue(owner)} had never acquired the lock`
+      : `owner ${describeValue(owner)} had already released the lock as often as it had acquired it`;
   return { kind: 'wrong-release', sentence: `${name(release)}${onKey(key)} succeeded, but ${why}` };
 }
 
 /** Refused, although no other process can have had it. */
 function refusedForNothing({ key, operations }: MutexViolation, refused: MutexOperation): Reason | undefined {
   if (refused.output !== false) return undefined;
-  const { f, owner } = refused.input;
-  if (f === 'release') return refusedRelease(operations, refused, key);
+  if (refused.input.f === 'release') return refusedRelease(operations, refused, key);
   const holders = operations.filter(
     (other) => other.input.f === 'acquire' && other.output !== false && mayPrecede(other, refused),
   );
@@ -82,7 +81,7 @@ function refusedForNothing({ key, operations }: MutexViolation, refused: MutexOp
       ),
   );
   if (mayHold) return undefined;
-  const sentence = `${name(refused)}${onKey(key)} was refused to ${describeValue(owner)}, but nobody can have held the lock then`;
+  const sentence = `${name(refused)}${onKey(key)} was refused, but nobody can have held the lock at that time`;
   return { kind: 'wrong-refusal', sentence };
 }
 
@@ -104,8 +103,8 @@ function refusedRelease(
   );
   if (holding === undefined) return undefined;
   const sentence =
-    `${name(refused)}${onKey(key)} was refused, but ${name(holding)} had succeeded before it began ` +
-    'and the lock was not released since';
+    `${name(refused)}${onKey(key)} was refused, but it began after ${name(holding)} had succeeded, ` +
+    'and the lock was not released in between';
   return { kind: 'wrong-refusal', sentence };
 }
 

@@ -59,7 +59,7 @@ describe('a drain of a queue', () => {
 
   it('is refused by a checker that has to tell at once', () => {
     const checker = createChecker(queue);
-    expect(() => checker.add({ process: 0, type: 'invoke', f: 'drain' })).toThrow(/take effect at one point/);
+    expect(() => checker.add({ process: 0, type: 'invoke', f: 'drain' })).toThrow(/take effect at a single point/);
   });
 });
 

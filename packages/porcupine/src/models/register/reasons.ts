@@ -32,15 +32,15 @@ function neverWritten({ key, culprit, failed, operations }: CellViolation, other
   const seen = neededState(culprit.input, culprit.output);
   if (others.length > 0 || seen === undefined) return undefined;
   const claim = `${nameOperation(culprit)}${onKey(key)} ${sight(culprit)}`;
-  if (isOverruled(culprit)) return { kind: 'contradiction', sentence: `${claim}, which is what it expected` };
+  if (isOverruled(culprit)) return { kind: 'contradiction', sentence: `${claim}, although that is the value that it expected` };
   const later = operations.find((operation) => operation.call > culprit.return && writes(operation, seen));
   if (later !== undefined) return notYetWritten({ key, culprit }, [later]);
   const source = failed.find((operation) => writes(operation, seen));
   if (source !== undefined) {
-    const sentence = `${claim}, but only ${nameOperation(source)} wrote that, and it was reported as failed`;
+    const sentence = `${claim}, but that value can only come from ${nameOperation(source)}, which was reported as failed`;
     return { kind: 'dirty-read', sentence };
   }
-  return { kind: 'phantom-value', sentence: `${claim}, but nothing written by then leads to that` };
+  return { kind: 'phantom-value', sentence: `${claim}, but no writes up to that point can produce that value` };
 }
 
 function notYetWritten(
@@ -64,7 +64,8 @@ function lostUpdate({ key, core }: CellViolation): Reason | undefined {
   const once =
     value === null ? 'the key was never deleted in between' : 'that value was not written again in between';
   const all = winners.length === 2 ? 'both' : 'all';
-  const sentence = `${listNames(winners)}${onKey(key)} ${all} succeeded from ${describeState(value)}, although ${once}`;
+  const did = value === null ? 'creating the key' : `replacing ${describeState(value)}`;
+  const sentence = `${listNames(winners)}${onKey(key)} ${all} succeeded in ${did}, although ${once}`;
   return { kind: 'lost-update', sentence };
 }
 
@@ -77,7 +78,7 @@ function wrongRefusal({ key, culprit }: CellViolation, others: readonly CellOper
   ) {
     return undefined;
   }
-  const state = `the value was ${describeState(expected)} all the time`;
+  const state = `the key held ${describeState(expected)} the whole time`;
   const since = others.length === 0 ? '' : `, as ${listNames(others)} show${others.length === 1 ? 's' : ''}`;
   const sentence = `${nameOperation(culprit)}${onKey(key)} was refused, although ${state}${since}`;
   return { kind: 'wrong-refusal', sentence };
@@ -91,7 +92,7 @@ function lostAppend({ key, culprit }: CellViolation, others: readonly CellOperat
     return undefined;
   const sentence =
     `${nameOperation(culprit)}${onKey(key)} ${sight(culprit)}, ` +
-    `but ${nameOperation(append)} had finished before it began and is missing`;
+    `but it began after ${nameOperation(append)} had finished, and the appended value is missing`;
   return { kind: 'lost-append', sentence };
 }
 
@@ -104,7 +105,7 @@ function divergingReads({ key, core }: CellViolation): Reason | undefined {
   if (typeof a !== 'string' || typeof b !== 'string' || a.startsWith(b) || b.startsWith(a)) return undefined;
   const sentence =
     `${nameOperation(first)}${onKey(key)} ${sight(first)} and ${nameOperation(second)} ${sight(second)}: ` +
-    'neither value can grow into the other';
+    'neither value is a prefix of the other';
   return { kind: 'diverging-reads', sentence };
 }
 
@@ -125,7 +126,7 @@ function staleRead({ key, culprit }: CellViolation, others: readonly CellOperati
   const did = mutates(witness) ? 'had finished' : `had found ${describeState(witnessed ?? null)}`;
   const sentence =
     `${nameOperation(culprit)}${onKey(key)} ${sight(culprit)}, ` +
-    `but ${nameOperation(witness)} ${did} before it began and ${again}`;
+    `but it began after ${nameOperation(witness)} ${did}, and ${again}`;
   return { kind: seen === null ? 'lost-write' : 'stale-read', sentence };
 }
 

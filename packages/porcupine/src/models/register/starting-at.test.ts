@@ -52,9 +52,9 @@ describe('registers that hold a value at first', () => {
       { id: 4, process: 1, input: { f: 'read', key: null } as const, output: value, call: 4, return: 5 },
     ];
     expect(() => expectSameKind(0, read('0'))).toThrow(
-      `registers are to start at the number 0, but process 1's read (index 4–5) has the text: write --initial '"0"'`,
+      `--initial is the number 0, but process 1's read (index 4–5) has the text "0": pass --initial '"0"'`,
     );
-    expect(() => expectSameKind('0', read(0))).toThrow('write --initial 0');
+    expect(() => expectSameKind('0', read(0))).toThrow('pass --initial 0');
     expect(() => expectSameKind(0, [...read('0'), ...read(0)])).not.toThrow();
   });
 

@@ -68,8 +68,8 @@ export function expectSameKind(initial: Value, operations: readonly Operation<un
   if (other === undefined) return;
   const { value, operation } = other;
   throw new ArgumentError(
-    `registers are to start at the ${kind(initial)} ${JSON.stringify(initial)}, but ` +
-      `${nameOperation(operation, operation.input.f)} has the ${kind(value)}: write --initial ${typeValue(value)}`,
+    `--initial is the ${kind(initial)} ${JSON.stringify(initial)}, but ` +
+      `${nameOperation(operation, operation.input.f)} has the ${kind(value)} ${JSON.stringify(value)}: pass --initial ${typeValue(value)}`,
   );
 }
 

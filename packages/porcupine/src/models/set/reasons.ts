@@ -81,14 +81,14 @@ function notThere({ index, failed }: Case, witness: SetOperation, { value, words
     if (later !== undefined) return { kind: 'future-read', sentence: `${claim} before ${name(later)} began` };
     const [refused] = new Index(failed).of(value).add;
     if (refused !== undefined) {
-      const sentence = `${claim}, but only ${name(refused)} added that, and it was reported as failed`;
+      const sentence = `${claim}, but that value can only come from ${name(refused)}, which was reported as failed`;
       return { kind: 'dirty-read', sentence };
     }
-    return { kind: 'phantom-value', sentence: `${claim}, which nothing had added` };
+    return { kind: 'phantom-value', sentence: `${claim}, which was never added` };
   }
   const remove = lastThatStands(index.of(value), 'remove', witness);
   if (remove === undefined) return undefined;
-  const sentence = `${claim}, but ${name(remove)} had finished before it began and nothing added it afterwards`;
+  const sentence = `${claim}, but it began after ${name(remove)} had finished, and nothing added the value afterwards`;
   return { kind: 'stale-read', sentence };
 }
 
@@ -96,7 +96,7 @@ function notThere({ index, failed }: Case, witness: SetOperation, { value, words
 function wasThere({ index }: Case, witness: SetOperation, { value, words }: Sight) {
   const add = lastThatStands(index.of(value), 'add', witness);
   if (add === undefined) return undefined;
-  const sentence = `${name(witness)} ${words}, but ${name(add)} had finished before it began and nothing removed it afterwards`;
+  const sentence = `${name(witness)} ${words}, but it began after ${name(add)} had finished, and nothing removed the value afterwards`;
   return { kind: 'lost-update', sentence };
 }
 
@@ -133,7 +133,7 @@ function sightsOf({ index }: Case, { input, output }: SetOperation): Sight[] {
         {
           value,
           present: output === false,
-          words: output === true ? `found no ${shown} there yet` : `found ${shown} there already`,
+          words: output === true ? `did not find ${shown} in the set` : `found ${shown} already in the set`,
         },
       ];
     case 'remove':
@@ -141,7 +141,7 @@ function sightsOf({ index }: Case, { input, output }: SetOperation): Sight[] {
         {
           value,
           present: output === true,
-          words: output === true ? `found ${shown} there` : `found no ${shown} there`,
+          words: output === true ? `found ${shown} in the set` : `did not find ${shown} in the set`,
         },
       ];
   }

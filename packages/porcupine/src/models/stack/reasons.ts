@@ -17,7 +17,7 @@ export function explainStack(violation: Violation<StackInput, StackOutput>): Rea
   return explainElements(lifo, violation) ?? fromBelow(violation);
 }
 
-/** Taken out from under one that was put upon it. */
+/** Finds a pop that returned an element which was not on top. */
 function fromBelow(violation: Violation<StackInput, StackOutput>): Reason | undefined {
   const pair = findPair(
     lifo,
@@ -35,7 +35,7 @@ function fromBelow(violation: Violation<StackInput, StackOutput>): Reason | unde
       : `was popped only later, by ${nameTaking(lifo, secondTaker)}`;
   const sentence =
     `${nameTaking(lifo, firstTaker)}${onKey(violation.key)} returned ${describeValue(lifo.puts(first)!)}, ` +
-    `but ${namePutting(lifo, second)} had come upon it before the pop began, ` +
+    `but ${namePutting(lifo, second)} had put ${describeValue(lifo.puts(second)!)} on top of it before the pop began, ` +
     `and ${describeValue(lifo.puts(second)!)} ${taken}`;
   return { kind: 'reordered', sentence };
 }

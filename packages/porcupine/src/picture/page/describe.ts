@@ -17,7 +17,7 @@ const outcomeWords = {
 const inferenceWords: Readonly<Record<Inference, string>> = {
   applied: 'it took effect: no legal order works without it',
   'not-applied': 'no other operation saw it take effect',
-  undetermined: 'undetermined: orders with and without it may work',
+  undetermined: 'undetermined: it may or may not have taken effect',
 };
 
 export function describeOperation(context: Context, number: number): Description {

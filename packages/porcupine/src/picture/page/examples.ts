@@ -42,7 +42,7 @@ export function makeMistakes({ mistakes }: TransactionsData): HTMLElement | unde
   if (mistakes.length === 0) return undefined;
   return section(
     'mistakes',
-    'Mistakes of the test',
+    'Possible mistakes in the test',
     'Rule these out before you blame the database.',
     h('ul', { class: 'mistakes' }, ...mistakes.map((sentence) => h('li', {}, format.visible(sentence)))),
   );

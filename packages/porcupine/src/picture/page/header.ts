@@ -43,7 +43,7 @@ const unknownReasons: Readonly<Record<string, string>> = {
   time: 'there was not enough time',
   memory: 'there was not enough memory',
   aborted: 'the check was aborted',
-  stopped: 'the check stopped at a violation elsewhere',
+  stopped: 'the check stopped at a violation in another partition',
   'no-success': 'no operation succeeded',
 };
 

@@ -6,8 +6,8 @@ import type { Model } from './model.ts';
 
 const unknownReasons: Readonly<Record<string, string>> = {
   'nothing-committed': 'no transaction committed',
-  'no-processes': 'this level speaks of sessions, and the history names no processes',
-  'no-invocations': 'this level speaks of real time, and the history has no invocations',
+  'no-processes': 'this level depends on sessions, but the history does not name the process of every transaction',
+  'no-invocations': 'this level depends on real-time order, but the history lacks invocations',
 };
 
 /** The verdict on a history of transactions, the key figures, and the grid of levels. */
@@ -51,7 +51,7 @@ function reason(data: PictureData, { isolation, proved, examples, forbidden }: T
   if (data.verdict === 'valid') {
     return proved
       ? `Proved: the history satisfies ${isolation}.`
-      : `No violation found of ${isolation}. This is no proof: the history leaves the order of some writes open.`;
+      : `No violation found of ${isolation}. This is not a proof, because the history does not determine the order of some writes.`;
   }
   const names = [...new Set(examples.slice(0, forbidden).map(({ name }) => name))];
   const more = names.length > 4 ? ` and ${names.length - 4} more` : '';

@@ -5,13 +5,13 @@ import type { Timeline } from './timeline.ts';
 
 const keys: KeyHelp = [
   ['+ −', 'zoom in, zoom out'],
-  ['← →', 'to the left, to the right'],
-  ['Home', 'everything'],
-  ['N P', 'next, previous operation that the filter admits'],
+  ['← →', 'pan left, pan right'],
+  ['Home', 'show the whole history'],
+  ['N P', 'next, previous operation that matches the filter'],
   ['] [', 'next, previous operation in the order of its partition'],
-  ['↑ ↓', 'to the process above, below'],
+  ['↑ ↓', 'move to the process above, below'],
   ['V', 'next violation'],
-  ['Esc', 'let go'],
+  ['Esc', 'unpin the selection'],
   ['/', 'search'],
 ];
 

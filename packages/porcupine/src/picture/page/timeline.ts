@@ -260,6 +260,6 @@ function labelOf({ model, rows }: Context): string {
   return (
     `${format.plural(model.count, 'operation')} in ${format.plural(rows.length, 'lane')}` +
     ` and ${format.plural(partitions.length, 'partition')}; verdict ${verdict}.` +
-    ` ${format.plural(model.violations.length, 'violation')}, told in words above.`
+    ` ${format.plural(model.violations.length, 'violation')}, described above.`
   );
 }

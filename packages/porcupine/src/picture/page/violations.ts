@@ -56,7 +56,7 @@ function makeViolation(model: Model, tour: Tour, partition: number): HTMLElement
 function smallest(count: number, minimal: boolean): string {
   if (count === 1) return 'This operation cannot be placed anywhere, whatever happened to the others.';
   const rest = minimal ? '' : ' There may be a smaller set.';
-  return `These ${count} operations cannot be put in any order, whatever happened to the others, which may have written values that these saw.${rest}`;
+  return `These ${count} operations cannot be put in any order, whatever happened to the others. The values that they saw may come from other operations.${rest}`;
 }
 
 function makeItem(model: Model, tour: Tour, number: number): HTMLElement {
