@@ -88,7 +88,7 @@ function refuseFlags(options: CheckCommandOptions, isDrawnLater: boolean): void 
       `--initial is for registers and keys, not for the model "${model}"`,
     );
   if (html !== undefined && !isDrawnLater)
-    throw new ChaosError('bad_arguments', '--html: only linearizability and isolation have a picture');
+    throw new ChaosError('bad_arguments', '--html: only checks of linearizability and isolation can be drawn');
 }
 
 function withFinals(

@@ -56,7 +56,7 @@ export function findObstacle(run: RunStart, options: CheckCommandOptions): strin
     '--total': total !== undefined,
   };
   const [flag] = Object.entries(flags).find(([, isGiven]) => isGiven) ?? [];
-  return flag && `${flag} is no option of a run`;
+  return flag && `${flag} does not apply to the verdict of a run`;
 }
 
 /** Gives the verdict of the run that recorded the history. Undefined if it is interrupted before the history is read. */
@@ -92,7 +92,7 @@ export async function checkRunHistory(
   if (results.checks?.some((check) => check.model !== undefined) === true) return outcome;
   return withAdvice(
     outcome,
-    'The picture shows whether the history is linearizable, which this verdict does not ask.',
+    'The picture shows whether the history is linearizable. The verdict above does not require linearizability.',
   );
 }
 

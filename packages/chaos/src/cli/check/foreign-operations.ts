@@ -124,7 +124,7 @@ export class ForeignCodec implements HistoryCodec<Asked, Json> {
     const element = this.#standIns.numberOf(value ?? refuse(event, 'an element'));
     const written = this.#written.get(key) ?? new Set();
     if (written.has(element))
-      refuse(event, 'an element that was not written before, so that a loss can be told');
+      refuse(event, 'an element that was not written before, so that a loss can be detected');
     this.#written.set(key, written.add(element));
     return element;
   }

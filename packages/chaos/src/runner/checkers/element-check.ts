@@ -35,7 +35,7 @@ export abstract class ElementCheck<State extends Elements> extends ConvergenceCh
     const { writes, early } = this.states.get(key);
     if (f !== this.#write) return;
     if (writes.has(value) || typeof value !== 'number')
-      throw new TypeError(`each ${f} must have a number of its own, unlike ${JSON.stringify(value)}`);
+      throw new TypeError(`each ${f} must write a unique number, found ${JSON.stringify(value)}`);
     const seenBy = early?.get(value);
     writes.set(value, { index, type: 'info', ...(seenBy === undefined ? {} : { seenBy }) });
   }
@@ -101,7 +101,7 @@ export abstract class ElementCheck<State extends Elements> extends ConvergenceCh
   }
 
   #reportFailed(key: string, element: Json, write: Write, seenBy: number): void {
-    const sentence = `${key} returned ${JSON.stringify(element)}, although its ${this.#write} was reported as failed.`;
+    const sentence = `${key} returned ${JSON.stringify(element)}, although the ${this.#write} of that element was reported as failed.`;
     this.findings.violation('unexpected', { sentence, key, operations: [write.index, seenBy] });
   }
 }

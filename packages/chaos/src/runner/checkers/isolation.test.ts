@@ -134,7 +134,7 @@ describe('isolation', () => {
     await expect(resultsOf(isolation('rw-register'), events)).rejects.toMatchObject({
       code: 'bad_test',
       message: expect.stringMatching(
-        /event with index 3: .*a mistake of the test: 1 was written to key "x" before/,
+        /event with index 3: .*a mistake in the test: 1 was written to key "x" before/,
       ) as unknown,
     });
   });

@@ -34,7 +34,7 @@ const EARLY_GROWTH = 1.25;
 const EARLY_NS_PER_EVENT = 150_000;
 
 const NO_VALUE_READ =
-  'no read returned a value, although writes were committed; the client must answer with the steps, and the value of each read filled in';
+  'no read returned a value, although writes were committed; the client must answer with the steps of the transaction, and fill in the value of each read';
 
 /** Checks that transactions satisfy an isolation level. Their value is a list of steps, as in Elle. */
 export function isolation(

@@ -188,7 +188,7 @@ class LinearizabilityCheck implements Check {
       const doubt = warning === undefined ? '' : `, but ${warning}`;
       return { sentence: `the operations${key === null ? '' : ` on key ${key}`} cannot be ordered${doubt}.` };
     }
-    const sentence = `${explanation.sentence} (earlier operations, no longer in memory, had left ${startingFrom ?? 'the initial state'})`;
+    const sentence = `${explanation.sentence} (earlier operations are no longer in memory; the state after them was ${startingFrom ?? 'the initial state'})`;
     return toViolation(key, { ...explanation, sentence });
   }
 }

@@ -27,7 +27,7 @@ export function parseAnswer(line: string, request: ProgramRequest): Outcome {
   if (!parsed.success) {
     const [{ path, message }] = parsed.error.issues as [z.core.$ZodIssue];
     const problem = [...path.map(String), message].join(': ');
-    throw new Error(`answered ${quote(line)}, which is not like {"type":"ok","value":1} (${problem})`);
+    throw new Error(`answered ${quote(line)}, which does not have the form {"type":"ok","value":1} (${problem})`);
   }
   const { type, value, error, node, commit = null } = parsed.data;
   for (const field of ['id', 'f', 'key'] as const) {
@@ -51,7 +51,7 @@ function parseJson(line: string): unknown {
   } catch (cause) {
     const why =
       cause instanceof SyntaxError
-        ? 'which is not one line of JSON; anything but answers belongs on standard error'
+        ? 'which is not one line of JSON; print everything except answers to standard error'
         : `which cannot be recorded: ${messageOf(cause)}`;
     throw new Error(`printed ${quote(line)}, ${why}`, { cause });
   }

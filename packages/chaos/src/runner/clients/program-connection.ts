@@ -62,7 +62,7 @@ export class ProgramConnection implements Connection {
     if (outcome !== undefined) return outcome;
 
     const isCrash = !signal.aborted;
-    const how = isCrash ? `${await program.ended} without an answer to` : 'did not answer in time to';
+    const how = isCrash ? `${await program.ended} without an answer to` : 'gave no answer in time to';
     const partial =
       program.partialLine && `, after it printed ${quote(program.partialLine)} without a newline`;
     const what = `${how} ${quote(JSON.stringify(request))}${partial}`;

@@ -68,7 +68,7 @@ export class ProgramHealth {
     if (this.#answered.size > 0 || last === undefined) return;
     const advice = last.isCrash
       ? ''
-      : '. It must end each answer with a newline and flush its output, start within the timeout, and answer "fail" or "info" if its node is silent';
+      : '. It must end each answer with a newline and flush its output, start within the timeout, and answer "fail" or "info" if its node does not respond';
     this.noteMistake(`never answered an operation: it ${last.what}${advice}`, last.stderr);
   }
 }

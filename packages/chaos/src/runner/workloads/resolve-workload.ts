@@ -45,7 +45,7 @@ export function resolveWorkload(experiment: {
   if (client === undefined && workload.storeModel === undefined && transactionModelOf(workload) === undefined)
     throw new ChaosError(
       'bad_arguments',
-      `workload: ${workload.name} needs the option client; makeClient serves kv, register, ${[...ORDERED_KEYS_WORKLOAD_NAMES, ...TRANSACTION_MODELS].join(', ')}`,
+      `workload: ${workload.name} needs the option client; makeClient supports only kv, register, ${[...ORDERED_KEYS_WORKLOAD_NAMES, ...TRANSACTION_MODELS].join(', ')}`,
     );
   return workload;
 }

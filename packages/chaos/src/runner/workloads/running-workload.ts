@@ -147,7 +147,7 @@ export class RunningWorkload {
 function recordable({ f, key, value, ...others }: Operation): Operation {
   const [other] = Object.keys(others);
   if (other !== undefined)
-    throw new TypeError(`an operation has only f, key and value; put ${other} of ${f} into its value`);
+    throw new TypeError(`an operation has only f, key and value; move the field ${other} of ${f} into its value`);
   return {
     f,
     ...(key === undefined ? {} : { key }),

@@ -185,7 +185,7 @@ export class ClientNetwork {
       if (this.#hasWarned || !isLocal || !this.routes.some((route) => route.port === port)) return;
       this.#hasWarned = true;
       warn(
-        `a client has connected to ${name}, which is a server of this computer and no node; ${ADDRESS_REMEDY}`,
+        `a client has connected to ${name}, which is a server on this computer and not a node of the test; ${ADDRESS_REMEDY}`,
       );
     });
     socket.once('close', () => {

@@ -87,7 +87,7 @@ export class ProgramNetwork {
     if (place === 'namespace' || this.#namespace === undefined || this.#hasWarned) return;
     this.#hasWarned = true;
     warn(
-      'the client program failed in the network of the run, which reaches no other computer; it now runs outside, where only a Node.js program finds the addresses that nodes advertise',
+      'the client program failed in the network namespace of the run, which cannot reach other computers; it now runs outside the namespace, where only Node.js programs can reach the addresses that the nodes advertise',
     );
   }
 }

@@ -77,7 +77,7 @@ export class ProgramPlacement {
       const remedy =
         obstacle === undefined
           ? ADDRESS_REMEDY
-          : `only a Node.js program finds the nodes' own addresses here (${obstacle}); run another in a service of a compose file, with --client-service`;
+          : `only Node.js programs can reach the nodes' own addresses here (${obstacle}); run any other program in a service of a compose file, with --client-service`;
       throw new ChaosError(
         'bad_client',
         `the client program cannot reach an address (${this.#cause}); ${remedy}`,

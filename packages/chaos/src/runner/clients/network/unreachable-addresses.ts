@@ -7,7 +7,7 @@ const START_MS = 10_000;
 const LEAST_FAILURES = 3;
 
 export const ADDRESS_REMEDY =
-  'let each node advertise its own name or address, with a port that is among its ports (in a compose file: under `expose`), and make every service that clients use a node';
+  'let each node advertise its own name or address, with one of its declared ports (in a compose file: under `expose`), and list every service that clients use as a node';
 
 interface Address {
   readonly host: string;
@@ -67,6 +67,6 @@ export class UnreachableAddresses {
 function refuse(name: string, { cause }: Address): never {
   throw new ChaosError(
     'bad_client',
-    `the clients cannot reach ${name} (${cause}), which is no port of a node; ${ADDRESS_REMEDY}`,
+    `the clients cannot reach ${name} (${cause}), which is not a port of any node; ${ADDRESS_REMEDY}`,
   );
 }

@@ -56,7 +56,7 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
     const excuses = this.#countExcuses();
     const accounts = Math.max(1, this.#expected.length - PROBE_ACCOUNTS);
     if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.unknownReason();
-    return `${excuses} transfers of unknown outcome could explain lost ones; answer fail for a transfer that certainly did not happen, or give the bank at least ${PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT)} accounts`;
+    return `${excuses} transfers of unknown outcome could hide a lost transfer; answer fail for a transfer that certainly did not happen, or give the bank at least ${PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT)} accounts`;
   }
 
   #countExcuses(): number {
@@ -75,7 +75,7 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
     const unknown =
       this.#unknown.length === 0
         ? ''
-        : `, and the ${this.#unknown.length} of unknown outcome do not explain that`;
+        : `, and the transfers of unknown outcome (${this.#unknown.length}) do not explain the difference`;
     const sentence = `transfers were lost or repeated: the final balances are ${found.join(', ')}, but the acknowledged transfers lead to ${this.#expected.join(', ')}${unknown}.`;
     this.settle(read, [{ sentence, operations: [read.index] }]);
   }

@@ -44,7 +44,7 @@ export class CounterCheck extends ConvergenceCheck<Counter> {
     const found = Number(read.result);
     const operations = [...lastAdd, index];
     if (found < 0 || found > possible) {
-      const sentence = `a read of ${key} returned ${found}, but the adds that had not failed sum up to ${possible}.`;
+      const sentence = `a read of ${key} returned ${found}, but the adds that had not failed total ${possible}.`;
       this.findings.violation('unexpected', { sentence, key, operations });
     }
     // A replay does not know the adds that are pending.
@@ -55,7 +55,7 @@ export class CounterCheck extends ConvergenceCheck<Counter> {
     const [least, what, shownBy] =
       observed !== undefined && observed.value > acknowledged
         ? [observed.value, 'an earlier read returned', [observed.index]]
-        : [acknowledged, 'the acknowledged adds sum up to', lastAdd];
+        : [acknowledged, 'the acknowledged adds total', lastAdd];
     const sentence = `the final read of ${key} returned ${found}, but ${what} ${least}.`;
     const loss = { sentence, key, operations: [...shownBy, index], at: shownBy[0] ?? index };
     this.settle(read, least > found ? [loss] : [], Math.max(0, least - found));

@@ -36,7 +36,7 @@ export function judgeLogs(history: WholeHistory): CheckerResult {
     for (const entry of entries.filter(({ isPolled }) => !isPolled)) {
       const how =
         entry.offset < last
-          ? `no poll returned it, although one returned the offset ${last}`
+          ? `no poll returned it, although a poll returned the later offset ${last}`
           : 'no poll returned it';
       if (entry.offset < last || isPolledToEnd)
         findings[mayLose ? 'allow' : 'violation']('lost', describeLoss(key, entry, how));
@@ -150,7 +150,7 @@ function judgeSends(operations: readonly CompletedOperation[], findings: Finding
     latest.set(`${process} ${key}`, send);
     findings.count('acknowledged');
     if (later >= earlier) continue;
-    const sentence = `in key ${key}, a client's send${onNode(send)} got the offset ${later}, after its previous one had got ${earlier}.`;
+    const sentence = `in key ${key}, a client's send${onNode(send)} got the offset ${later}, although its previous send got the higher offset ${earlier}.`;
     findings.violation('nonmonotonic', { sentence, key, operations: [before.index, send.index] });
   }
 }
@@ -190,7 +190,7 @@ function judgeStep({ poll, key, from, to }: PollStep, logs: Logs, findings: Find
       ? `went back to ${to}`
       : `skipped to ${to}, past the message ${skipped.message} at ${skipped.offset}`;
   findings.violation(skipped === undefined ? 'nonmonotonic' : 'skipped', {
-    sentence: `in key ${key}, a poll${onNode(poll)} had to go on at the offset ${from}, but ${what}.`,
+    sentence: `in key ${key}, a poll${onNode(poll)} should have continued at the offset ${from}, but ${what}.`,
     key,
     operations: [...new Set([skipped?.shownBy.index ?? poll.index, poll.index])],
   });

@@ -87,6 +87,6 @@ export class LockExposureCheck extends OperationCheck {
       this.#leaseNs < Infinity
         ? 'use a lease that outlasts a fault, or waive exposure'
         : 'use at least two clients, and more faults';
-    return `no lock was held through a ${untested} and asked for after it; ${remedy}`;
+    return `no lock was held through a ${untested} and then requested again, so a lost lock would have gone unnoticed; ${remedy}`;
   }
 }

@@ -28,7 +28,7 @@ const schema = z
   })
   .refine(({ leaseMs = Infinity, maxLeaseMs = Infinity }) => leaseMs <= maxLeaseMs, {
     path: ['maxLeaseMs'],
-    message: 'requires leaseMs, and must be at least as long',
+    message: 'requires leaseMs, and must be at least as long as leaseMs',
   });
 
 /**

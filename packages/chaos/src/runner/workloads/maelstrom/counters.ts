@@ -47,17 +47,17 @@ function judgeFinalReads({ operations, finals, run }: WholeHistory): CheckerResu
   const sum = acknowledged.reduce((total, { value }) => total + Number(value), 0);
   const possible = possibleSums(sum, unknown);
   findings.count('acknowledged', acknowledged.length);
-  if (possible === undefined) return findings.result('the adds of unknown outcome have too many sums');
+  if (possible === undefined) return findings.result('the adds of unknown outcome allow too many possible totals to check');
   const mayLose = run?.waived.includes('durability') === true;
   const besides =
     unknown.length === 0
       ? ''
-      : `, and the ${unknown.length} of unknown outcome cannot make up the difference`;
+      : `, and the adds of unknown outcome (${unknown.length}) cannot make up the difference`;
   for (const read of finals) {
     const found = Number(read.result);
     if (possible.some(([from, to]) => from <= found && found <= to)) continue;
     const violation = {
-      sentence: `the final read${onNode(read)} returned ${found}, but the acknowledged adds sum up to ${sum}${besides}.`,
+      sentence: `the final read${onNode(read)} returned ${found}, but the acknowledged adds total ${sum}${besides}.`,
       operations: [...acknowledged.slice(-1), read].map(({ index }) => index),
     };
     if (mayLose) findings.allow('lost', violation);
@@ -73,7 +73,7 @@ function judgeAgreement(history: WholeHistory): CheckerResult {
   const other = rest.find(({ result }) => result !== first?.result);
   if (first !== undefined && other !== undefined)
     findings.violation('diverged', {
-      sentence: `the final read${onNode(first)} returned ${Number(first.result)}, and that${onNode(other)} ${Number(other.result)}.`,
+      sentence: `the final read${onNode(first)} returned ${Number(first.result)}, but the final read${onNode(other)} returned ${Number(other.result)}.`,
       operations: [first.index, other.index],
     });
   return findings.result(findUnreadNode(history));

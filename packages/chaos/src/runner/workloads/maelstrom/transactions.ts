@@ -52,7 +52,7 @@ function judgeValues({ operations }: WholeHistory): CheckerResult {
       const unwritten = values.find((value) => !written.has(JSON.stringify([key, value])));
       if (unwritten === undefined) continue;
       findings.violation('unexpected', {
-        sentence: `a transaction${onNode(operation)} read ${JSON.stringify(unwritten)} from key ${String(key)}, which none had written there; a missing key reads null.`,
+        sentence: `a transaction${onNode(operation)} read ${JSON.stringify(unwritten)} from key ${String(key)}, which no transaction had written there; a missing key reads null.`,
         operations: [operation.index],
       });
     }

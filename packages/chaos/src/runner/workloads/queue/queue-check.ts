@@ -55,7 +55,7 @@ export class QueueCheck extends ElementCheck<Queue> {
     const acknowledged = this.findings.count('acknowledged', 0);
     const isBlind = this.#excused > 0 && this.#withoutExcuse < LEAST_SHARE_WITHOUT_EXCUSE * acknowledged;
     if (!isBlind || this.mayLose) return super.unknownReason();
-    return `${this.#excused} acknowledged elements never came out, and dequeues of unknown outcome may have taken them or not; answer fail for a dequeue that certainly took nothing, or leave some queues alone until the final dequeues`;
+    return `${this.#excused} acknowledged elements were never returned, but dequeues of unknown outcome may have taken them; answer fail for a dequeue that certainly took nothing, or leave some queues alone until the final dequeues`;
   }
 
   #mayRepeat({ key, index, result, final }: CompletedOperation, write: Write, queue: Queue): boolean {
@@ -65,7 +65,7 @@ export class QueueCheck extends ElementCheck<Queue> {
       this.findings.count('redelivered');
       return true;
     }
-    const what = isAtLeastOnce ? 'no dequeue ever removes it' : 'dequeued more than once';
+    const what = isAtLeastOnce ? 'dequeues keep returning it and never remove it' : 'dequeued more than once';
     const sentence = `${JSON.stringify(result)} was enqueued to ${key} once, but ${what}.`;
     const operations = [write.index, write.seenBy ?? index, index];
     this.findings.violation('duplicated', { sentence, key, operations });
@@ -77,7 +77,7 @@ export class QueueCheck extends ElementCheck<Queue> {
     const excuse =
       unknownDequeues === 0
         ? ''
-        : `; more are missing than the ${unknownDequeues} that dequeues of unknown outcome may have taken`;
+        : `; more elements are missing than the ${unknownDequeues} that dequeues of unknown outcome may have taken`;
     const where = `no dequeue returned it before the queue was empty${excuse}`;
     const missing = this.losses(dequeue, queue, (_, { seenBy }) => seenBy !== undefined, where);
     // An at-least-once queue may still deliver what a consumer took and never acknowledged.

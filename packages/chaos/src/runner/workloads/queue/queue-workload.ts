@@ -20,7 +20,7 @@ const schema = z
   .strictObject({ ...CONSISTENCY_OPTIONS, delivery: z.enum(['exactly-once', 'at-least-once']).optional() })
   .refine(({ delivery, consistency }) => delivery !== 'at-least-once' || consistency !== 'linearizable', {
     path: ['delivery'],
-    message: 'a linearizable queue delivers exactly once',
+    message: 'cannot be at-least-once, because a linearizable queue delivers exactly once',
   });
 
 /** `enqueue` of unique numbers, and `dequeue`, which returns null from an empty queue. */
