@@ -96,7 +96,7 @@ describe('a custom workload', () => {
   it.each<[Partial<Workload>, RegExp]>([
     [{ generator: refuse }, /generator of own failed: refused/],
     [{ generator: () => undefined as never }, /or null, found undefined/],
-    [{ generator: () => ({ f: 'pay', amount: 3 }) }, /put amount of pay into its value/],
+    [{ generator: () => ({ f: 'pay', amount: 3 }) }, /move the field amount of pay into its value/],
     [{ final: refuse }, /refused/],
   ])('ends the run with bad_test if its generator fails: %#', async (change, message) => {
     await expect(runWorkload({ ...OWN, ...change }, OK, 3)).rejects.toMatchObject(
