@@ -219,7 +219,7 @@ describe('check', () => {
     expect(good.code).toBe(0);
     const text = await cli('check', path, '--model', 'register', '--initial', '"0"');
     expect(text.code).toBe(254);
-    expect(text.err).toContain('write --initial 0');
+    expect(text.err).toContain('pass --initial 0');
     expect((await cli('check', path, '--model', 'queue', '--initial', '0')).code).toBe(254);
   });
 
