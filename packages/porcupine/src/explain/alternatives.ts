@@ -9,16 +9,19 @@ import { truncate } from './truncate.ts';
 
 /** The maximum number of operations of one violation for which alternatives are computed. */
 const MOST = 12;
-/** What one search may cost. */
+/** The step limit of one search. */
 const STEPS = 2_000_000;
 
-/** An order that works when one operation is taken for one of unknown outcome. */
+/** An order that becomes legal if the outcome of one operation is treated as unknown. */
 export interface Alternative<I, O> extends Ordered<I, O> {
   /** The id of that operation. */
   readonly without: number;
 }
 
-/** Orders of all that had been called when the history became impossible, each without one of those to blame. */
+/**
+ * For each operation of an explanation, searches for an order that would be legal if that operation's outcome were
+ * unknown. The orders cover the history up to the return of the culprit.
+ */
 export function findAlternatives<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],

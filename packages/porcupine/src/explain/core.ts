@@ -9,19 +9,19 @@ import { findInvalidBeginning, truncate } from './truncate.ts';
 import { tryProblem } from './trial.ts';
 import type { TrialLimits } from './trial.ts';
 
-/** What a trial may cost at least; more when the search itself was dearer. */
+/** The step limit of one trial. The search for the invalid prefix gets more if the original search took longer. */
 const TRIAL_STEPS = 200_000;
-/** Above this many steps it is worth guessing where the violation is. */
+/** If the original search took more steps than this, guessing where the violation is beats repeating the search. */
 const DEAR_STEPS = 300_000;
-/** The number of suspects that guesses look at. */
+/** The number of suspects that one guess considers. */
 const GUESS_SUSPECTS = 64;
-/** A history is looked at again after a fast path only if it has at most this many operations. */
+/** The witness of a fast path is refined by a search only if the history has at most this many operations. */
 const FEW = 5_000;
-/** The maximum number of writes of what the core saw that may join it to make it self-contained. */
+/** For each operation of the core, the maximum number of writes that are tried as the source of the value it saw. */
 const SOURCES = 6;
 
 export interface CoreLimits extends TrialLimits {
-  /** What it took to find the history invalid. */
+  /** The number of steps that the original search needed to find the history invalid. */
   readonly steps: number;
   readonly blocked: readonly number[];
 }
@@ -39,7 +39,10 @@ interface Scene<S, I, O> {
   readonly limits: CoreLimits;
 }
 
-/** Finds a small set of operations that cannot be ordered, in an invalid history. */
+/**
+ * Finds the *core* of an invalid history, which is a small set of operations that cannot be ordered, and its *culprit*,
+ * which is the operation whose return made the history invalid.
+ */
 export function findCore<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],
@@ -52,8 +55,9 @@ export function findCore<S, I, O>(
 }
 
 /**
- * The core around operations that a fast path found to be impossible to order, if all that was called by then is few
- * enough to be looked at again: with the others free, fewer of them may do, or some of the others may be needed.
+ * Finds a core, starting from the operations that a fast path reported as impossible to order (the witness). Once all
+ * other operations are free, a part of the witness may be enough, or further operations may be needed. Returns
+ * `undefined` if the history is too long to search again.
  */
 export function findCoreAround<S, I, O>(
   model: Model<S, I, O>,
@@ -70,11 +74,14 @@ export function findCoreAround<S, I, O>(
   if (trial(bound) === 'invalid') return polish(scene, reduce(bound, trial));
   const others = suspect(model, scene.beginning, culprit).filter((id) => !bound.has(id));
   const shrunk = shrink([...bound, ...others], trial);
-  // What others answered later may be needed to know what they did not do.
+  // Proving the violation may need results that came after the culprit's, which show what those operations did not do.
   return shrunk === undefined ? locate(model, operations, limits) : polish(scene, shrunk);
 }
 
-/** Where the search got stuck is a good guess, and spares repeating a dear search on every beginning. */
+/**
+ * Tries the operations at which the search got stuck as culprits. They are often right, which avoids repeating an
+ * expensive search on many prefixes.
+ */
 function guess<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],
@@ -90,7 +97,10 @@ function guess<S, I, O>(
   return undefined;
 }
 
-/** The operations may have been impossible to order earlier, or by another's completion at that very point. */
+/**
+ * Finds the true culprit of a core. The core may have become impossible to order at an earlier return, or through
+ * another operation that returned at the same point.
+ */
 function convict<S, I, O>(scene: Scene<S, I, O>, { core }: Shrunk, freedom: Freedom): Scene<S, I, O> {
   const { model, limits } = scene;
   const members = scene.beginning.filter(({ id, return: end }) => core.has(id) && end !== Infinity);
@@ -102,7 +112,9 @@ function convict<S, I, O>(scene: Scene<S, I, O>, { core }: Shrunk, freedom: Free
   return core.has(scene.culprit.id) ? scene : { ...scene, culprit: members.at(-1) ?? scene.culprit };
 }
 
-/** With the true culprit there may be less around the operations, and fewer of them may do. */
+/**
+ * Alternates between finding the true culprit and reducing the core, since a shorter prefix may allow a smaller core.
+ */
 function settle<S, I, O>(scene: Scene<S, I, O>, shrunk: Shrunk, freedom: Freedom) {
   for (;;) {
     const convicted = convict(scene, shrunk, freedom);
@@ -126,7 +138,7 @@ function locate<S, I, O>(
   const scene = { model, ...found, limits };
   const suspects = suspect(model, scene.beginning, scene.culprit);
   const trial = trialOf(scene, 'own-time');
-  // That all of them cannot be ordered is known, even if the trial does not get that far.
+  // The suspects as a whole are known to have no order, even if a trial hits its limit before it can confirm that.
   return polish(scene, shrink(suspects, trial) ?? reduce(new Set(suspects), trial));
 }
 
@@ -139,8 +151,9 @@ function trialOf<S, I, O>({ model, beginning, limits }: Scene<S, I, O>, freedom:
 }
 
 /**
- * A read of an old value is told best together with the write of that value: tries to add the latest sources of
- * what the core saw, so that it cannot be ordered whenever the rest takes effect.
+ * Tries to make the core self-contained, which means that it cannot be ordered no matter when the other operations take
+ * effect. To do so it adds the latest writes of the values that the core saw: a stale read is easiest to understand
+ * next to the write of the stale value.
  */
 function polish<S, I, O>(first: Scene<S, I, O>, found: Shrunk): Core<I, O> {
   const { scene, shrunk } = settle(first, found, 'own-time');

@@ -5,13 +5,13 @@ import { tryOrder } from './trial.ts';
 import type { Trialled, TrialLimits } from './trial.ts';
 
 export interface Decision<I, O> extends Trialled {
-  /** Operations that cannot be ordered, from a fast path. */
+  /** Operations that cannot be ordered. Only a fast path reports them. */
   readonly witness?: readonly Operation<I, O>[];
 }
 
 const OVERDUE = Symbol('overdue');
 
-/** Decides a history by a fast path of the model or, within limits, by a search. */
+/** Checks a history with a fast path of the model if one applies, and otherwise with a limited search. */
 export function decide<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],

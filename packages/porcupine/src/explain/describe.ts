@@ -1,6 +1,6 @@
 import type { Model } from '../model.ts';
 
-/** An operation in the model's words, or as JSON where it has none. */
+/** Describes an operation with the model's `describe`, or as JSON if the model has none. */
 export function describeOperation<S, I, O>(
   model: Model<S, I, O>,
   { input, output }: { readonly input: I; readonly output: O | undefined },
@@ -9,7 +9,7 @@ export function describeOperation<S, I, O>(
   return output === undefined ? toJson(input) : `${toJson(input)} -> ${toJson(output)}`;
 }
 
-/** A state in the model's words; what it looks like where it has none. */
+/** Describes a state with the model's `describeState`, or as JSON or plain text if the model has none. */
 export function describeState<S, I, O>(model: Model<S, I, O>, state: S): string {
   if (model.describeState !== undefined) return model.describeState(state);
   return typeof state === 'object' && state !== null ? toJson(state) : String(state);

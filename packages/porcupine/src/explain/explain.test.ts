@@ -62,7 +62,7 @@ describe('explanations of random histories', () => {
 });
 
 describe('the longest partial linearization', () => {
-  it('is a legal order that ends where nothing can follow', () => {
+  it('is a legal order, and none of its blocked operations can come next', () => {
     let seen = 0;
     for (let seed = 1; seed <= share(2_000); seed++) {
       const operations = randomHistory(new Rng(seed), { ...base, functions: ['read', 'write', 'cas'] });
@@ -99,7 +99,7 @@ describe('explanations for a model without hints', () => {
     },
   };
 
-  it('names the operations in general words', () => {
+  it('list the operations that cannot be ordered in a generic sentence', () => {
     const add = (id: number, process: number, call: number, end: number): Operation<'add' | 'get', null> => ({
       id,
       process,

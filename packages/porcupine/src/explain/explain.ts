@@ -8,26 +8,31 @@ import type { Explanation } from './explanation.ts';
 import { findPrefix } from './prefix.ts';
 import { nameOperation } from './reasons/words.ts';
 
-/** The maximum number of operations that are named where no better words are known. */
+/** The maximum number of operations that the generic sentence lists, where the model has no better explanation. */
 const NAMED = 6;
-/** What the search of a linearizable prefix may cost at least. */
+/** The minimum step limit for a search of the linearizable prefix. */
 const PREFIX_STEPS = 200_000;
 
 export interface ExplainLimits<I, O> {
   readonly settings: Settings<I, O>;
-  /** In the terms of `settings.now`. */
+  /** A time on the clock `settings.now`. */
   readonly deadline: number;
-  /** What it took to find the history invalid. */
+  /** The number of steps that the original search needed to find the history invalid. */
   readonly steps: number;
   /** Ids of the operations at which the search got stuck. */
   readonly blocked: readonly number[];
-  /** Operations among which are some that cannot be ordered, whatever the others do; by default all. */
+  /**
+   * A subset of the operations that is known to contain a violation, whatever the others do. Default: all operations.
+   */
   readonly witness?: readonly Operation<I, O>[] | undefined;
-  /** Whether the witness is as small as can be. */
+  /** Whether the witness is already minimal. */
   readonly isCore?: boolean;
 }
 
-/** Finds the operations of an invalid partition that cannot be ordered, and words for them. */
+/**
+ * Explains an invalid partition: finds a small set of operations that cannot be ordered, and describes it in a
+ * sentence.
+ */
 export function explain<S, I, O>(
   model: Model<S, I, O>,
   partition: Partition<I, O>,
@@ -74,7 +79,7 @@ function coreOf<S, I, O>(
   limits: CoreLimits,
 ): Core<I, O> {
   if (witness === undefined) return findCore(model, operations, limits);
-  // Where free operations are not abstracted from, the witness may say too much or too little.
+  // For a model without an `abstraction`, the witness may have more or fewer operations than a core needs.
   const around =
     model.hints?.abstraction === undefined ? findCoreAround(model, operations, witness, limits) : undefined;
   return around ?? (isCore === true ? takeAsCore(witness) : findCore(model, witness, limits));

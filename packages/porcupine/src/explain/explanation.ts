@@ -1,35 +1,38 @@
-/** The operations that cannot be ordered. */
+/** Why a partition is invalid: a small set of operations that cannot be ordered, and a description of the violation. */
 export interface Explanation {
-  /** `stale-read`, `lost-update`, …; `unorderable` when it has no name. */
+  /**
+   * The kind of violation, such as `stale-read` or `lost-update`. It is `unorderable` if no more specific kind fits.
+   */
   readonly kind: string;
   /** What is wrong, in plain words that name the operations. */
   readonly sentence: string;
   /**
-   * Ids, in order of the calls. These operations cannot be ordered even if every other one is set free: reads
-   * forgotten, and all that write taking effect while they were open, repeatedly, or not at all.
+   * The ids of the operations, in the order of their calls. They cannot be ordered even if all other operations are
+   * *free*: the other reads are ignored, and each other write may take effect any number of times while it was open, or
+   * not at all.
    */
   readonly operations: readonly number[];
   /** The operation whose completion made the history impossible. */
   readonly culprit: number;
-  /** Whether setting any one of them free was shown to make an order possible. */
+  /** True if every one of the operations was shown to be needed: freeing it makes an order possible. */
   readonly minimal: boolean;
   /** Whether the operations cannot be ordered even if the others take effect *at any time*. */
   readonly selfContained: boolean;
-  /** The longest beginning of the partition that is linearizable, unless there was no time to find it. */
+  /** The longest linearizable prefix of the partition. Missing if a limit was reached before it was found. */
   readonly prefix?: LinearizablePrefix;
 }
 
-/** A beginning of a history, and an order that works for it. */
+/** A prefix of a history, and a legal order for it. */
 export interface LinearizablePrefix {
   /**
-   * The id of the operation whose return is the first event not in it. What had not returned by then counts as
-   * an operation of unknown outcome, what was called later is not in it.
+   * The id of the operation whose return is the first event after the prefix. Operations that were still open then
+   * count as having an unknown outcome, and operations that were called later are not part of the prefix.
    */
   readonly before: number;
   /** How many operations had returned by then. */
   readonly completed: number;
   /** Ids, in the order in which the operations take effect. */
   readonly order: readonly number[];
-  /** The state it ends in, in words. */
+  /** A description of the state after the last operation of `order`. */
   readonly state: string;
 }

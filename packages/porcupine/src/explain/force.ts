@@ -2,17 +2,17 @@ import { ILLEGAL } from '../model.ts';
 import type { Model, ModelHints } from '../model.ts';
 import type { Operation } from '../operation.ts';
 
-/** Stands for an answer that no client saw, of an operation that must change the state. */
+/** The placeholder output of a forced operation: no client saw its result, but it must change the state. */
 const FORCED: unique symbol = Symbol('forced');
 
 type Forceable<O> = O | typeof FORCED;
 
-/** An operation of unknown outcome that must take effect by then. */
+/** Turns an operation of unknown outcome into one that must take effect by `deadline`. */
 export function force<I, O>(operation: Operation<I, O>, deadline: number): Operation<I, Forceable<O>> {
   return { ...operation, output: FORCED, return: deadline };
 }
 
-/** The model, for histories in which some operations are forced. */
+/** Wraps a model so that it accepts forced operations, and rejects a forced operation that changes nothing. */
 export function forceable<S, I, O>(model: Model<S, I, O>): Model<S, I, Forceable<O>> {
   const isSame = model.equal?.bind(model) ?? Object.is;
   return {

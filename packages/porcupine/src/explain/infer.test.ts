@@ -30,12 +30,12 @@ const read = (id: number, value: number | null, call: number, end: number): Cell
 });
 const infer = (operations: readonly CellOperation[]) => inferOutcomes(check(operations, kv), kv);
 
-describe('what became of operations of unknown outcome', () => {
-  it('is known when their value was read', () => {
+describe('inferOutcomes', () => {
+  it('infers that a write was applied if its value was read', () => {
     expect(infer([write(1, 1, 7, 1, Infinity), read(2, 7, 3, 4)]).get(1)).toBe('applied');
   });
 
-  it('is not looked for once the time is over', () => {
+  it('does almost no work once its time limit has passed', () => {
     const operations = Array.from({ length: 200 }, (_, i) => [
       write(2 * i, i, i, 10 * i, Infinity),
       read(2 * i + 1, i, 10 * i + 1, 10 * i + 2),
@@ -51,17 +51,17 @@ describe('what became of operations of unknown outcome', () => {
     expect(asked).toBeLessThan(10 * operations.length);
   });
 
-  it('is known when reads to the end find something else', () => {
+  it('infers that a write was not applied if the last read does not see it', () => {
     expect(infer([write(1, 1, 7, 1, Infinity), read(2, null, 3, 4)]).get(1)).toBe('not-applied');
   });
 
-  it('is not known when something else was written over it, or nobody looked', () => {
+  it('leaves a write undetermined if it may have been overwritten, or if no read follows it', () => {
     const operations = [write(1, 1, 7, 1, Infinity), write(2, 2, 8, 2, 5), read(3, 8, 6, 7)];
     expect(infer(operations).get(1)).toBe('undetermined');
     expect(infer([read(1, null, 1, 2), write(2, 1, 7, 3, Infinity)]).get(2)).toBe('undetermined');
   });
 
-  it('is known of both when both are needed, and of neither when one will do', () => {
+  it('infers that two equal writes were applied if both are needed, and neither if one is enough', () => {
     const operations = [
       write(1, 1, 7, 1, Infinity),
       write(2, 2, 7, 1, Infinity),
@@ -76,7 +76,7 @@ describe('what became of operations of unknown outcome', () => {
     expect(new Set(infer(operations.slice(0, 3)).values())).toEqual(new Set(['undetermined']));
   });
 
-  it('is told of the linearizable prefix of an invalid history', () => {
+  it('infers outcomes within the linearizable prefix of an invalid history', () => {
     const operations = [
       write(1, 1, 7, 1, Infinity),
       read(2, 7, 3, 4),
@@ -89,7 +89,7 @@ describe('what became of operations of unknown outcome', () => {
     expect(inferOutcomes(result, kv).get(1)).toBe('applied');
   });
 
-  it('is undetermined when the time is up', () => {
+  it('leaves an operation undetermined if the time limit is 0', () => {
     const result = check([write(1, 1, 7, 1, Infinity), read(2, 7, 3, 4)], kv);
     expect(inferOutcomes(result, kv, { timeLimit: 0 }).get(1)).toBe('undetermined');
   });
@@ -101,7 +101,7 @@ describe('what became of operations of unknown outcome', () => {
     'everything a store does': { ...base, functions: ['read', 'write', 'append', 'delete', 'cas'] },
   };
   for (const [name, shape] of Object.entries(shapes)) {
-    it(`is what all orders have in common, with ${name}`, () => {
+    it(`agrees with a search of every order, for ${name}`, () => {
       const seen = { applied: 0, 'not-applied': 0, undetermined: 0 };
       for (let seed = 1; seed <= 2_000; seed++) {
         const operations = randomHistory(new Rng(seed), shape);
@@ -117,7 +117,7 @@ describe('what became of operations of unknown outcome', () => {
   }
 });
 
-/** All orders there are, and what each of them does with the optional operations. */
+/** The reference implementation: tries every order, and notes whether each optional operation takes effect in it. */
 function tryEveryOrder(operations: readonly CellOperation[]): Map<number, Inference> {
   const optional = operations.filter(
     ({ return: end, input }) => end === Infinity && kv.hints?.readOnly?.(input, undefined) !== true,

@@ -13,11 +13,11 @@ import { tryOrder, tryProblem } from './trial.ts';
 import type { Trialled, TrialLimits } from './trial.ts';
 
 /**
- * What the answers of the others tell about an operation of unknown outcome:
- * - `applied`: no order works in which it does not take effect.
- * - `not-applied`: no order works in which it takes effect before the last completed operation of its partition
- *   was called. Later, no operation could have seen it.
- * - `undetermined`: both can be, or there was no time to find out.
+ * What the results of the other operations reveal about an operation of unknown outcome:
+ * - `applied`: it takes effect in every legal order.
+ * - `not-applied`: in no legal order does it take effect before the last completed operation of its partition was
+ * called. If it took effect after that, no operation could have seen it.
+ * - `undetermined`: both are possible, or there was no time to find out.
  */
 export type Inference = 'applied' | 'not-applied' | 'undetermined';
 
@@ -26,19 +26,20 @@ export interface InferOptions {
   readonly timeLimit?: number;
   /** Bytes that one search may hold. Default: 512 MiB. */
   readonly memoryLimit?: number;
-  /** The time in milliseconds, from any point on. Default: `performance.now`. */
+  /** Returns the time in milliseconds, from any starting point. Default: `performance.now`. */
   readonly now?: () => number;
 }
 
 /** The budget of one search: a fixed number of steps, and further ones for each operation. */
 const STEPS = 20_000;
 const STEPS_PER_OPERATION = 20;
-/** The maximum number of operations that are checked for having seen another one. */
+/** The maximum number of operations that are tested for having seen the effect of one operation. */
 const WITNESSES = 16;
 
 /**
- * Infers what became of operations of unknown outcome, by id: of all in a valid partition, and in an invalid one
- * of those called in its longest linearizable prefix. Those that only look are left out.
+ * Infers whether each operation of unknown outcome took effect, and returns the inferences by id. In an invalid
+ * partition, only operations that were called in the longest linearizable prefix can be decided. Read-only operations
+ * are left out.
  */
 export function inferOutcomes<S, I, O>(
   { partitions }: CheckResult<I, O>,
@@ -52,7 +53,7 @@ export function inferOutcomes<S, I, O>(
     memoryLimit: options.memoryLimit ?? 512 * 1024 * 1024,
   };
   const inferences = new Map<number, Inference>();
-  // Nothing follows from the answers of a model that changes its states.
+  // If the model mutates its states, its answers are unreliable and nothing can be inferred.
   const isReliable = partitions.every(({ warning }) => warning === undefined);
   for (const partition of partitions) {
     const asked = partition.operations.filter(
@@ -70,17 +71,20 @@ function mayAct<S, I, O>(model: Model<S, I, O>, { input }: Operation<I, O>): boo
   return model.hints?.readOnly?.(input, undefined) !== true;
 }
 
-/** Finds orders with and without operations; each order that works tells about all of them. */
+/**
+ * Searches for legal orders with and without each operation in question. Every order that is found gives evidence about
+ * all of those operations at once.
+ */
 class Inquiry<S, I, O> {
   readonly #model: Model<S, I, O>;
   readonly #operations: readonly Operation<I, O>[];
   readonly #limits: TrialLimits;
   readonly #steps: number;
-  /** The last call of a completed operation. */
+  /** The point at which the last completed operation was called. */
   readonly #lastCall: number;
-  /** A point after all others. */
+  /** A point after every call and return. */
   readonly #end: number;
-  /** A point between the last call and all that came before it. */
+  /** A point just before `#lastCall`, and after every earlier event. */
   readonly #justBefore: number;
   readonly #mayBeAbsent = new Set<number>();
   readonly #mayBePresent = new Set<number>();
@@ -100,7 +104,7 @@ class Inquiry<S, I, O> {
     this.#learn(order);
   }
 
-  /** Answers what is asked and can be told. */
+  /** Updates `inferences` for each of its operations whose outcome can be inferred. */
   conclude(inferences: Map<number, Inference>): void {
     const asked = this.#operations.filter(({ id }) => inferences.has(id));
     this.#findSeen(asked);
@@ -111,7 +115,10 @@ class Inquiry<S, I, O> {
     }
   }
 
-  /** Finds what others must have seen; what is found may have had to see something itself. */
+  /**
+   * Marks operations as needed if another operation must have seen their effect. It repeats, because an operation that
+   * is needed may itself have depended on another.
+   */
   #findSeen(asked: readonly Operation<I, O>[]): void {
     const model = forceable(this.#model);
     if (model.hints?.landsOn === undefined || model.hints.abstraction === undefined) return;
@@ -129,11 +136,11 @@ class Inquiry<S, I, O> {
     }
   }
 
-  /** Leaves groups out, halving those that cannot be left out together. */
+  /** Finds the needed operations by leaving out whole groups, and halving each group that cannot be left out. */
   #findNeeded(ids: readonly number[]): void {
     const groups = [ids];
     for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
-      // A group that no time is left for would be halved to its last operation.
+      // After the deadline every trial is undecided, so each group would be halved down to single operations in vain.
       if (isOver(this.#limits)) return;
       const open = group.filter((id) => !this.#mayBeAbsent.has(id));
       if (open.length === 0) continue;
@@ -153,7 +160,7 @@ class Inquiry<S, I, O> {
     return verdict;
   }
 
-  /** Whether it was shown that it did not take effect before the last call. */
+  /** Whether the operation provably did not take effect before `#lastCall`. */
   #isImpossible(operation: Operation<I, O>): boolean {
     if (this.#mayBePresent.has(operation.id) || operation.call >= this.#lastCall) return false;
     if (isOver(this.#limits)) return false;
@@ -201,8 +208,9 @@ function latest(points: readonly number[]): number {
 }
 
 /**
- * Whether another operation saw what only this one can have done, by trials without it in which only that other one
- * is bound. What grows the state is no witness: in trials, growth cannot always be told from no change.
+ * Whether some other operation saw a state that only this operation can have produced. Each trial removes this
+ * operation and binds one possible witness. Operations that extend the state, such as appends, are not used as
+ * witnesses, because a trial cannot always distinguish their effect from no change.
  */
 function isSeen<S, I, O>(
   model: Model<S, I, O>,

@@ -5,19 +5,19 @@ import { decide } from './decide.ts';
 import { beforeReturn } from './prefix.ts';
 import type { TrialLimits } from './trial.ts';
 
-/** Operations, and an order of them that works: all completed ones are in it. */
+/** Operations, and a legal order that includes all of the completed ones. */
 export interface Ordered<I, O> {
   readonly operations: readonly Operation<I, O>[];
-  /** Ids. */
+  /** The ids of the operations, in the order in which they take effect. */
   readonly order: readonly number[];
 }
 
-/** What one search may cost. */
+/** The step limit of one search. */
 const STEPS = 20_000_000;
 
 /**
- * An order that works for a partition: for all of a valid one, for the longest linearizable prefix of an invalid
- * one. Where the method that decided the partition left none, one is searched for.
+ * A legal order for a valid partition, or for the longest linearizable prefix of an invalid one. If the method that
+ * checked the partition produced no order, this searches for one.
  */
 export function findOrder<S, I, O>(
   model: Model<S, I, O>,

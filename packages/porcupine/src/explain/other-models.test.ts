@@ -14,8 +14,9 @@ import { truncate } from './truncate.ts';
 const shape = { processes: 4, operations: 8, crashes: 0.1, lies: 0.15, shifts: 0.1 };
 
 /**
- * Where free operations are not abstracted from, they may take effect once at most, at any time after their call:
- * as if their outcome were unknown. Where states are few, they may act time and again, but only while they were open.
+ * Checks explanations by brute force. These models have no abstraction, so a free operation takes effect at most once,
+ * at any time after its call, as if its outcome were unknown. In a model with few states it may take effect several
+ * times, but only while it was open.
  */
 function expectExplained<S, I, O>(subject: Subject<S, I, O>): void {
   const { model } = subject;
@@ -60,15 +61,15 @@ function expectExplained<S, I, O>(subject: Subject<S, I, O>): void {
   expect(explained).toBeGreaterThan(share(300));
 }
 
-describe('explanations of random histories are sound and minimal, with the longest prefix', () => {
-  it('of counters', () => expectExplained(subjects.counters));
-  it('of sets', () => expectExplained(subjects.sets));
-  it('of queues', () => expectExplained(subjects.queues));
-  it('of stacks', () => expectExplained(subjects.stacks));
-  it('of locks', () => expectExplained(subjects.mutexes));
-  it('of lists', () => expectExplained(subjects.lists));
+describe('the explanation of an invalid history', () => {
+  it('is sound and minimal, and has the longest valid prefix, for a counter', () => expectExplained(subjects.counters));
+  it('is sound and minimal, and has the longest valid prefix, for a set', () => expectExplained(subjects.sets));
+  it('is sound and minimal, and has the longest valid prefix, for a queue', () => expectExplained(subjects.queues));
+  it('is sound and minimal, and has the longest valid prefix, for a stack', () => expectExplained(subjects.stacks));
+  it('is sound and minimal, and has the longest valid prefix, for a lock', () => expectExplained(subjects.mutexes));
+  it('is sound and minimal, and has the longest valid prefix, for a list', () => expectExplained(subjects.lists));
 
-  it('of a lock that two hold at once, however often it was handed on before', () => {
+  it('names only the two conflicting acquires, however often the lock changed hands before', () => {
     const operation = (id: number, process: number, f: MutexInput['f'], call: number, end: number) => {
       const input: MutexInput = { f, key: null, owner: process };
       return { id, process, input, output: true, call, return: end };

@@ -7,12 +7,12 @@ import type { TrialLimits } from './trial.ts';
 import { findInvalidBeginning, truncate } from './truncate.ts';
 
 /**
- * The longest beginning of an invalid history that is linearizable. Where the violation that was found is not the
- * first one, it goes back from one violation to the next.
+ * Finds the longest prefix of an invalid history that is linearizable. The known violation need not be the first one,
+ * so the search moves back from one violation to the previous one until the prefix is valid.
  *
- * @param end a point before which the history is invalid or about to become so.
- * @param steps what one search may cost.
- * @returns `undefined` when the limits do not allow to tell.
+ * @param end a point at or before which the history becomes invalid.
+ * @param steps the maximum number of steps for one search.
+ * @returns `undefined` if a limit is reached first.
  */
 export function findPrefix<S, I, O>(
   model: Model<S, I, O>,
@@ -30,7 +30,7 @@ export function findPrefix<S, I, O>(
   }
 }
 
-/** Where an invalid history became invalid. */
+/** Finds the return at which an invalid history became invalid. */
 function bisect<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],
@@ -42,7 +42,7 @@ function bisect<S, I, O>(
   return findInvalidBeginning(model, operations, isInvalid).culprit.return;
 }
 
-/** The history as it stood just before the first event at this point. */
+/** The history as it was just before the first return at `point`. */
 export function beforeReturn<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],

@@ -4,17 +4,20 @@ import type { Operation } from '../operation.ts';
 import { problemOf } from '../search/problem.ts';
 import type { Leaps, Problem } from '../search/problem.ts';
 
-/** When free operations may take effect: while they were open, or whenever it suits. */
+/** When a free operation may take effect: only between its call and its return, or at any time. */
 export type Freedom = 'own-time' | 'any-time';
 
 /**
- * The problem in which only some operations are bound, and all others are *free*: read-only ones are
- * forgotten, and any other may take effect or not, repeatedly if need be. A linearization of the history is one
- * of this problem, too; so when this one has none, neither has the history, and the bound operations are to
- * blame. Leaving a write out instead would blame every read of its value.
+ * Builds a relaxed version of a history, to test whether a few operations are enough to prove a violation. Those
+ * operations are *bound*: they keep their times and results. All others are *free*: a free read is dropped, and a free
+ * write may take effect or not, even several times. Every linearization of the history also solves the relaxed problem.
+ * So if the relaxed problem has no solution, the history has none, and the bound operations are to blame. Simply
+ * removing the other writes would not work, because every read of their values would then look wrong.
  *
- * For models without an `abstraction`, whose states may grow without end, free operations take effect once at
- * most, at any time after their call; where the model says that its states are few, repeatedly and in their own time.
+ * That describes a model with an `abstraction`. For other models:
+ * - If the model declares `hasFewStates`, a free operation may take effect several times, but only while it was open.
+ * - Otherwise the states may grow without limit, so a free operation takes effect at most once, at any time after its
+ * call.
  */
 export function relax<S, I, O>(
   model: Model<S, I, O>,
@@ -39,7 +42,7 @@ export function relax<S, I, O>(
 
 const UNKNOWN_OUTCOME = { output: undefined, return: Infinity };
 
-/** Takes free operations as they are, each while it was open. */
+/** Lets each free operation take effect as an ordinary step of the model, at any time while it was open. */
 function stepsOf<S, I, O>(model: Model<S, I, O>, free: readonly Operation<I, O>[]): Leaps<S> {
   const alike = new Map<string | Operation<I, O>, Operation<I, O>[]>();
   for (const operation of free)
@@ -69,7 +72,8 @@ function leapsOf<S, I, O>(
     if (landing === undefined) growing.push(operation);
     else group(landings, abstraction.collapse(landing), operation);
   }
-  // The first steps of a growth are not looked into: only that its last one is possible.
+  // A milestone is a state that takes several operations to build up, such as appends. Only the last of those
+  // operations is checked, and the earlier ones are assumed to be possible.
   const growths = new Map<S, Operation<I, O>[]>();
   for (const milestone of abstraction.milestones) {
     for (const operation of growing) {
@@ -89,7 +93,7 @@ function leapsOf<S, I, O>(
   };
 }
 
-/** Whether an operation was open at some time between the two. */
+/** Whether the operation was open at some time between `earliest` and `latest`. */
 function mayHappen(
   { call, return: end }: Operation<unknown, unknown>,
   earliest: number,

@@ -3,23 +3,23 @@ import type { Model } from '../model.ts';
 import type { Operation } from '../operation.ts';
 import type { TrialVerdict } from './trial.ts';
 
-/** Decides the problem in which only the operations of these ids are bound. */
+/** Checks the relaxed history in which only the operations with these ids are bound (see `relax.ts`). */
 export type Trial = (bound: ReadonlySet<number>) => TrialVerdict;
 
 export interface Shrunk {
   /** Ids of operations that cannot be ordered. */
   readonly core: ReadonlySet<number>;
-  /** Whether freeing any one of them was shown to make an order possible. */
+  /** True if every one of them was shown to be needed: freeing it makes an order possible. */
   readonly minimal: boolean;
 }
 
 /**
- * Finds few of the suspects that cannot be ordered: first as many of the likeliest as it takes, doubling their
- * number; then without each that is not needed. Freeing more operations never makes an order impossible, so
- * one pass that tries every single one leaves a set that is minimal.
+ * Finds a small subset of the suspects that cannot be ordered. It starts with the likeliest suspect and doubles the
+ * number until a trial fails, then drops each operation that is not needed. Freeing more operations never makes an
+ * order impossible, so a single pass over the operations leaves a minimal set.
  *
- * @param suspects ids, likeliest first
- * @returns `undefined` when not even all suspects are known to be impossible to order.
+ * @param suspects ids of operations, the likeliest first
+ * @returns `undefined` if no trial, not even the one with all suspects, showed that there is no order.
  */
 export function shrink(suspects: readonly number[], trial: Trial): Shrunk | undefined {
   let count = 1;
@@ -30,7 +30,7 @@ export function shrink(suspects: readonly number[], trial: Trial): Shrunk | unde
   return reduce(new Set(suspects.slice(0, count)), trial);
 }
 
-/** Finds few of operations that cannot be ordered. */
+/** Reduces a set of operations that cannot be ordered to a small subset that still cannot be ordered. */
 export function reduce(bound: ReadonlySet<number>, trial: Trial): Shrunk {
   let core = bound;
   for (let size = core.size >> 1; size > 1; size >>= 1) core = drop(core, size, trial).core;
@@ -50,14 +50,17 @@ function drop(bound: ReadonlySet<number>, size: number, trial: Trial): Shrunk {
     if (verdict === 'unknown') minimal = false;
     for (const id of group) core.add(id);
   }
-  // In the order of likelihood again.
+  // Deleting and adding ids has changed their order, and later passes need the likeliest suspects first.
   return { core: new Set([...bound].filter((id) => core.has(id))), minimal };
 }
 
 /**
- * Ids of the culprit and, likeliest first, of the operations that may share its guilt: in turn one that leads
- * to what the culprit saw, one of the writes and one of the reads that had finished before the culprit began,
- * and one of the others; among each, the latest first.
+ * Ranks the operations by how likely they are to be part of the violation, and returns their ids. The culprit comes
+ * first. The rest are taken in turn from four lists, each with its latest operation first:
+ * - operations that produce the state that the culprit saw
+ * - writes that had finished before the culprit began
+ * - reads that had finished before the culprit began
+ * - all other operations
  */
 export function suspect<S, I, O>(
   model: Model<S, I, O>,
@@ -78,7 +81,7 @@ export function suspect<S, I, O>(
   return ranked;
 }
 
-/** Ids of the operations that lead to what another one saw, latest first. */
+/** The ids of the operations that produce a state which `witness` could have seen, the latest first. */
 export function findSources<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],

@@ -78,5 +78,5 @@ const lists: Subject<Chain | null, ListInput, ListOutput> = {
   },
 };
 
-/** One object of each kind, as random clients use it. */
+/** For each model, how random clients choose operations, and which right and wrong results they get. */
 export const subjects = { counters, sets, queues, stacks, mutexes, lists };

@@ -9,12 +9,12 @@ export type TrialVerdict = 'valid' | 'invalid' | 'unknown';
 
 export interface TrialLimits {
   readonly now: () => number;
-  /** In the terms of `now`. */
+  /** A time on the clock `now`. */
   readonly deadline: number;
   readonly memoryLimit: number;
 }
 
-/** What became of a trial, and with the verdict `valid` the ids in an order that works. */
+/** The result of a trial. If the verdict is `valid`, `order` has the ids of the operations in a legal order. */
 export interface Trialled {
   readonly verdict: TrialVerdict;
   readonly order: readonly number[];
@@ -22,7 +22,7 @@ export interface Trialled {
 
 const UNKNOWN: Trialled = { verdict: 'unknown', order: [] };
 
-/** Searches one problem to its end, or to the end of its steps, the time or the memory. */
+/** Searches for a legal order. The verdict is `unknown` if the search runs out of steps, time or memory. */
 export function tryOrder<S, I, O>(problem: Problem<S, I, O>, steps: number, limits: TrialLimits): Trialled {
   if (limits.now() >= limits.deadline) return UNKNOWN;
   const search = open(problem, new MemoryBudget(limits.memoryLimit));
@@ -44,7 +44,7 @@ function runToEnd<S, I, O>(search: Search<S, I, O>, steps: number, limits: Trial
   return UNKNOWN;
 }
 
-/** Like {@link tryOrder}, for those who ask for the verdict alone. */
+/** Like {@link tryOrder}, but returns only the verdict. */
 export function tryProblem<S, I, O>(
   problem: Problem<S, I, O>,
   steps: number,

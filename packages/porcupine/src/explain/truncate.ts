@@ -2,8 +2,8 @@ import type { Model } from '../model.ts';
 import type { Operation } from '../operation.ts';
 
 /**
- * The history as it stood at a time: what was called later is missing, what returned later is optional. What
- * returned later and turned out to be read-only is missing, too.
+ * The history as it was at `time`. Operations that were called later are left out. An operation that was still open
+ * gets an unknown outcome, or is left out too if it turned out to be read-only.
  */
 export function truncate<S, I, O>(
   model: Model<S, I, O>,
@@ -19,10 +19,10 @@ export function truncate<S, I, O>(
 }
 
 /**
- * The shortest beginning of an invalid history that is invalid already, by bisection: a beginning of a
- * linearizable history is linearizable (the property is prefix-closed; Herlihy and Wing 1990).
+ * Finds the shortest invalid prefix of an invalid history. Bisection works because every prefix of a linearizable
+ * history is linearizable (Herlihy and Wing 1990).
  *
- * @param isInvalid may answer `false` when it does not know; the beginning is then longer than need be.
+ * @param isInvalid may return `false` if it cannot decide. The prefix is then longer than necessary.
  */
 export function findInvalidBeginning<S, I, O>(
   model: Model<S, I, O>,

@@ -6,22 +6,25 @@ import { isBefore, mayPrecede, nameOperation, onKey } from './words.ts';
 
 /** A queue or a stack: elements are put in and taken out. */
 export interface Collection<I, O> {
-  /** `queue`. */
+  /** The name of the collection in sentences, such as `queue`. */
   readonly name: string;
-  /** `enqueue`. */
+  /** The name of the operation that adds an element, such as `enqueue`. */
   readonly put: string;
-  /** `dequeue`. */
+  /** The name of the operation that removes an element, such as `dequeue`. */
   readonly take: string;
-  /** What the operation puts in; `undefined` for one that takes. */
+  /** The element that the operation adds, or `undefined` if it is a removal. */
   puts(operation: Operation<I, O>): Value | undefined;
-  /** What the operation took out, `null` if there was nothing; `undefined` when that is not known. */
+  /**
+   * The element that the operation removed: `null` if the collection was empty, `undefined` if it is unknown or the
+   * operation adds.
+   */
   took(operation: Operation<I, O>): Value | null | undefined;
 }
 
 /** The maximum number of elements that are compared with all others. */
 const MOST_ASKED = 100;
 
-/** What is wrong with elements that were taken out, whatever the order in which a collection gives them. */
+/** Finds the violations that queues and stacks share, because they do not depend on the order of the elements. */
 export function explainElements<I, O>(
   collection: Collection<I, O>,
   violation: Violation<I, O>,
@@ -72,7 +75,7 @@ function takenTwice<I, O>(collection: Collection<I, O>, { key, core, operations 
   return undefined;
 }
 
-/** Found empty, although something was in it all the time. */
+/** Finds a removal that found the collection empty, although an element was in it the whole time. */
 function notEmpty<I, O>(collection: Collection<I, O>, { key, core, operations }: Violation<I, O>) {
   const isBlind = (other: Operation<I, O>) =>
     collection.puts(other) === undefined && collection.took(other) === undefined;
@@ -93,7 +96,7 @@ function notEmpty<I, O>(collection: Collection<I, O>, { key, core, operations }:
   return undefined;
 }
 
-/** Two elements that were put in one after the other, and what took them out, if anything did. */
+/** The operations that added two elements, one strictly after the other, and those that removed them, if any. */
 export interface Pair<I, O> {
   readonly first: Operation<I, O>;
   readonly second: Operation<I, O>;
@@ -102,9 +105,9 @@ export interface Pair<I, O> {
 }
 
 /**
- * The first pair of elements that meets a condition, of which the core holds at least one operation that put one in.
- * Elements that are not unique, and all elements if an operation took out one that is not known, are left out: which one
- * was meant cannot be told.
+ * Finds the first pair of elements that meets a condition, where the core adds or removes at least one of the two. An
+ * element that was added more than once is skipped, because its removals cannot be matched to its additions. If any
+ * removal has an unknown result, it could have taken any element, so no pair is returned.
  */
 export function findPair<I, O>(
   collection: Collection<I, O>,

@@ -11,16 +11,19 @@ import type { Model } from '../../model.ts';
 import { subjects } from '../subjects.test.support.ts';
 
 const shape: Shape = { processes: 4, operations: 8, crashes: 0.1, lies: 0.15, shifts: 0.1 };
-describe('reasons are proofs', () => {
-  it('of counters', () => expectProofs(subjects.counters, 0.8));
-  it('of sets', () => expectProofs(subjects.sets, 0.6));
-  it('of queues', () => expectProofs(subjects.queues, 0.7));
-  it('of stacks', () => expectProofs(subjects.stacks, 0.6));
-  it('of locks', () => expectProofs(subjects.mutexes, 0.6));
-  it('of lists', () => expectProofs(subjects.lists, 0.9));
+describe('a model names a reason for most invalid histories, and never for a valid one', () => {
+  it('with a counter', () => expectProofs(subjects.counters, 0.8));
+  it('with a set', () => expectProofs(subjects.sets, 0.6));
+  it('with a queue', () => expectProofs(subjects.queues, 0.7));
+  it('with a stack', () => expectProofs(subjects.stacks, 0.6));
+  it('with a lock', () => expectProofs(subjects.mutexes, 0.6));
+  it('with a list', () => expectProofs(subjects.lists, 0.9));
 });
 
-/** No reason is found in a history that is linearizable, wherever it is looked for; most others have one. */
+/**
+ * Expects that the model finds no reason in a linearizable history, whichever operation is taken as the culprit, and
+ * that it finds one for more than the share `leastNamed` of the invalid histories.
+ */
 function expectProofs<S, I, O>(subject: Subject<S, I, O>, leastNamed: number): void {
   const { model } = subject;
   let [valid, invalid, named] = [0, 0, 0];

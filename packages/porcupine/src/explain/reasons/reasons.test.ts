@@ -3,7 +3,10 @@ import { checkHistory } from '../../check.ts';
 import { readHistory } from '../../history/history.ts';
 import { builtInModels } from '../../models/built-in.ts';
 
-/** `1 read -> 5` is an operation of process 1; those joined by `|` overlap, and those after `;` come later. */
+/**
+ * Explains a history in shorthand. `1 read -> 5` is a read by process 1 that returned 5. Operations joined by `|`
+ * overlap, and `;` separates groups that run one after another.
+ */
 function explainText(model: string, text: string): { kind: string; sentence: string } {
   const events: object[] = [];
   for (const group of text.split(';')) {
@@ -32,7 +35,7 @@ function parse(text: string | undefined): unknown {
   return JSON.parse(text);
 }
 
-describe('sentences about what cannot be ordered', () => {
+describe('the explanation gives the kind of violation and a sentence, for this model and history', () => {
   it.each([
     [
       'counter',

@@ -13,12 +13,12 @@ export function onKey(key: PartitionKey): string {
   return key === null ? '' : ` on key ${key}`;
 }
 
-/** Whether the one was over before the other began. */
+/** Whether `one` returned before `other` was called. */
 export function isBefore(one: Timed, other: Timed): boolean {
   return one.return < other.call;
 }
 
-/** Whether the operation may have taken effect before the other one did. */
+/** Whether `operation` may have taken effect before `other`. */
 export function mayPrecede(operation: Timed, other: Timed): boolean {
   return operation.call <= other.return && operation !== other;
 }
