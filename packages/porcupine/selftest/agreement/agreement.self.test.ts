@@ -7,7 +7,7 @@ const HISTORIES = 1_300;
 const LONG = 10;
 const MANY = 500;
 
-describe('every way through the checker agrees with every order there is', () => {
+describe('every way of running the checker agrees with a brute-force check', () => {
   it.each(specs.map((spec) => [spec.name, spec] as const))('%s', async (_name, spec) => {
     const tally = new Tally();
     for (let seed = 1; seed <= HISTORIES; seed++) compare(spec, seed, tally, { explainEvery: 10 });

@@ -12,7 +12,9 @@ import type { Finding, Way } from './ways.ts';
 export class Tally {
   histories = 0;
   valid = 0;
-  /** Histories too long for the reference, about which ways differ or not. */
+  /**
+   * The number of histories that are too long for the reference, so that the ways are only compared with each other.
+   */
   long = 0;
   explanations = 0;
   inferences = 0;
@@ -25,7 +27,7 @@ export class Tally {
 /** A history about which the checker and the reference differ. */
 export class Disagreement extends Error {
   override readonly name = 'Disagreement';
-  /** The way through the checker that came to something else. */
+  /** The way of running the checker that disagreed. */
   readonly way: string;
 
   constructor(
@@ -46,8 +48,7 @@ export interface Effort {
 }
 
 /**
- * Makes the history of that seed, decides it in every way there is, and compares each with what trying every order
- * comes to.
+ * Generates the history of a seed, checks it in every way, and compares each result with a brute-force check.
  *
  * @throws {Disagreement}
  */
@@ -81,8 +82,8 @@ function attempt(act: () => void): string | undefined {
 }
 
 /**
- * Makes the long history of that seed, and compares the verdicts of all ways that come to one; an order that is found
- * is held against the specification.
+ * Generates the long history of a seed, and compares the verdicts of all ways that reach one. Any order that is found
+ * is verified against the specification.
  *
  * @throws {Disagreement}
  */

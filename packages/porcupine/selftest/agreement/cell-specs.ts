@@ -23,7 +23,9 @@ function apply(held: Held, input: CellInput): readonly [Held, CellOutput] {
   }
 }
 
-/** A delete need not tell whether it found something, and a refusal not what. */
+/**
+ * A delete need not report whether the key existed, and a refused compare-and-set need not report the current value.
+ */
 function agrees(answer: CellOutput, recorded: CellOutput): boolean {
   if (typeof answer === 'boolean') return recorded === null || recorded === answer;
   if (typeof answer !== 'object' || answer === null) return recorded === answer;
@@ -33,7 +35,7 @@ function agrees(answer: CellOutput, recorded: CellOutput): boolean {
 
 function specOf(model: CellModel, name: string, functions: readonly F[]): Spec<Held, CellInput, CellOutput> {
   const grows = functions.includes('append');
-  // Appended pieces can be told apart, mostly.
+  // The appended pieces are usually distinguishable.
   const piece = ({ rng }: Draw, value: number): Value => (grows && rng.chance(0.9) ? `${value}.` : value);
   return {
     name,

@@ -2,7 +2,7 @@ import type { Operation } from '../../src/operation.ts';
 import { Rng } from '../../src/rng.test.support.ts';
 import type { Draw, Spec } from './spec.ts';
 
-/** A history, and the seed that makes it again. */
+/** A history, and the seed that reproduces it. */
 export interface RandomHistory<I, O> {
   readonly seed: number;
   readonly operations: readonly Operation<I, O>[];
@@ -10,7 +10,7 @@ export interface RandomHistory<I, O> {
   readonly failed: readonly Operation<I, O>[];
 }
 
-/** What is drawn once for a history. */
+/** The random parameters of one history. */
 interface Shape {
   readonly operations: number;
   /** How many operations may be open at once. */
@@ -19,18 +19,18 @@ interface Shape {
   /** How many values there are; 0: every value is written once. */
   readonly values: number;
   readonly habit: number;
-  /** How likely it is that an outcome is never known, that an operation is refused, that an answer is a lie... */
+  /** The chances that an outcome stays unknown, that an operation is refused, and that a result is replaced. */
   readonly crashes: number;
   readonly failures: number;
   readonly lies: number;
-  /** ...and that an operation is recorded earlier or later than it was. */
+  /** The chance that an operation is recorded earlier or later than it happened. */
   readonly shifts: number;
 }
 
 const MOST = 8;
 
 function drawSmall(rng: Rng): Shape {
-  // Orders of operations that are all open at once are many.
+  // If many operations are open at once, they have very many orders.
   const isCrowded = rng.chance(0.2);
   const operations = 1 + Math.max(rng.below(isCrowded ? MOST - 1 : MOST), rng.below(isCrowded ? 5 : MOST));
   return {
@@ -44,7 +44,7 @@ function drawSmall(rng: Rng): Shape {
   };
 }
 
-/** As long as to fill more than one word of bits, and with few mistakes. */
+/** A history that needs more than one word of bits, with few wrong results. */
 function drawLong(rng: Rng): Shape {
   return {
     ...drawHabits(rng),
@@ -72,15 +72,15 @@ interface Open<I, O> {
 }
 
 /**
- * The history of an object that works but for lies and shifts, under clients that come, and crash, at random. Each
- * operation takes effect at a random point while it is open, one of a crashed client perhaps much later.
+ * Generates a history in which clients start and crash at random. Each operation takes effect at a random point while
+ * it is open, which for a crashed client may be much later. The history is correct except for `lies` and `shifts`.
  */
 export function smallHistory<S, I, O>(spec: Spec<S, I, O>, seed: number): RandomHistory<I, O> {
   const rng = new Rng(seed);
   return new Clients(spec, seed, rng, drawSmall(rng)).run();
 }
 
-/** The same, too long to try every order. */
+/** Like {@link smallHistory}, but too long for a brute-force check. */
 export function longHistory<S, I, O>(spec: Spec<S, I, O>, seed: number): RandomHistory<I, O> {
   const rng = new Rng(seed);
   return new Clients(spec, seed, rng, drawLong(rng)).run();
@@ -183,7 +183,7 @@ class Clients<S, I, O> {
     this.#idle.push(process);
   }
 
-  /** The client goes on under another name. */
+  /** The client continues as a new process. */
   #crash(operation: Open<I, O>): void {
     this.#operations.push(this.#record(operation, undefined, Infinity));
     this.#close(operation);

@@ -8,13 +8,13 @@ import type { RandomHistory } from './clients.ts';
 import { isPossible, verifyOrder } from './reference.ts';
 import type { Spec } from './spec.ts';
 
-/** What was held against every order there is. */
+/** What was verified by brute force. */
 export interface Explained {
   readonly explanations: number;
   readonly inferences: number;
 }
 
-/** Throws unless all that the checker tells about the history, beyond its verdict, is so. */
+/** Throws unless everything that the checker reports beyond its verdict is true. */
 export function verifyExplanations<S, I, O>(
   spec: Spec<S, I, O>,
   { operations, failed }: RandomHistory<I, O>,
@@ -52,7 +52,10 @@ function verifyExplanation<S, I, O>(spec: Spec<S, I, O>, partition: PartitionRes
   verifyOrder(spec, placed, longestPartial.order);
 }
 
-/** What is not of the core does not help it: what only looks is forgotten, the rest takes effect or not. */
+/**
+ * Verifies that the other operations cannot make the core legal, if their reads are dropped and their writes are
+ * optional.
+ */
 function verifyCore<S, I, O>(
   spec: Spec<S, I, O>,
   operations: readonly Operation<I, O>[],
@@ -86,7 +89,7 @@ function verifyPrefix<S, I, O>(
     throw new Error(`the prefix need not end before operation ${end.id} returns`);
 }
 
-/** The history as it stood at a time; what only looked, as became known later, is not in it. */
+/** The history as it was at a given time, without open operations that later turned out to be read-only. */
 function until<S, I, O>(
   spec: Spec<S, I, O>,
   operations: readonly Operation<I, O>[],

@@ -43,8 +43,8 @@ export const threads: ManyWay = {
 };
 
 /**
- * Puts the histories of these seeds together as one of many keys, and compares what becomes of each with what
- * becomes of it alone.
+ * Combines the histories of these seeds into one with many keys, and compares the result for each key with the result
+ * for that history alone.
  *
  * @throws {Disagreement}
  */

@@ -25,9 +25,9 @@ class Reference<S, I, O> {
   readonly #states: S[];
   /** What must take effect. */
   readonly #needed: number;
-  /** What must come before each. */
+  /** For each operation, the operations that must come before it. */
   readonly #before: readonly number[];
-  /** What comes too late for each to follow. */
+  /** For each operation, the operations that it cannot follow. */
   readonly #after: readonly number[];
   readonly #acting: number;
 

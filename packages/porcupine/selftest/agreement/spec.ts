@@ -2,7 +2,7 @@ import type { Model } from '../../src/model.ts';
 import type { Rng } from '../../src/rng.test.support.ts';
 import type { Value } from '../../src/values/cell.ts';
 
-/** What a client makes its requests of. */
+/** The random sources from which a client builds its requests. */
 export interface Draw {
   readonly rng: Rng;
   readonly key: string | null;
@@ -16,11 +16,11 @@ export interface Draw {
 }
 
 /**
- * An object, written down a second time as plainly as can be: it shares nothing with the model that it is held
- * against but the types of requests and answers. States are never changed in place.
+ * A second, deliberately simple implementation of an object. It shares only the types of inputs and outputs with the
+ * model that it is compared with. States are never mutated.
  */
 export interface Spec<S, I, O> {
-  /** That of the model, and of what is special about its clients. */
+  /** The name of the model, and of what is special about its clients. */
   readonly name: string;
   // The checker keeps states of its own.
   // eslint-disable-next-line @typescript-eslint/no-explicit-any
@@ -28,13 +28,13 @@ export interface Spec<S, I, O> {
   readonly initial: S;
   /** The state after the request, and the full answer to it. */
   apply(state: S, input: I): readonly [after: S, answer: O];
-  /** Whether a client that was given this answer may have recorded that one. */
+  /** Whether a client that received `answer` may have recorded `recorded`. */
   agrees(answer: O, recorded: O): boolean;
   /** What a client asks of the object in that state. */
   ask(draw: Draw, state: S): I;
   /** What a client records of the answer. */
   record(answer: O, rng: Rng): O;
-  /** What one records that lies, though it may be right by chance. */
+  /** A false result, which may be right by chance. */
   lie(draw: Draw, input: I, recorded: O): O;
 }
 

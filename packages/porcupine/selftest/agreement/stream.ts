@@ -22,7 +22,7 @@ export function stream<S, I, O>(
   history: RandomHistory<I, O>,
   options: StreamOptions,
 ): { verdict: Verdict } {
-  // Whether the values of a set can be told apart, only the whole history knows.
+  // Only the whole history shows whether a set can be split by value, so split by key alone.
   const partition = partitionByKey as unknown as NonNullable<Model<S, I, O>['partition']>;
   const checker = createChecker<S, I, O>({ ...model, ...codec, partition }, options);
   for (const event of eventsOf(history as RandomHistory<Keyed, unknown>)) checker.add(event);
@@ -47,7 +47,7 @@ function complete({ id, output, return: end }: Operation<Keyed, unknown>) {
   return { at: end, rank: 1, process: id, f: 'any', type: 'ok', output };
 }
 
-/** Of unknown outcomes some are told of as unknown, after a while. */
+/** Some unknown outcomes are reported with an `info` event after a delay. */
 function completionOf(operation: Operation<Keyed, unknown>, seed: number) {
   if (operation.return !== Infinity) return [complete(operation)];
   const patience = (seed + operation.id) % 12;

@@ -8,11 +8,11 @@ import { Search } from '../../src/search/search.ts';
 import type { RandomHistory } from './clients.ts';
 import { stream } from './stream.ts';
 
-/** What came of a check: a result to be verified, or no more than a verdict. */
+/** The outcome of a check: either a full result that can be verified, or only a verdict. */
 export type Finding<I, O> =
   CheckResult<I, O> | { readonly verdict: Verdict; readonly partitions?: undefined };
 
-/** A way through the checker. */
+/** One way of running the checker. */
 export interface Way {
   readonly name: string;
   /** Whether it may end without a verdict, for lack of memory or time. */
@@ -95,13 +95,13 @@ export const ways: readonly Way[] = [
   },
 ];
 
-/** A clock that goes on whenever it is looked at. */
+/** A clock that advances each time it is read. */
 function clock(): () => number {
   let time = 0;
   return () => time++;
 }
 
-/** States in boxes, which only `equal` can tell apart, for most have the same hash. */
+/** Wraps the states in objects that only `equal` can distinguish, because most have the same hash. */
 function boxed<S, I, O>(model: Model<S, I, O>): Model<{ readonly state: S }, I, O> {
   const isSame = model.equal?.bind(model) ?? Object.is;
   return {

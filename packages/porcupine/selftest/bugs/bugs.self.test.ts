@@ -44,7 +44,7 @@ const QUICK = [
 const SEEDS = 100;
 
 describe('bugs planted in the checker', { timeout: 600_000 }, () => {
-  it('are caught by comparison with every order there is', async () => {
+  it('are caught by the comparison with a brute-force check', async () => {
     const bugs = BUGS.filter(({ id }) => QUICK.includes(id));
     expect(bugs).toHaveLength(QUICK.length);
     const outcomes = await plantBugs(SRC, bugs, SEEDS);

@@ -15,7 +15,7 @@ const LIMIT_MS = 180_000;
 /** The programs that search seeds: one for linearizability, and one for isolation. */
 type SearchProgram = 'seed-search.ts' | 'seed-search-isolation.ts';
 
-/** What came of one bug. */
+/** The result of planting one bug. */
 export interface Outcome {
   readonly bug: Bug;
   readonly caught: Catch | 'does not end' | null;
@@ -23,7 +23,7 @@ export interface Outcome {
 }
 
 /**
- * Plants one bug after the other in a copy of the checker, and holds that against the reference.
+ * Plants each bug in turn in a copy of the checker, and compares that copy with the reference.
  *
  * @param src the directory of the sources.
  * @param seeds how many seeds of each model are tried.
@@ -49,7 +49,9 @@ export async function plantBugs(
   });
 }
 
-/** What the seed searches for these bugs, however long they take, find in the checker as it is. */
+/**
+ * Runs the seed searches for these bugs on the unmodified checker, without a time limit, and returns what they find.
+ */
 export async function searchUnmodified(
   src: string,
   bugs: readonly Bug[],

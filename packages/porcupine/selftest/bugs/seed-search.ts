@@ -11,7 +11,10 @@ export interface Catch {
   readonly histories: number;
 }
 
-/** More often than in a check of the sound program: only what differs is of interest. */
+/**
+ * Explanations are compared more often than in the ordinary agreement test, since the only goal is to find a
+ * difference.
+ */
 const EXPLAIN_EVERY = 2;
 const LONG = 10;
 const MANY = 100;

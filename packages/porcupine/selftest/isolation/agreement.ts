@@ -9,7 +9,7 @@ import { eventsOf } from './recorded.ts';
 import type { Names } from './recorded.ts';
 import { Reference } from './reference.ts';
 
-/** What came of the histories of one model at one level. */
+/** The results for the histories of one model at one level. */
 export interface Counts {
   /** No execution exists. */
   invalid: number;
@@ -58,7 +58,7 @@ const RENAMED: Names = {
 const RENAME_EVERY = 3;
 
 /**
- * Holds the checker's result for a small history against exhaustive search, at every level.
+ * Compares the checker's result for a small history with an exhaustive search, at every level.
  *
  * @throws {Disagreement}
  */
@@ -84,7 +84,7 @@ export function compare(history: SeededHistory, tally: Tally): void {
 }
 
 /**
- * Checks that a history of any size is not accused at the level of the database that gave it.
+ * Checks that no violation is reported at the level of the database that produced the history, which may have any size.
  *
  * @throws {Disagreement}
  */

@@ -23,7 +23,7 @@ export function smallHistory(model: TransactionModel, seed: number): SeededHisto
   const rng = new Rng(Math.imul(seed, 0x9e3779b1) + TRANSACTION_MODELS.indexOf(model));
   for (;;) {
     const history = drawSmall(model, seed, rng);
-    // Most draws hold at every level, and those teach the least.
+    // Most random histories are valid at every level, and those test the least.
     if (rng.chance(0.2) || !new Reference(history).allows('strict-serializable')) return history;
   }
 }

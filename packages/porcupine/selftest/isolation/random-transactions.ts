@@ -8,8 +8,8 @@ type Shape = WorkloadOptions &
   Pick<Simulation, 'model' | 'transactions' | 'sessions' | 'timeouts' | 'hasFinalReads'>;
 
 /**
- * Transactions of no database: each key has a version order, and reads find any of its versions. Every read looks
- * right by itself, so what is wrong with such a history is a cycle.
+ * Random transactions that come from no database: each key has a version order, and a read may return any of its
+ * versions. Every single read looks right, so the only anomalies in such a history are cycles.
  */
 export function randomTransactions(shape: Shape, rng: Rng): Recorded[] {
   const workload = new Workload(shape, rng);

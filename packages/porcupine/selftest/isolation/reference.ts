@@ -106,7 +106,9 @@ export class Reference {
     return extend(committed);
   }
 
-  /** If the level lets the transaction commit next with its reads: its causes, as far as the level needs them. */
+  /**
+   * Returns the transaction's causes, as far as the level needs them, if the level lets it commit next with its reads.
+   */
   #readsIn(order: readonly Commit[], facts: Facts, level: Level): number | undefined {
     if (level.base === Base.readUncommitted) return 0;
     if (level.base >= Base.snapshotIsolation) return this.#hasSnapshot(order, facts, level) ? 0 : undefined;

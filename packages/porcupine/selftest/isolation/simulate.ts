@@ -75,7 +75,7 @@ export function* simulate(simulation: Simulation, rng: Rng): Generator<Simulated
         continue;
       }
       const { transaction, timesOut, hasBegun } = session.open;
-      // A transaction that times out may not have begun, and may commit after its client has gone on.
+      // A transaction that times out may never have begun, or may commit after its client has moved on.
       const outcome = timesOut ? (rng.chance(0.4) ? 'info' : undefined) : answers.get(transaction);
       if (outcome === undefined) {
         if (hasBegun || database.running.length >= simulation.overlap) continue;
