@@ -6,10 +6,12 @@ import type { Model } from './model.ts';
 import type { Operation } from './operation.ts';
 import type { CheckResult, PartitionResult } from './result.ts';
 
-/** Where `nil` may be what Knossos takes it for. */
+/** Jepsen's formats, in which a read of `nil` may mean "unknown", as it does for Knossos. */
 const OF_JEPSEN: ReadonlySet<HistoryFormat | undefined> = new Set(['edn', 'jepsen-txt', 'jepsen-log']);
 
-/** What decides a history without a search; as in docs/reference/checker-models.md. */
+/**
+ * For each model, the condition under which its fast path applies. Keep in step with docs/reference/checker-models.md.
+ */
 const QUICK: Readonly<Record<string, string>> = {
   register: 'every value is written once, and every refused cas returns the current value',
   'cas-register': 'every value is written once, and every refused cas returns the current value',
@@ -22,14 +24,14 @@ const QUICK: Readonly<Record<string, string>> = {
 };
 
 /**
- * What was told already, and which limits there are options for.
+ * What the user has already specified, and which limit flags the command has.
  *
  * @internal
  */
 export interface AdviceOptions {
-  /** Whether it was told what `nil` means. */
+  /** Whether the user has specified what `nil` means. */
   readonly knowsNil: boolean;
-  /** Whether it was told what registers hold at first. */
+  /** Whether the user has specified the initial value of the registers. */
   readonly knowsInitial: boolean;
   readonly options: readonly string[];
 }
@@ -47,7 +49,8 @@ export function requireSuccess<I, O>(result: CheckResult<I, O>): CheckResult<I, 
 }
 
 /**
- * What may change the verdict: options for what the history does not tell, and what would help where time ran out.
+ * Hints that may change the verdict: flags for what the history does not specify, and remedies for a check that ran out
+ * of time or memory.
  *
  * @internal
  */
@@ -81,14 +84,14 @@ export function adviseOn<S, I, O>(
   return advice;
 }
 
-/** The operations that cannot be ordered; all, where there is no explanation. */
+/** The operations that cannot be ordered, or all operations if there is no explanation. */
 function blamed<I, O>({ operations, explanation }: PartitionResult<I, O>): readonly Operation<I, O>[] {
   if (explanation === undefined) return operations;
   const ids = new Set(explanation.operations);
   return operations.filter(({ id }) => ids.has(id));
 }
 
-/** A value that was read before anything was written for certain. */
+/** Finds a value that was read before any write had completed, which suggests that it is the initial value. */
 function findInitial({ operations, ...rest }: PartitionResult<CellInput, CellOutput>) {
   const firstWrite = operations.reduce(
     (first, { input, return: end }) => (input.f === 'read' ? first : Math.min(first, end)),

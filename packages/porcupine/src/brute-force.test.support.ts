@@ -30,8 +30,8 @@ function canOrder<S, I, O>(model: Model<S, I, O>, state: S, rest: readonly Opera
 }
 
 /**
- * Tries every order of the bound operations of one key, the free ones taking effect in between, as often as
- * they like, while they are open or (`anyTime`) always.
+ * Tries every order of the bound operations of one key. Between them, the free operations may take effect any number of
+ * times, either while they are open or, with `anyTime`, at any time.
  */
 export function isOrderableWithFree<S, I, O>(
   model: Model<S, I, O>,
@@ -67,7 +67,7 @@ export function isOrderableWithFree<S, I, O>(
   return visit(model.init(), bound, -Infinity);
 }
 
-/** What free operations can make of a state, by the same hints as the checker's. */
+/** The states that free operations can produce from a state, according to the same hints that the checker uses. */
 function toEffects<S, I, O>(
   model: Model<S, I, O>,
   bound: readonly Operation<I, O>[],

@@ -24,7 +24,7 @@ interface CheckCommandOptions extends CommandIo {
   readonly check: (history: History<unknown, unknown>) => Promise<CheckResult<unknown, unknown>>;
   /** The flags of this command that raise a limit; the advice names them. */
   readonly limitFlags: readonly string[];
-  /** The limit of `check`; the picture gets what is left of it. */
+  /** The time limit of `check`. Drawing the picture gets whatever time is left. */
   readonly timeLimitMs: number | undefined;
 }
 

@@ -15,19 +15,19 @@ import type { Outcome } from './search/scheduler.ts';
 import { describePartial } from './search/partial.ts';
 import { finish } from './work.ts';
 
-/** Milliseconds that {@link checkAsync} works before it lets others run. */
+/** How many milliseconds {@link checkAsync} works before it yields to the event loop. */
 const SLICE = 15;
 
 /**
- * Decides whether a history is linearizable: whether its operations, each taking effect at one point between
- * its call and its return, behave as the model does one operation at a time.
+ * Decides whether a history is linearizable: whether each operation can take effect at one point between its call and
+ * its return, so that the results are those of the model running one operation at a time.
  *
- * `unknown` is an honest answer: a limit was reached first. The check never throws on the size of a history.
- * It does not return before it is done, so a `signal` is heeded only if it was aborted before, or by
- * `onProgress`; see {@link checkAsync}.
+ * The verdict is `unknown` if a limit was reached first. The check never throws because a history is too large. It is
+ * synchronous, so it notices an aborted `signal` only if the signal was aborted beforehand or from `onProgress`. See
+ * {@link checkAsync} for an alternative.
  *
- * @throws {ArgumentError} when operations or options make no sense.
- * @throws {ModelError} when a function of the model throws.
+ * @throws {ArgumentError} if the operations or options are invalid.
+ * @throws {ModelError} if a function of the model throws.
  */
 export function check<S, I, O>(
   operations: readonly Operation<I, O>[],
@@ -38,8 +38,8 @@ export function check<S, I, O>(
 }
 
 /**
- * Like {@link check}, but lets others run every few milliseconds: timers fire, and a `signal` can be aborted
- * meanwhile.
+ * Like {@link check}, but yields to the event loop every few milliseconds, so that timers fire and a `signal` can be
+ * aborted during the check.
  */
 export async function checkAsync<S, I, O>(
   operations: readonly Operation<I, O>[],
@@ -56,7 +56,7 @@ export async function checkAsync<S, I, O>(
   }
 }
 
-/** Like {@link check}, for a history as it was recorded. */
+/** Like {@link check}, but takes a parsed history instead of a list of operations. */
 export function checkHistory<S, I, O>(
   history: History<I, O>,
   model: Model<S, I, O>,

@@ -16,7 +16,7 @@ const VALID = [
 const INVALID = [...VALID, event(3, 'invoke', 'get'), event(3, 'ok', 'get', null)];
 
 describe('porcupine check', () => {
-  it('ends with 0 for a valid history', async () => {
+  it('exits with 0 for a valid history', async () => {
     const { code, out, err } = await run(['check', 'h.jsonl', '--model', 'kv'], VALID.join('\n'));
     expect({ code, err }).toEqual({ code: 0, err: '' });
     expect(out).toMatch(
@@ -24,7 +24,7 @@ describe('porcupine check', () => {
     );
   });
 
-  it('ends with 1 and an explanation for an invalid one', async () => {
+  it('exits with 1 and prints an explanation for an invalid history', async () => {
     const { code, out } = await run(['check', 'h.jsonl', '--model=register'], INVALID.join('\n'));
     expect(code).toBe(1);
     expect(out.split('\n').slice(1)).toEqual([
@@ -39,7 +39,7 @@ describe('porcupine check', () => {
     ]);
   });
 
-  it('does nothing to the terminal, whatever keys are named', async () => {
+  it('prints no control characters, whatever the keys contain', async () => {
     const { out } = await run(
       ['check', 'h', '--model', 'kv'],
       INVALID.join('\n').replaceAll('"key":"k"', '"key":"\\u001b[2J"'),
@@ -68,7 +68,7 @@ describe('porcupine check', () => {
     expect(out).not.toContain('"order"');
   });
 
-  it('prints orders in full when it is asked for them', async () => {
+  it('prints complete orders with --orders', async () => {
     const args = ['check', 'h.jsonl', '--model', 'kv', '--json', '--orders'];
     const invalid = await run(args, INVALID.join('\n'));
     expect(JSON.parse(invalid.out)).toMatchObject({
@@ -79,13 +79,13 @@ describe('porcupine check', () => {
     expect(partition?.linearization).toContain(0);
   });
 
-  it('prints operations without an end as JSON', async () => {
+  it('prints valid JSON for an operation that never returned', async () => {
     const open = [event(1, 'invoke', 'put', 'a'), event(2, 'invoke', 'get'), event(2, 'ok', 'get', 'b')];
     const { out } = await run(['check', 'h.jsonl', '--model', 'kv', '--json'], open.join('\n'));
     expect(JSON.parse(out)).toMatchObject({ verdict: 'invalid', stats: { optional: 1 } });
   });
 
-  it('ends with 2 when a limit is reached', async () => {
+  it('exits with 2 when a limit is reached', async () => {
     const time = await run(['check', 'h.jsonl', '--model', 'kv', '--time-limit', '1e-9'], INVALID.join('\n'));
     expect(time.code).toBe(2);
     expect(time.out).toContain('unknown (time): 3 operations');
@@ -102,7 +102,7 @@ describe('porcupine check', () => {
     expect(JSON.parse(json.out)).toMatchObject({ verdict: 'unknown', reason: 'memory' });
   });
 
-  it('explains itself', async () => {
+  it('prints its help', async () => {
     expect(await run(['--help'])).toMatchObject({ code: 0, err: '' });
     expect((await run(['-h'])).out).toContain('Exit codes: 0 valid, 1 invalid, 2 unknown, 254');
   });
@@ -163,13 +163,13 @@ describe('porcupine check', () => {
       ['check', 'a', '--model', 'kv'],
       "cannot read a: ENOENT: no such file or directory, open 'a'",
     ],
-  ])('ends with 254 for %s', async (_name, args, message) => {
+  ])('exits with 254 for %s', async (_name, args, message) => {
     const { code, out, err } = await run(args);
     expect({ code, out }).toEqual({ code: 254, out: '' });
     expect(err).toContain(`porcupine: ${message}`);
   });
 
-  it('ends with 254 for a malformed history', async () => {
+  it('exits with 254 for a malformed history', async () => {
     const { code, err } = await run(
       ['check', 'a', '--model', 'kv'],
       `${VALID.join('\n')}\n${event(2, 'ok', 'get', 1)}`,
@@ -180,7 +180,7 @@ describe('porcupine check', () => {
     );
   });
 
-  it('ends with 254 for bytes that are not UTF-8', async () => {
+  it('exits with 254 for bytes that are not UTF-8', async () => {
     const { code, err } = await run(['check', 'a', '--model', 'kv'], '', {
       async *read() {
         const [first = '', second = ''] = VALID;
@@ -193,7 +193,7 @@ describe('porcupine check', () => {
     expect(err).toContain('a: line 2, column 13: expected text in UTF-8, found the byte 0xff');
   });
 
-  it('reads what it is told to, or what it looks like', async () => {
+  it('reads the format that it is given, and otherwise detects the format', async () => {
     const log = 'INFO  jepsen.util - 0 :invoke :write 1\nINFO  jepsen.util - 0 :ok :write 1\n';
     expect((await run(['check', 'a', '--model', 'register'], log)).code).toBe(0);
     const { code, err } = await run(['check', 'a', '--model', 'register', '--format', 'jsonl'], log);
@@ -224,7 +224,7 @@ describe('porcupine check', () => {
     expect(out).toContain('key k: invalid');
   });
 
-  it('tells on a terminal how far it is, and cleans up after itself', async () => {
+  it('shows its progress on a terminal, and erases that line afterwards', async () => {
     const history = Array.from({ length: 40 }, (_, i) => event(i, 'invoke', 'push', i));
     for (let i = 0; i < 40; i++) history.push(event(i, 'ok', 'push'));
     history.push(event(0, 'invoke', 'pop'), event(0, 'ok', 'pop', 'nothing like it'));
@@ -246,7 +246,7 @@ describe('porcupine check', () => {
     expect(out).toContain('unknown (aborted): 41 operations');
   });
 
-  it('ends with 2 when it is interrupted before it has read all', async () => {
+  it('exits with 2 when it is interrupted while it reads the history', async () => {
     const interrupt = new AbortController();
     const { code, out, err } = await run(['check', 'a', '--model', 'kv'], '', {
       signal: interrupt.signal,
@@ -260,7 +260,7 @@ describe('porcupine check', () => {
     expect(err).toBe('porcupine: interrupted before the history was read\n');
   });
 
-  it('ends with 255 when it crashes', async () => {
+  it('exits with 255 when it crashes', async () => {
     const { code, err } = await run(['check', 'a', '--model', 'kv'], VALID.join('\n'), {
       out: () => {
         throw new Error('the pipe is gone');
@@ -271,7 +271,10 @@ describe('porcupine check', () => {
   });
 });
 
-/** Every order of operations leads to a state of its own, and none is right. Says when the search has begun. */
+/**
+ * A model whose search never ends: every order leads to a different state, and none is legal. It prints a line when the
+ * search has begun.
+ */
 const ENDLESS = `
 import { ILLEGAL } from ${JSON.stringify(moduleOf(new URL('./index.ts', import.meta.url)).href)};
 let begun = false;
@@ -320,7 +323,7 @@ describe('the command', () => {
     return { status, stdout: command.stdout, stderr: command.stderr };
   }
 
-  it('runs through a link, as npm installs it', async () => {
+  it('runs through a symbolic link, as npm installs it', async () => {
     const link = join(directory, 'porcupine.ts');
     symlinkSync(program, link);
     const history = file('history.jsonl', INVALID.join('\n'));
@@ -341,7 +344,7 @@ describe('the command', () => {
     expect(stderr).toContain(`cannot read ${directory}: EISDIR`);
   });
 
-  it('ends with what is known when it is interrupted', async () => {
+  it('prints a partial result when it is interrupted', async () => {
     const model = file('endless.mjs', ENDLESS);
     const events = (type: string) =>
       Array.from({ length: 40 }, (_, i) => JSON.stringify({ process: i, type, f: 'x', value: i }));
@@ -354,7 +357,7 @@ describe('the command', () => {
     expect(stdout).toContain('unknown (aborted): 40 operations');
   });
 
-  it('ends when it is interrupted while it waits for input', async () => {
+  it('exits when it is interrupted while it waits for input', async () => {
     const model = file('loud.mjs', `process.stderr.write('loaded\\n');${ENDLESS}`);
     const command = start(program, 'check', '-', '--model', model);
     command.child.stdin?.write(VALID.join('\n'));

@@ -10,7 +10,7 @@ declare const SEAWORTHY_VERSION: string | undefined;
 const SMALL_FILE_BYTES = 65_536;
 
 /**
- * A user's model imports the modules of this package. It is checked by those, not by the copy in the bundle, which would
+ * A user's model imports the modules of this package, so the check must use those modules too. The bundled copy would
  * not recognize their built-in models.
  */
 async function mainFor(args: readonly string[]): Promise<typeof main> {
@@ -22,7 +22,7 @@ async function mainFor(args: readonly string[]): Promise<typeof main> {
 
 const interrupt = new AbortController();
 const onInterrupt = (): void => interrupt.abort();
-// Only the first one: the second is left to end the process.
+// Handle only the first Ctrl-C, so that a second one ends the process.
 process.once('SIGINT', onInterrupt);
 
 /** A small file is read at once: starting a stream and the thread pool takes longer than checking it. */

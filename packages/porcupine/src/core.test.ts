@@ -27,7 +27,7 @@ function walk(entry: string): Map<string, string[]> {
 }
 
 describe('the core', () => {
-  it('imports nothing of Node.js, and nothing but itself', () => {
+  it('imports no Node.js module and no other package', () => {
     const modules = walk(ENTRY);
     expect(modules.size).toBeGreaterThan(50);
     for (const [file, outside] of modules) expect({ file, outside }).toEqual({ file, outside: [] });
@@ -36,12 +36,12 @@ describe('the core', () => {
     expect(names.filter((name) => /^(?:cli|parallel)/.test(name))).toEqual([]);
   });
 
-  it('the walk sees what the threads import of Node.js', () => {
+  it('is scanned by a walk that does find the Node.js imports of the parallel checker', () => {
     const threads = walk(fileURLToPath(new URL('./parallel/index.ts', import.meta.url)));
     expect([...threads.values()].flat().sort()).toEqual(['node:os', 'node:worker_threads']);
   });
 
-  it('works where there is nothing of Node.js', async () => {
+  it('runs in an environment without Node.js APIs', async () => {
     const bundle = await build({
       entryPoints: [ENTRY],
       bundle: true,

@@ -32,7 +32,7 @@ describe('defineModel', () => {
     expect(check([operation], model).verdict).toBe('invalid');
   });
 
-  it('infers the types, with states that cannot be written to', () => {
+  it('infers the types, and makes the states read-only', () => {
     expectTypeOf(stack).toEqualTypeOf<Model<readonly number[], Ask, number | null>>();
     const pop: Operation<Ask, number | null> = {
       id: 0,
@@ -45,7 +45,7 @@ describe('defineModel', () => {
     expect(check([pop], stack).verdict).toBe('valid');
   });
 
-  it('refuses, at compile time, what would go wrong', () => {
+  it('rejects unsafe models at compile time', () => {
     defineModel({
       name: 'changes its state',
       init: (): number[] => [],
@@ -63,7 +63,7 @@ describe('defineModel', () => {
 });
 
 describe('defineNondeterministicModel', () => {
-  /** A bag: takes out anything that is in it. */
+  /** A bag, from which any element may be removed next. */
   const bag = defineNondeterministicModel<string, Ask, number | null>({
     name: 'bag',
     init: () => [''],
@@ -89,14 +89,14 @@ describe('defineNondeterministicModel', () => {
     return check(operations, bag);
   };
 
-  it('follows every choice', () => {
+  it('follows every state that the model allows', () => {
     const pushes = [1, 2, 3].map((push) => [{ push }, null] as const);
     expect(run(...pushes, ['pop', 2], ['pop', 1], ['pop', 3], ['pop', null]).verdict).toBe('valid');
     expect(run(...pushes, ['pop', 2], ['pop', 2]).verdict).toBe('invalid');
     expect(run(...pushes, ['pop', null]).verdict).toBe('invalid');
   });
 
-  it('keeps in mind what an unknown answer leaves open', () => {
+  it('keeps every possible state after an operation whose result is unknown', () => {
     const begin = [
       [{ push: 1 }, null],
       [{ push: 2 }, null],

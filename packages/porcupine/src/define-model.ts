@@ -4,7 +4,7 @@ import type { Illegal, Model } from './model.ts';
 
 type Primitive = string | number | bigint | boolean | symbol | null | undefined;
 
-/** A state that nothing can be written to, however deep. */
+/** A deeply read-only state. */
 export type ReadonlyState<S> = S extends Primitive | ((...args: never[]) => unknown)
   ? S
   : S extends ReadonlyMap<infer K, infer V>
@@ -24,17 +24,17 @@ export type ModelDefinition<S, I, O> = Omit<Model<ReadonlyState<S>, I, O>, 'init
 } & Comparison<S>;
 
 /**
- * The same model, with its types inferred and held to what the checker relies on: a step cannot write to the
- * state that it is given, and states that are objects have an `equal`.
+ * Returns the model unchanged, but infers its types and enforces what the checker relies on: a step cannot mutate the
+ * state that it is given, and a model whose states are objects must have `equal`.
  */
 export function defineModel<S, I, O>(definition: ModelDefinition<S, I, O>): Model<ReadonlyState<S>, I, O> {
   return definition as Model<ReadonlyState<S>, I, O>;
 }
 
-/** The states that an object may be in: one of several, and it is unknown which. */
+/** The states that an object may be in, when it is unknown which one is the actual state. */
 export type PossibleStates<S> = readonly S[];
 
-/** A specification that leaves a choice: what it starts as, or what an operation leads to. */
+/** A specification that allows several initial states, or several states after an operation. */
 export interface NondeterministicModel<S, I, O> extends Omit<
   Model<S, I, O>,
   'init' | 'step' | 'describeState' | 'hints' | 'fastPaths' | 'explain'
@@ -48,8 +48,8 @@ export interface NondeterministicModel<S, I, O> extends Omit<
 }
 
 /**
- * Makes a model of one that leaves a choice, by keeping all the states that the object may be in (the power-set
- * construction): an operation is possible if it is in one of them.
+ * Turns a nondeterministic model into an ordinary one by tracking all the states that the object may be in (the
+ * power-set construction). An operation is legal if it is legal in at least one of those states.
  */
 export function defineNondeterministicModel<S, I, O>(
   definition: NondeterministicModel<S, I, O>,

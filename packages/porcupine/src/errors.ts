@@ -3,9 +3,9 @@ import type { Operation } from './operation.ts';
 /** What every error of this package has in common. */
 export class PorcupineError extends Error {
   override readonly name: string = 'PorcupineError';
-  /** Stable, for programs. */
+  /** A stable identifier that programs can match on. */
   readonly code: string;
-  /** Whether the same call may succeed later. A checker is a pure function: never. */
+  /** Whether the same call may succeed later. Always false, because a check is deterministic. */
   readonly retryable: boolean = false;
 
   constructor(code: string, message: string, options?: ErrorOptions) {
@@ -16,7 +16,7 @@ export class PorcupineError extends Error {
 
 /** What can be wrong with a recorded history. */
 export type HistoryErrorCode =
-  // The text.
+  // Problems in the text.
   | 'INVALID_UTF8'
   | 'INVALID_ENCODING'
   | 'UNKNOWN_FORMAT'
@@ -24,13 +24,13 @@ export type HistoryErrorCode =
   | 'INVALID_EDN'
   | 'INVALID_LOG_LINE'
   | 'EVENT_TOO_LONG'
-  // An event.
+  // Problems in one event.
   | 'INVALID_EVENT'
   | 'UNKNOWN_TYPE'
   | 'UNKNOWN_FUNCTION'
   | 'INVALID_KEY'
   | 'INVALID_VALUE'
-  // Events together.
+  // Problems that involve several events.
   | 'INDEX_ORDER'
   | 'ALREADY_OPEN'
   | 'NOT_OPEN'
@@ -44,7 +44,7 @@ export class HistoryError extends PorcupineError {
   declare readonly code: HistoryErrorCode;
   /** The line (from 1) of the text, or the position (from 1) in the array of events. */
   readonly line: number;
-  /** What would have been right, in words. */
+  /** A description of what was expected instead. */
   readonly expected: string;
 
   constructor(code: HistoryErrorCode, line: number, expected: string, found: string, options?: ErrorOptions) {
@@ -54,7 +54,7 @@ export class HistoryError extends PorcupineError {
   }
 }
 
-/** Operations or options, handed to the checker by a program, that make no sense. */
+/** A program passed invalid operations or options to the checker. */
 export class ArgumentError extends PorcupineError {
   override readonly name = 'ArgumentError';
 
@@ -66,7 +66,7 @@ export class ArgumentError extends PorcupineError {
 /** A function of a model threw: the model is wrong, or does not know what to do with an operation. */
 export class ModelError extends PorcupineError {
   override readonly name = 'ModelError';
-  /** The operation at hand, if there was one. */
+  /** The operation that the model was given, if there was one. */
   readonly operation: Operation<unknown, unknown> | undefined;
 
   /** @param cause what the model threw. */

@@ -20,7 +20,7 @@ export class HeapWatch {
   #lastBytes = 0;
   #interval = 1;
   #countdown = 1;
-  /** What the last collection left, and until when that is taken to be still true. */
+  /** The heap use after the last garbage collection, and how long that figure is assumed to stay valid. */
   #live: HeapUse | undefined;
   #liveUntil = 0;
   #foundFull = false;
@@ -43,13 +43,16 @@ export class HeapWatch {
     this.#lastBytes = bytes;
     this.#baseline = Math.min(this.#baseline, bytes);
     if (!this.#exceeds(use, reserve, GARBAGE_MARGIN)) return false;
-    // Thousands of partitions must not each collect a heap that stays full.
+    // If the heap stays full, do not run a garbage collection for each of thousands of partitions.
     if (this.#live !== undefined && performance.now() < this.#liveUntil && this.#exceeds(this.#live, 0, 1))
       return true;
     return (this.#foundFull = this.#exceeds(this.#collect(), reserve, 1));
   }
 
-  /** Collects what was just dropped if it is much, since V8 would rather grow the heap for the next search. */
+  /**
+   * Runs a garbage collection if much memory was just released, since V8 would otherwise grow the heap for the next
+   * search.
+   */
   dropped(estimatedBytes: number): void {
     if (this.#foundFull || estimatedBytes > SLACK + this.#limit / 4) this.#collect();
     this.#foundFull = false;

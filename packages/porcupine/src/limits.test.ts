@@ -36,8 +36,8 @@ function fakeClock(): () => number {
   return () => time++;
 }
 
-describe('time', () => {
-  it('runs out: unknown', () => {
+describe('the time limit', () => {
+  it('gives the verdict unknown when it is reached', () => {
     const result = check(hard('k', 14, 0), plain, { timeLimit: 5, now: fakeClock() });
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'time' });
     expect(result.partitions).toMatchObject([{ verdict: 'unknown', reason: 'time' }]);
@@ -45,16 +45,16 @@ describe('time', () => {
     expect(result.partitions[0]?.explanation).toBeUndefined();
   });
 
-  it('has run out before the start', () => {
+  it('gives the verdict unknown if it has passed before the start', () => {
     const result = check(hard('k', 3, 0), kv, { timeLimit: 0 });
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'time', stats: { steps: 0 } });
   });
 
-  it('is enough without a clock that moves', () => {
+  it('is never reached if the clock does not advance', () => {
     expect(check(hard('k', 7, 0), plain, { timeLimit: 1, now: () => 0 }).verdict).toBe('invalid');
   });
 
-  it('limits explanations too, which then say that they may not be the shortest', () => {
+  it('also limits explanations, which then report that they may not be minimal', () => {
     const operations = randomHistory(new Rng(5), {
       functions: ['read', 'write'],
       keys: 1,
@@ -73,8 +73,8 @@ describe('time', () => {
   });
 });
 
-describe('memory', () => {
-  it('runs out: unknown', () => {
+describe('the memory limit', () => {
+  it('gives the verdict unknown when it is reached', () => {
     const result = check(hard('k', 14, 0), plain, { memoryLimit: 1_000_000 });
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'memory' });
     expect(result.stats.peakBytes).toBeLessThanOrEqual(1_000_000);
@@ -82,13 +82,13 @@ describe('memory', () => {
     expect(result.partitions[0]?.longestPartial?.order).toHaveLength(14);
   });
 
-  it('has run out before the start', () => {
+  it('gives the verdict unknown if it is too small to start', () => {
     const result = check(hard('k', 3, 0), kv, { memoryLimit: 0 });
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'memory', stats: { peakBytes: 0 } });
     expect(result.partitions[0]?.longestPartial).toMatchObject({ blocked: expect.any(Array) as unknown });
   });
 
-  it('runs out in a fast path, as the limit is higher than what the machine has', () => {
+  it('gives the verdict unknown if a fast path exhausts the machine before it reaches the limit', () => {
     const decide = () => {
       zeroed(2 ** 40);
       return null as never;
@@ -98,7 +98,7 @@ describe('memory', () => {
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'memory' });
   });
 
-  it('is given back by partitions that are done', () => {
+  it('no longer counts the memory of partitions that are done', () => {
     // Each takes a few kilobytes; together they would take much more than the limit.
     const operations: CellOperation[] = [];
     for (let i = 0; i < 1_000; i++) {
@@ -112,7 +112,7 @@ describe('memory', () => {
 });
 
 describe('partitions', () => {
-  it('take turns: a hard one does not hide a violation in an easy one', () => {
+  it('take turns, so that a hard one does not hide a violation in an easy one', () => {
     const easy: CellOperation[] = [
       { id: 900, process: 0, input: { f: 'write', key: 'easy', value: 1 }, output: null, call: 0, return: 1 },
       { id: 901, process: 0, input: { f: 'read', key: 'easy' }, output: null, call: 2, return: 3 },
@@ -136,7 +136,7 @@ describe('partitions', () => {
     expect(result.partitions.map(({ verdict }) => verdict)).toEqual(['invalid', 'invalid']);
   });
 
-  it('that are valid do not make up for one that is unknown', () => {
+  it('that are valid do not make the verdict valid while another is unknown', () => {
     const fine: CellOperation = {
       id: 900,
       process: 0,
@@ -150,8 +150,8 @@ describe('partitions', () => {
   });
 });
 
-describe('size', () => {
-  it('of a history of 20,000 operations on ten keys with crashes is no matter', () => {
+describe('the checker', () => {
+  it('handles a history of 20,000 operations on ten keys with crashes', () => {
     const operations = randomHistory(new Rng(11), {
       functions: ['read', 'read', 'write', 'append', 'cas', 'delete'],
       keys: 10,
@@ -166,7 +166,7 @@ describe('size', () => {
     expect(result.stats.optional).toBeGreaterThan(5);
   });
 
-  it('of sets beyond a word of bits changes nothing', () => {
+  it('gives the same verdicts when its bit sets need more than one word', () => {
     for (let seed = 1; seed <= 20; seed++) {
       // One operation stays open from the beginning to the end, so that nothing before it is ever settled.
       const operations = randomHistory(new Rng(seed), {
@@ -205,7 +205,7 @@ describe('size', () => {
     }
   });
 
-  it('of a chain of 300,000 operations does not overflow anything', () => {
+  it('handles a chain of 300,000 operations without an overflow', () => {
     const operations: CellOperation[] = [];
     for (let i = 0; i < 300_000; i++) {
       const input: CellInput = i % 2 === 0 ? { f: 'write', key: null, value: i } : { f: 'read', key: null };
@@ -222,7 +222,7 @@ describe('size', () => {
   });
 });
 
-describe('arguments', () => {
+describe('invalid arguments and models', () => {
   const one: CellOperation = {
     id: 1,
     process: 0,
@@ -246,7 +246,7 @@ describe('arguments', () => {
     expect(() => check([one], register, options)).toThrow(ArgumentError);
   });
 
-  it('errors of the model are told with the operation that caused them', () => {
+  it('an error of the model is reported with the operation that caused it', () => {
     const cause = new RangeError('boom');
     const broken: Model<number, string, string> = {
       name: 'broken',
@@ -260,23 +260,28 @@ describe('arguments', () => {
     const error = catchError(() => check([operation], broken));
     expect(error).toBeInstanceOf(ModelError);
     expect(error).toMatchObject({ code: 'model_threw', operation, cause });
-    expect((error as Error).message).toBe('the step function of model broken threw on operation 1: RangeError: boom');
+    expect((error as Error).message).toBe(
+      'the step function of model broken threw on operation 1: RangeError: boom',
+    );
   });
 
-  it.each(['init', 'partition', 'equal', 'hash'])('errors of %s are those of the model', (method) => {
-    const broken: Model<object, string, string> = {
-      name: 'broken',
-      init: () => ({}),
-      step: () => ({}),
-      equal: () => false,
-      hash: () => 0,
-      [method]: () => {
-        throw new RangeError('boom');
-      },
-    };
-    const operation = { id: 1, process: 0, input: 'a', output: '', call: 1, return: 2 };
-    expect(catchError(() => check([operation], broken))).toMatchObject({ code: 'model_threw' });
-  });
+  it.each(['init', 'partition', 'equal', 'hash'])(
+    'an error in %s is reported as an error of the model',
+    (method) => {
+      const broken: Model<object, string, string> = {
+        name: 'broken',
+        init: () => ({}),
+        step: () => ({}),
+        equal: () => false,
+        hash: () => 0,
+        [method]: () => {
+          throw new RangeError('boom');
+        },
+      };
+      const operation = { id: 1, process: 0, input: 'a', output: '', call: 1, return: 2 };
+      expect(catchError(() => check([operation], broken))).toMatchObject({ code: 'model_threw' });
+    },
+  );
 });
 
 function catchError(run: () => unknown): unknown {

@@ -2,7 +2,7 @@ import { ModelError } from './errors.ts';
 import type { FastPath } from './fast/fast-path.ts';
 import type { Operation } from './operation.ts';
 
-/** What a step answers when the operation cannot have happened in that state with that output. */
+/** What `step` returns if the operation cannot have that output in that state. */
 export const ILLEGAL: unique symbol = Symbol.for('@seaworthy/porcupine.illegal');
 export type Illegal = typeof ILLEGAL;
 
@@ -18,8 +18,8 @@ export interface Partition<I, O> {
 /**
  * The sequential specification of an object: how it would behave if operations came one at a time.
  *
- * `S` is its state, `I` what is asked, `O` what is answered. All functions are pure; states are never changed
- * in place.
+ * `S` is its state, `I` the input of an operation, and `O` the output. All functions must be pure, and must never
+ * mutate a state.
  */
 export interface Model<S, I, O> {
   readonly name: string;
@@ -28,8 +28,8 @@ export interface Model<S, I, O> {
   init(): S;
 
   /**
-   * The state after an operation, or {@link ILLEGAL} when that output is impossible in that state.
-   * An `undefined` output is unknown: answer what the operation does if it takes effect now.
+   * The state after an operation, or {@link ILLEGAL} if that output is impossible in that state. If the output is
+   * `undefined`, it is unknown: return the state that results if the operation takes effect now.
    */
   step(state: S, input: I, output: O | undefined): S | Illegal;
 
@@ -57,7 +57,7 @@ export interface Model<S, I, O> {
   /** Methods that decide histories of a certain kind without a search, tried in this order. */
   readonly fastPaths?: readonly FastPath<I, O>[];
 
-  /** Words for a violation that this model knows by name; `undefined` when it has none. */
+  /** Describes a violation of a kind that this model recognizes. Returns `undefined` for any other violation. */
   explain?(violation: Violation<I, O>): Reason | undefined;
 }
 
@@ -73,21 +73,21 @@ export interface ModelHints<S, I, O> {
   landsOn?(input: I, output: O | undefined): S | undefined;
 
   /**
-   * `false` when growing operations alone never lead from this state to one in which the operation is legal.
-   * Needs {@link ModelHints.landsOn}.
+   * Returns `false` if growing operations alone can never lead from this state to one in which the operation is legal.
+   * Requires {@link ModelHints.landsOn}.
    */
   mayLead?(state: S, input: I, output: O | undefined): boolean;
 
   /**
-   * `false` when growing operations alone never lead from what the operation `input` makes of this state to one in
-   * which the operation of `goal` and `output` is legal. Saves to take the step, which may be dear, just to find that
-   * out by {@link ModelHints.mayLead}.
+   * Like {@link ModelHints.mayLead} for the operation `goal` with `output`, but starting from the state that `input`
+   * would produce from `state`. It lets the search skip a step that may be expensive and would lead to a dead end.
    */
   mayLeadThrough?(state: S, input: I, goal: I, output: O | undefined): boolean;
 
   /**
-   * What the operation does: two of unknown outcome that do the same in every state, and answer the same, are
-   * tried in one order only. `undefined` when it is not known to be like any other.
+   * Identifies the effect of an operation. Operations of unknown outcome with the same identifier must behave the same
+   * in every state, and the search tries them in only one order. Return `undefined` if the operation is not known to be
+   * equivalent to any other.
    */
   effect?(input: I, output: O | undefined): string | undefined;
 
@@ -97,7 +97,9 @@ export interface ModelHints<S, I, O> {
    */
   readonly hasFewStates?: boolean;
 
-  /** What matters of the states when only these operations look at them. Keeps explanations cheap. */
+  /**
+   * A simplified view of the states, which keeps only what these operations can observe. It makes explanations faster.
+   */
   abstraction?(operations: readonly Operation<I, O>[]): Abstraction<S, I>;
 }
 
@@ -106,8 +108,8 @@ export interface Abstraction<S, I> {
   /** Maps all states that the operations cannot tell apart, now or after any growth, to one of them. */
   collapse(state: S): S;
   /**
-   * States to which others may grow. Wherever growth by other operations leads before one of the operations
-   * takes effect, one of these (or where it began) must do in its place.
+   * The states that growth by other operations needs to reach. For any state that such growth can produce before one of
+   * the operations takes effect, a milestone or the state before the growth must be an adequate substitute.
    */
   readonly milestones: readonly S[];
   /** `false` when growth never leads from the state to the milestone. */
@@ -116,10 +118,10 @@ export interface Abstraction<S, I> {
   completes(input: I, milestone: S): boolean;
 }
 
-/** Operations that cannot be ordered, and their surroundings. */
+/** Operations that cannot be ordered, together with the rest of their partition. */
 export interface Violation<I, O> {
   readonly key: PartitionKey;
-  /** In order of their calls. */
+  /** The operations that cannot be ordered, in the order of their calls. */
   readonly core: readonly Operation<I, O>[];
   /** The operation of the core whose completion made the history impossible. */
   readonly culprit: Operation<I, O>;
@@ -131,22 +133,22 @@ export interface Violation<I, O> {
 
 /** Why operations cannot be ordered. */
 export interface Reason {
-  /** Stable, for programs: `stale-read`, `lost-update`, … */
+  /** A stable name that programs can match on, such as `stale-read` or `lost-update`. */
   readonly kind: string;
   /** One sentence in plain words. */
   readonly sentence: string;
 }
 
 /**
- * What the model makes of an operation in a state.
+ * Calls the model's `step`.
  *
- * @throws {ModelError} when the model does.
+ * @throws {ModelError} if the model throws.
  */
 export function stepModel<S, I, O>(model: Model<S, I, O>, state: S, operation: Operation<I, O>): S | Illegal {
   try {
     const after = model.step(state, operation.input, operation.output);
-    // A model may import another copy of this package. Taken for a state, its `ILLEGAL` would make every history valid;
-    // that of release 0.1.0 is a symbol of its own.
+    // A model may import another copy of this package, and release 0.1.0 has a different symbol for `ILLEGAL`. If that
+    // symbol were mistaken for a state, every history would be valid.
     return typeof after === 'symbol' && after.description === 'illegal' ? ILLEGAL : after;
   } catch (cause) {
     throw new ModelError(model.name, 'step', cause, operation);
@@ -154,9 +156,9 @@ export function stepModel<S, I, O>(model: Model<S, I, O>, state: S, operation: O
 }
 
 /**
- * The parts of a history that can be checked on their own.
+ * Splits a history into parts that can be checked independently.
  *
- * @throws {ModelError} when the model does.
+ * @throws {ModelError} if the model throws.
  */
 export function partitionBy<I, O>(
   model: Pick<Model<unknown, I, O>, 'name' | 'partition'>,

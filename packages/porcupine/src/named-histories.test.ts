@@ -31,8 +31,8 @@ function explain(model: CellModel, lines: readonly string[]) {
   return { kind, sentence, operations, culprit };
 }
 
-describe('violations that have a name', () => {
-  it('stale read', () => {
+describe('the explanation recognizes', () => {
+  it('a stale read', () => {
     const lines = [
       '1 invoke write 7',
       '1 ok write 7',
@@ -51,7 +51,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('stale read behind a read of the newer value whose write is still open', () => {
+  it('a stale read after a read of a newer value whose write is still open', () => {
     const lines = [
       '1 invoke write 7',
       '1 ok write 7',
@@ -72,7 +72,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('lost write', () => {
+  it('a lost write', () => {
     expect(explain(kv, ['1 invoke put "a"', '1 ok put', '2 invoke get', '2 ok get null'])).toEqual({
       kind: 'lost-write',
       sentence:
@@ -83,7 +83,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('lost update', () => {
+  it('a lost update', () => {
     const lines = [
       '0 invoke write 1',
       '0 ok write 1',
@@ -102,7 +102,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('dirty read', () => {
+  it('a dirty read', () => {
     const lines = ['1 invoke write 5', '1 fail write 5', '2 invoke read', '2 ok read 5'];
     expect(explain(register, lines)).toEqual({
       kind: 'dirty-read',
@@ -114,12 +114,12 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('phantom value', () => {
+  it('a phantom value', () => {
     const lines = ['1 invoke write 5', '1 ok write 5', '2 invoke read', '2 ok read 6'];
     expect(explain(register, lines)).toMatchObject({ kind: 'phantom-value', operations: [2] });
   });
 
-  it('read of a value that was written later', () => {
+  it('a read of a value that was written later', () => {
     const lines = ['2 invoke read', '2 ok read 5', '1 invoke write 5', '1 ok write 5'];
     expect(explain(register, lines)).toEqual({
       kind: 'future-read',
@@ -130,7 +130,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('split brain: two leaders take appends', () => {
+  it('a split brain in which two leaders accept appends', () => {
     const lines = [
       '1 invoke append "a"',
       '2 invoke append "b"',
@@ -160,7 +160,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('lost append', () => {
+  it('a lost append', () => {
     const lines = [
       '1 invoke append "a"',
       '1 ok append',
@@ -179,7 +179,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('compare-and-set refused though it matched', () => {
+  it('a compare-and-set that was refused although it matched', () => {
     const lines = ['1 invoke write 1', '1 ok write 1', '2 invoke cas [1,2]', '2 ok cas false'];
     expect(explain(register, lines)).toEqual({
       kind: 'wrong-refusal',
@@ -191,7 +191,7 @@ describe('violations that have a name', () => {
     });
   });
 
-  it('compare-and-set refused by a stale value', () => {
+  it('a compare-and-set that was refused because of a stale value', () => {
     const lines = [
       '1 invoke write 1',
       '1 ok write 1',
@@ -269,7 +269,7 @@ describe('histories that are linearizable', () => {
     });
   }
 
-  it('deletes say what they did, or not', () => {
+  it('may have deletes with or without a result', () => {
     const lines = [
       '1 invoke delete',
       '1 ok delete false',
@@ -290,12 +290,12 @@ describe('histories that are linearizable', () => {
     expect(check(kv, ['1 invoke delete', '1 ok delete true']).verdict).toBe('invalid');
   });
 
-  it('operations that failed did not happen', () => {
+  it('may have failed operations, which count as not having happened', () => {
     const lines = ['1 invoke write 1', '1 fail write 1', '2 invoke read', '2 ok read null'];
     expect(check(register, lines).verdict).toBe('valid');
   });
 
-  it('no operations at all', () => {
+  it('may have no operations at all', () => {
     const result = checkHistory(readHistory([], kv), kv);
     expect(result).toMatchObject({ verdict: 'valid', partitions: [], stats: { operations: 0 } });
   });

@@ -1,8 +1,8 @@
 /**
- * One operation of a client: what it asked, what it was told, and when.
+ * One operation of a client: its input, its output, and when it ran.
  *
- * `call` and `return` are points on one line; any unit will do, only their order counts. The interval is
- * closed: an operation that begins at the very point where another ends overlaps it.
+ * `call` and `return` are points in time. Any unit works, because only their order matters. The interval is closed, so
+ * an operation that begins at exactly the point where another ends overlaps it.
  */
 export interface Operation<I, O> {
   /** Unique within a history. Histories read from a file use the index of the invocation. */

@@ -6,15 +6,15 @@ export interface CheckOptions<I = unknown, O = unknown> {
   /** Milliseconds after which partitions without a verdict are `unknown`. Default: no limit. */
   readonly timeLimit?: number;
   /**
-   * Bytes that the check may hold besides the history and the result, all partitions together. Default: 512 MiB or,
-   * if that is more, the 256 bytes for each operation with which every fast path gets by.
+   * The bytes that the check may use for all partitions together, not counting the history and the result. Default: 512
+   * MiB, or 256 bytes per operation if that is more, which is enough for every fast path.
    */
   readonly memoryLimit?: number;
   /** Ends the check when it is aborted: partitions without a verdict are `unknown`. */
   readonly signal?: AbortSignal;
-  /** Told how far the check is, ten times a second or so, and once at the end. */
+  /** Called with the progress about ten times a second, and once at the end. */
   readonly onProgress?: (progress: Progress) => void;
-  /** Whether partitions are left alone once one is invalid and all have had a turn. Default: true. */
+  /** Whether the check stops once a partition is invalid and every partition has had a turn. Default: true. */
   readonly stopOnInvalid?: boolean;
   /** Whether to try the fast paths of the model before the search. Default: true. */
   readonly fastPaths?: boolean;
@@ -25,9 +25,9 @@ export interface CheckOptions<I = unknown, O = unknown> {
    * `step` that changes its state. Default: 5,000.
    */
   readonly explainTimeLimit?: number;
-  /** Operations that certainly did not happen. They have no say in the verdict; explanations mention them. */
+  /** Operations that certainly did not happen. They do not affect the verdict, but explanations may mention them. */
   readonly failed?: readonly Operation<I, O>[];
-  /** The time in milliseconds, from any point on. Default: `performance.now`. */
+  /** Returns the time in milliseconds, from any starting point. Default: `performance.now`. */
   readonly now?: () => number;
 }
 

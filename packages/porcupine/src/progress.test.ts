@@ -20,7 +20,7 @@ function overlapping(inputs: readonly number[]): Operation<number, null>[] {
 const ENDLESS = overlapping([...Array(100).keys(), -1]);
 
 describe('onProgress', () => {
-  it('is told of the search as time goes by, and once at the end', () => {
+  it('is called regularly during the search, and once at the end', () => {
     const seen: Progress[] = [];
     let time = 0;
     const result = check(overlapping([0, 1, 2, 3, 4, 5, 6, 7, -1]), orders, {
@@ -45,7 +45,7 @@ describe('onProgress', () => {
 });
 
 describe('signal', () => {
-  it('that is aborted before leaves everything unknown', () => {
+  it('gives the verdict unknown for everything if it is aborted before the check', () => {
     const result = check(overlapping([1]), orders, { signal: AbortSignal.abort() });
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'aborted', stats: { steps: 0 } });
   });
@@ -62,7 +62,7 @@ describe('signal', () => {
     expect(result.stats.steps).toBeGreaterThan(0);
   });
 
-  it('ends an asynchronous check in the midst of a search', async () => {
+  it('ends an asynchronous check in the middle of a search', async () => {
     const controller = new AbortController();
     const checking = checkAsync(ENDLESS, orders, { signal: controller.signal });
     setTimeout(() => controller.abort(), 0);

@@ -31,7 +31,7 @@ function boxed(model: CellModel): Model<{ value: CellState }, CellInput, CellOut
       return after === ILLEGAL ? ILLEGAL : { value: after };
     },
     equal: (a, b) => a.value === b.value,
-    // Poor on purpose: different states must be told apart by `equal`.
+    // A deliberately poor hash, so that `equal` has to distinguish the states.
     hash: ({ value }) => String(value).length % 2,
   };
 }
@@ -94,9 +94,9 @@ function verify(
     if (end !== Infinity) throw new Error(`operation ${id} is missing`);
 }
 
-describe('random histories against every order there is', () => {
+describe('the checker, on random histories', () => {
   for (const [number, { name, model, shape }] of cases.entries()) {
-    it(`agrees on ${name}`, () => {
+    it(`agrees with a brute-force check on ${name}`, () => {
       let valid = 0;
       for (let i = 0; i < HISTORIES; i++) {
         const seed = number * 1_000_003 + i;
@@ -108,7 +108,7 @@ describe('random histories against every order there is', () => {
           if (verdict === 'valid') verify(model, part, linearization ?? []);
         }
         if (expected === 'valid') valid += 1;
-        // The other roads to a verdict.
+        // The other ways to reach a verdict must agree too.
         if (i % 5 === 0)
           expect(check(operations, plain(model), { explain: false }).verdict, `seed ${seed}, no hints`).toBe(
             expected,
@@ -127,7 +127,7 @@ describe('random histories against every order there is', () => {
 });
 
 describe('longer random histories', () => {
-  it('come to the same with hints and without', () => {
+  it('get the same verdict with and without hints', () => {
     let valid = 0;
     const histories = share(400);
     for (let seed = 1; seed <= histories; seed++) {

@@ -24,9 +24,10 @@ export function toText<S, I, O>(result: CheckResult<I, O>, model: Model<S, I, O>
 }
 
 /**
- * The result as data: operations by id, but for those of explanations.
+ * The result as JSON data. Operations appear as ids, except in explanations, which include them in full.
  *
- * @param orders whether orders are told in full, those that work among them; otherwise, how long the others are.
+ * @param orders whether to include complete orders, including the linearizations. Otherwise only the lengths of the
+ * partial orders are included.
  */
 export function toJson<S, I, O>(
   result: CheckResult<I, O>,
@@ -89,7 +90,8 @@ function explain<S, I, O>(
   for (const { process, input, output, call, return: end } of find(operations, explanation.operations)) {
     lines.push(`    process ${process}: ${describe(input, output)}  [${call}, ${end ?? 'unknown'}]`);
   }
-  if (!explanation.minimal) lines.push('  A smaller set may prove the violation too, but the search for one reached its limit.');
+  if (!explanation.minimal)
+    lines.push('  A smaller set may prove the violation too, but the search for one reached its limit.');
   if (explanation.prefix !== undefined) {
     const { before, completed, state } = explanation.prefix;
     lines.push(

@@ -15,11 +15,11 @@ export type UnknownReason = 'time' | 'memory' | 'aborted' | 'stopped' | 'no-succ
 export interface PartialLinearization {
   /** Ids, in the order in which the operations take effect. */
   readonly order: readonly number[];
-  /** The state it ends in, in words. */
+  /** A description of the state after the last operation of `order`. */
   readonly state: string;
   /**
-   * Ids of the completed operations that time allows to come next, and the model does not. None if there was not
-   * enough time to go on as far as that.
+   * Ids of the completed operations that real time allows to come next, but the model does not. Empty if there was not
+   * enough time to extend the order that far.
    */
   readonly blocked: readonly number[];
 }
@@ -27,25 +27,25 @@ export interface PartialLinearization {
 export interface PartitionResult<I, O> {
   readonly key: PartitionKey;
   readonly verdict: Verdict;
-  /** With the verdict `unknown`. */
+  /** Why there is no verdict. Present only if the verdict is `unknown`. */
   readonly reason?: UnknownReason;
-  /** How the verdict was come by, or was sought. */
+  /** The method that produced the verdict, or that was tried. */
   readonly method: Method;
   readonly operations: readonly Operation<I, O>[];
   /** With the verdict `valid`: ids in the order found. Optional operations that are not in it did not happen. */
   readonly linearization?: readonly number[];
   /**
-   * With the other verdicts: the longest order that the search came by. A fast path comes by none; it is made for
-   * the explanation then.
+   * If the verdict is not `valid`: the longest legal order that the search found. A fast path finds no such order, so
+   * in that case it is computed together with the explanation.
    */
   readonly longestPartial?: PartialLinearization;
-  /** With the verdict `invalid`, unless it was not asked for. */
+  /** Present if the verdict is `invalid`, unless the option `explain` is false. */
   readonly explanation?: Explanation;
   /** With the verdict `invalid`, if the model's `step` was seen to change its state. The verdict may be false then. */
   readonly warning?: string;
 }
 
-/** How far a check is. */
+/** The progress of a check. */
 export interface Progress {
   readonly partitions: number;
   /** How many of them are done, with a verdict or without. */
@@ -57,7 +57,7 @@ export interface Progress {
   readonly invalid: number;
   /** Steps of the search so far. */
   readonly steps: number;
-  /** Bytes that the search holds, as it accounts for them. */
+  /** The search's own estimate of the bytes that it holds. */
   readonly bytes: number;
   /** Milliseconds since the start. */
   readonly elapsed: number;
@@ -71,7 +71,7 @@ export interface CheckStats {
   readonly steps: number;
   /** Configurations remembered, over all partitions. */
   readonly configurations: number;
-  /** Most bytes held by the search at once, as it accounts for them. */
+  /** The search's own estimate of the most bytes that it held at once. */
   readonly peakBytes: number;
   /** Milliseconds, explanations included. */
   readonly elapsed: number;
@@ -79,7 +79,7 @@ export interface CheckStats {
 
 export interface CheckResult<I, O> {
   readonly verdict: Verdict;
-  /** With the verdict `unknown`. */
+  /** Why there is no verdict. Present only if the verdict is `unknown`. */
   readonly reason?: UnknownReason;
   readonly partitions: readonly PartitionResult<I, O>[];
   readonly stats: CheckStats;

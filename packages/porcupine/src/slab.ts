@@ -1,4 +1,4 @@
-/** Words that many tables are cut from, one after the other. */
+/** One buffer of 32-bit words, from which many tables are allocated in sequence. */
 export class Slab {
   readonly #words: Int32Array<ArrayBuffer>;
   #end = 0;
@@ -16,7 +16,7 @@ export class Slab {
     return new Uint32Array(this.#words.buffer, this.#cut(count), count);
   }
 
-  /** Takes two words each, and one more where they would begin between two doubles. */
+  /** Each double takes two words, plus one word of padding if the array would be misaligned. */
   doubles(count: number): Float64Array<ArrayBuffer> {
     this.#end += this.#end % 2;
     return new Float64Array(this.#words.buffer, this.#cut(count * 2), count);

@@ -1,6 +1,6 @@
 import { MemoryExhausted } from './memory-exhausted.ts';
 
-/** Larger ones are made anew: they are few, and zeroed by the system as they are touched. */
+/** Larger buffers are not pooled. They are rare, and the operating system zeroes them lazily. */
 const MOST_WORDS = 4_096;
 /** How many buffers of each size are kept: half a megabyte in all. */
 const MOST_SPARE = 16;
@@ -9,10 +9,10 @@ const MOST_SPARE = 16;
 const spare: ArrayBuffer[][] = Array.from({ length: Math.log2(MOST_WORDS) + 1 }, () => []);
 
 /**
- * Words that are zero, in a buffer that was {@link recycle}d if there is one: to make a buffer takes V8 a microsecond
- * and its garbage collector as much again, to make a view of one a thirtieth of that.
+ * Returns zeroed words, reusing a buffer that was {@link recycle}d if there is one. Allocating a buffer takes V8 a
+ * microsecond, and collecting it takes as long again. Creating a view of an existing buffer takes a thirtieth of that.
  *
- * @throws {MemoryExhausted} when there are more than the machine, or the length of a typed array, allows.
+ * @throws {MemoryExhausted} if the size exceeds the machine's memory or the maximum length of a typed array.
  */
 export function zeroed(words: number): Int32Array<ArrayBuffer> {
   if (words > MOST_WORDS) return allocate(words);
@@ -30,7 +30,7 @@ function allocate(words: number): Int32Array<ArrayBuffer> {
   }
 }
 
-/** Takes the buffer of words back that is no longer read. */
+/** Returns the buffer of an array that is no longer used to the pool. */
 export function recycle(words: Int32Array<ArrayBuffer>): void {
   if (words.length === 0 || words.length > MOST_WORDS) return;
   const sameSize = spare[sizeOf(words.length)]!;

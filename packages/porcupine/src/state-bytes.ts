@@ -6,8 +6,9 @@ const MAP_ENTRY_BYTES = 42;
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Estimates the bytes of the collections and texts that a state is or has as fields, without those that it shares with
- * the state before it. What lies deeper may be shared in ways that only a measurement of the heap can tell.
+ * Estimates the bytes of the collections and strings in a state, at its top level or in its fields, excluding those
+ * that it shares with the previous state. Deeper objects are not counted, because only a measurement of the heap can
+ * tell whether they are shared.
  */
 export function stateBytes(state: unknown, before?: unknown): number {
   const own = collectionBytes(state);

@@ -1,4 +1,4 @@
-/** Does what can be done in pieces in one go. */
+/** Runs a generator to its end without pausing, and returns its result. */
 export function finish<T>(work: Generator<void, T>): T {
   for (;;) {
     const { done, value } = work.next();

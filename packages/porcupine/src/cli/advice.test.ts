@@ -3,13 +3,15 @@ import { describe, expect, it } from 'vitest';
 import { event, run } from './run.test.support.ts';
 
 describe('porcupine check', () => {
-  it('names the option that decides what the history leaves open', async () => {
+  it('suggests --nil or --initial if that flag could change the verdict', async () => {
     const jepsen = (...events: readonly string[]) => events.map((each) => `{:process 0, ${each}}`).join('\n');
     const read = (value: string) => [':type :invoke, :f :read', `:type :ok, :f :read, :value ${value}`];
     const nil = jepsen(':type :invoke, :f :write, :value 3', ':type :ok, :f :write', ...read('nil'));
     const first = await run(['check', 'h', '--model', 'register'], nil);
     expect(first.code).toBe(1);
-    expect(first.out).toContain('\nA read of nil is taken to mean that the key was missing. To ignore such reads, as Knossos ');
+    expect(first.out).toContain(
+      '\nA read of nil is taken to mean that the key was missing. To ignore such reads, as Knossos ',
+    );
     expect((await run(['check', 'h', '--model', 'register', '--nil', 'unknown'], nil)).code).toBe(0);
     const zero = jepsen(...read('0'));
     const second = await run(['check', 'h', '--model', 'register', '--json'], zero);
@@ -54,7 +56,7 @@ describe('porcupine check', () => {
     expect((await run(args, one.join('\n'))).code).toBe(0);
   });
 
-  it('tells its version', async () => {
+  it('prints its version', async () => {
     const file = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
     const { version } = JSON.parse(file) as { readonly version: string };
     expect(await run(['--version'])).toEqual({ code: 0, out: `${version}\n`, err: '' });

@@ -117,7 +117,7 @@ Example:
 export interface CheckCommand {
   readonly file: string;
   readonly model: string;
-  /** Missing where linearizability is checked. */
+  /** Undefined if the command checks linearizability. */
   readonly transactions: TransactionCheck | undefined;
   /** Those of `--time-limit`, `--memory-limit` and `--workers` that were given. */
   readonly givenLimits: readonly string[];
@@ -128,7 +128,7 @@ export interface CheckCommand {
   readonly order: EventOrder | undefined;
   readonly html: string | undefined;
   readonly json: boolean;
-  /** Whether JSON tells orders in full. */
+  /** Whether the JSON output includes complete orders. */
   readonly orders: boolean;
   readonly workers: number;
   /** Seconds. */
@@ -137,11 +137,11 @@ export interface CheckCommand {
   readonly memoryLimit: number | undefined;
 }
 
-/** The user is wrong, not the program. */
+/** An error in the user's arguments or input, as opposed to a bug in the program. */
 export class UsageError extends Error {}
 
 /**
- * What the arguments ask for.
+ * Parses the command line.
  *
  * @throws {UsageError}
  */
@@ -198,7 +198,9 @@ function parse(args: readonly string[]) {
   }
 }
 
-/** As the user typed it. Node's own message advises to pass it as a positional argument. */
+/**
+ * Finds an unknown option, as the user typed it. Node's own message would advise passing it as a positional argument.
+ */
 function findUnknownOption(args: readonly string[]): string | undefined {
   const { tokens } = parseArgs({ args: [...args], options: OPTIONS, strict: false, tokens: true });
   return tokens.filter((token) => token.kind === 'option').find(({ name }) => !Object.hasOwn(OPTIONS, name))
@@ -211,7 +213,7 @@ function readModel(name: string | undefined): string {
   throw new UsageError(`expected --model to be one of ${MODELS}, or the path of a module, found ${found}`);
 }
 
-/** What cannot be taken for a name. */
+/** Whether the value of `--model` looks like a path or URL rather than the name of a built-in model. */
 export function isModulePath(model: string): boolean {
   return /^\.{0,2}\/|^file:|^[A-Za-z]:[\\/]|\.[mc]?[jt]s$/.test(model);
 }
@@ -230,7 +232,9 @@ function readEncoding(label: string | undefined): string | undefined {
   try {
     return label === undefined ? undefined : new TextDecoder(label).encoding;
   } catch {
-    throw new UsageError(`expected --encoding to be an encoding such as utf-8, utf-16le or latin1, found ${label}`);
+    throw new UsageError(
+      `expected --encoding to be an encoding such as utf-8, utf-16le or latin1, found ${label}`,
+    );
   }
 }
 

@@ -14,16 +14,18 @@ export interface LoadedModel {
 }
 
 /**
- * A model of this package by name, or one of a module by its path.
+ * Loads a built-in model by its name, or a user's model by the path of its module.
  *
- * @param initial what its registers hold at first, as it was typed.
- * @throws {UsageError} when there is none, or it cannot read histories.
+ * @param initial the initial value of the registers, as the user typed it.
+ * @throws {UsageError} if there is no such model, or if it cannot read histories.
  */
 export async function loadModel(name: string, initial?: string): Promise<LoadedModel> {
   const loaded = await load(name);
   if (initial === undefined) return loaded;
   if (!mayStartAnywhere(loaded.model) || loaded.reference !== name)
-    throw new UsageError(`--initial applies only to the built-in models of registers and keys, not to ${name}`);
+    throw new UsageError(
+      `--initial applies only to the built-in models of registers and keys, not to ${name}`,
+    );
   const value = parseValue(initial);
   return { model: startingAt(loaded.model, value), reference: { name, initial: value } };
 }

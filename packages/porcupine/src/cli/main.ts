@@ -20,7 +20,7 @@ const EXIT_CODES: Readonly<Record<Verdict, number>> = { valid: 0, invalid: 1, un
 const EXIT_BAD_INPUT = 254;
 const EXIT_CRASH = 255;
 
-/** What the command line touches. */
+/** The command's access to files, the terminal and signals. */
 export interface Io {
   /** The bytes of a file; of the standard input for `-`. Throws once `signal` is aborted. */
   readonly read: (path: string) => AsyncIterable<Uint8Array>;
@@ -29,13 +29,13 @@ export interface Io {
   readonly err: (text: string) => void;
   /** The width of the terminal that `err` goes to; `undefined` when it goes elsewhere. */
   readonly columns: number | undefined;
-  /** Aborted when the user asks to end. */
+  /** Aborted when the user presses Ctrl-C. */
   readonly signal: AbortSignal;
-  /** From then on, that request ends the process. */
+  /** After this call, Ctrl-C ends the process immediately. */
   readonly releaseInterrupt: () => void;
 }
 
-/** Runs the command and answers its exit code. */
+/** Runs the command and returns its exit code. */
 export async function main(args: readonly string[], io: Io): Promise<number> {
   try {
     const command = parseCommand(args);

@@ -1,9 +1,9 @@
 import type { Progress } from '../result.ts';
 
-/** A check that is over by then needs no line. */
+/** No progress line is shown for a check that finishes within this time. */
 const SILENCE_MS = 1_000;
 
-/** One line of a terminal that tells how far a check is. */
+/** A line on the terminal that shows the progress of a check. */
 export class ProgressLine {
   readonly #write: (text: string) => void;
   readonly #columns: number;
@@ -20,7 +20,7 @@ export class ProgressLine {
     this.#write(`\r${describe(progress).slice(0, this.#columns - 1)}\u001b[K`);
   }
 
-  /** Makes room for other text. */
+  /** Erases the line, so that other text can be printed. */
   clear(): void {
     if (this.#shown) this.#write('\r\u001b[K');
     this.#shown = false;

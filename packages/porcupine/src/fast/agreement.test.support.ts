@@ -23,7 +23,7 @@ export interface Seeds {
   readonly count: number;
 }
 
-/** Holds a fast path, and the search, against every order there is, over random small histories. */
+/** Compares a fast path and the search with a brute-force check, on small random histories. */
 export function expectAgreement<S, I, O>(
   path: FastPath<I, O>,
   subject: Subject<S, I, O>,
@@ -33,7 +33,7 @@ export function expectAgreement<S, I, O>(
   return expectAgreementOn(path, subject.model, (rng) => randomOperations(rng, subject, shape), seeds);
 }
 
-/** Holds a fast path, and the search, against every order there is, over histories made from seeds. */
+/** Compares a fast path and the search with a brute-force check, on histories that are generated from seeds. */
 export function expectAgreementOn<S, I, O>(
   path: FastPath<I, O>,
   model: Model<S, I, O>,
@@ -60,7 +60,7 @@ export function expectAgreementOn<S, I, O>(
   return tally;
 }
 
-/** The witness cannot be ordered, and is explained. */
+/** Expects that the witness cannot be ordered, and that the result has an explanation. */
 function expectWitness<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],

@@ -3,11 +3,11 @@ import type { CellOperation, Clusters } from './clusters.ts';
 import type { Zones } from './zones.ts';
 import type { Slab } from '../slab.ts';
 
-/** Clusters that follow one another at once, each chain as one zone. */
+/** Chains of clusters that must directly follow one another. Each chain is treated as one zone. */
 export interface Chains extends Zones {
-  /** The first cluster of each. */
+  /** The first cluster of each chain. */
   readonly heads: Int32Array;
-  /** The clusters in which an operation of the chain returns first, and is called last. */
+  /** For each chain, the cluster with the earliest return and the cluster with the latest call. */
   readonly firstReturning: Int32Array;
   readonly lastCalled: Int32Array;
 }
@@ -64,7 +64,10 @@ function findHeads({ count, isLive, previous }: Clusters, slab: Slab): Int32Arra
   return heads.subarray(0, length);
 }
 
-/** Compare-and-sets each of which needs what the next one writes: a live cluster without a head is among them. */
+/**
+ * Finds a cycle of compare-and-sets in which each expects the value that the next one writes. A live cluster whose
+ * chain has no head is part of such a cycle.
+ */
 function cycle(clusters: Clusters, start: number): CellOperation[] {
   const positions: number[] = [];
   let cluster = start;

@@ -4,25 +4,26 @@ import type { Slab } from '../slab.ts';
 
 export type CellOperation = Operation<CellInput, CellOutput>;
 
-/** In place of a position or a cluster: there is none. */
+/** Stands for a missing position or cluster. */
 export const NONE = -1;
 
 /**
- * The operations on a cell of which every value is written once, by value: a *cluster* is the write of a value
- * and all that saw it. Cluster 0 is that of the absent value; the others are those of the values written.
+ * Groups the operations on a register by value, given that every value is written once. A *cluster* consists of the
+ * write of a value and all operations that saw that value. Cluster 0 belongs to the absent value, and each other
+ * cluster to a written value.
  *
- * A compare-and-set writes one value after it has seen another: its cluster follows that one at once, and such
- * clusters form a *chain*.
+ * A compare-and-set sees one value and writes another, so its cluster must directly follow the cluster of the value
+ * that it saw. Clusters that are linked in this way form a *chain*.
  */
 export class Clusters {
   readonly operations: readonly CellOperation[];
   readonly count: number;
   /** The position of the operation that writes the value. */
   readonly writer: Int32Array;
-  /** The cluster that its writer must have seen, and the one whose writer must have seen this. */
+  /** For each cluster: the cluster that its writer must have seen, and the cluster whose writer must have seen it. */
   readonly previous: Int32Array;
   readonly next: Int32Array;
-  /** Whether the value was there at some time, for certain. */
+  /** Whether the register certainly held the value at some time. */
   readonly isLive: Uint8Array;
   /** When the first operation of the cluster returns and when the last is called, and the positions of the two. */
   readonly firstReturn: Float64Array;
@@ -73,9 +74,9 @@ export class Clusters {
   }
 
   /**
-   * Operations that show when two clusters of one chain were there: the one of the first that returns first, the
-   * one of the second that is called last, and what links them. Nothing else can take their place, as every
-   * value is written once.
+   * The operations that prove when two clusters of one chain held their values: the earliest to return in the first
+   * cluster, the latest to be called in the second, and those that link the two. No other operation can replace them,
+   * because every value is written once.
    */
   witness(returning: number, called: number): CellOperation[] {
     const first = this.#isBefore(returning, called) ? returning : called;
@@ -89,8 +90,9 @@ export class Clusters {
   }
 
   /**
-   * Positions of operations that show that the value of a live cluster was written: none for the absent value. A write of unknown outcome
-   * took effect if its value was seen, or else one that was written where it had been seen.
+   * The positions of operations that prove that the value of a live cluster was written. The absent value needs none. A
+   * write of unknown outcome took effect if its value was seen, or if a value that a compare-and-set wrote over it was
+   * seen.
    */
   evidence(cluster: number): number[] {
     if (cluster === 0) return [];

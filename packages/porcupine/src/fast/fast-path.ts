@@ -7,32 +7,34 @@ export type Method = 'search' | 'unique-writes' | 'counter' | 'set' | 'queue' | 
 export type FastOutcome<I, O> =
   | {
       readonly verdict: 'valid';
-      /** Ids of all completed operations, and of the optional ones that took effect, in an order that works. */
+      /** A legal order: the ids of all completed operations, and of the optional ones that took effect. */
       readonly order: readonly number[];
     }
   | {
       readonly verdict: 'invalid';
       /**
-       * Operations that cannot be ordered, whatever the other ones of the partition do: by themselves, or, if
-       * `isCore`, because the others cannot be what they need.
+       * Operations that cannot be ordered, whatever the other operations of the partition do. Either they contradict
+       * each other, or (with `isCore`) no other operation can supply what they need.
        */
       readonly witness: readonly Operation<I, O>[];
-      /** The witness is as small as can be: with any one of them free to happen at any time, the rest has an order. */
+      /**
+       * Set if the witness is minimal: if any one of its operations may happen at any time, the rest can be ordered.
+       */
       readonly isCore?: true;
     };
 
 /**
- * Decides histories of a certain kind in near-linear time, from what is known about the model. An answer is
- * final: each path is sound and complete for the histories that it takes.
+ * Decides a certain kind of history in near-linear time, using knowledge about the model. Its verdict is final, because
+ * each fast path is sound and complete for the histories that it accepts.
  */
 export interface FastPath<I, O> {
   readonly method: Exclude<Method, 'search'>;
-  /** How many bytes it may need for each operation, the result not counted. */
+  /** The maximum number of bytes that it needs for each operation, not counting the result. */
   readonly bytesPerOperation: number;
   /**
-   * Yields every now and then, for limits to be looked at.
+   * Yields regularly, so that the caller can check its limits.
    *
-   * @returns `undefined` when the history is not of that kind; the search decides it then.
+   * @returns `undefined` if the fast path does not apply to the history, which then needs a search.
    */
   decide(operations: readonly Operation<I, O>[]): Generator<void, FastOutcome<I, O> | undefined>;
 }
@@ -41,9 +43,10 @@ export interface FastPath<I, O> {
 export const STRIDE = 1 << 16;
 
 /**
- * Goes through a list in strides.
+ * Walks through a list in chunks, and yields between them.
  *
- * @param act looks at positions from one up to, not including, another; what it answers, if anything, ends the walk.
+ * @param act handles the positions from its first argument up to, but not including, its second. If it returns a value,
+ * the walk ends with that value.
  */
 export function* inStrides<T>(
   length: number,

@@ -1,15 +1,15 @@
 import { sortByKey } from './sort.ts';
 
-/** Points in time at which something is there, for certain: all strictly between two points, for each thing. */
+/** For each item, the open interval during which it is certainly present. */
 export interface Presences {
   readonly from: Float64Array;
   readonly to: Float64Array;
 }
 
-/** Finds points at which there need not be anything. */
+/** Finds points in time at which no item has to be present. */
 export class Gaps {
   readonly #presences: Presences;
-  // Presences that overlap are one.
+  // Overlapping intervals are merged.
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
 
@@ -26,7 +26,7 @@ export class Gaps {
     }
   }
 
-  /** The first such point, not before this one. */
+  /** The first gap at or after `point`. */
   next(point: number): number {
     let low = 0;
     let high = this.#starts.length;
@@ -38,7 +38,7 @@ export class Gaps {
     return Math.max(point, this.#ends[low - 1] ?? point);
   }
 
-  /** Few things of which one is there at any point from `start` to `end`. */
+  /** A few items such that at least one of them is present at every point from `start` to `end`. */
   cover(start: number, end: number): number[] {
     const { from, to } = this.#presences;
     const covering: number[] = [];

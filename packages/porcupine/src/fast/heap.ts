@@ -1,4 +1,4 @@
-/** Small integers, the one with the least key first. */
+/** A min-heap of small integers, ordered by their keys. */
 export class Heap {
   readonly #keys: Float64Array;
   readonly #items: number[] = [];
@@ -12,7 +12,7 @@ export class Heap {
     return this.#items.length;
   }
 
-  /** -1 when there is none. */
+  /** The integer with the smallest key, or -1 if the heap is empty. */
   get first(): number {
     return this.#items[0] ?? -1;
   }
@@ -29,7 +29,7 @@ export class Heap {
     items[at] = item;
   }
 
-  /** Takes the first one out. */
+  /** Removes the integer with the smallest key. */
   pop(): number {
     const items = this.#items;
     const first = this.first;

@@ -13,10 +13,10 @@ import { STRIDE } from './fast-path.ts';
 type AnyModel = Model<unknown, unknown, unknown>;
 type Step = readonly [input: object, output: unknown];
 
-/** More than are looked at in one go. */
+/** More operations than a fast path handles between two yields. */
 const COUNT = STRIDE * 2 + 2;
 
-/** One client does one thing after the other. */
+/** The operations of a single client, one after another. */
 function sequence(step: (i: number) => Step): Operation<unknown, unknown>[] {
   return Array.from({ length: COUNT }, (_, i) => {
     const [input, output] = step(i);
@@ -65,7 +65,7 @@ describe.each(subjects)('%s', (method, given, step) => {
     });
   });
 
-  it('is broken off when time is up', () => {
+  it('stops when the time limit is reached', () => {
     let time = 0;
     expect(check(operations, model, { timeLimit: 2, explainTimeLimit: 0, now: () => time++ })).toMatchObject({
       verdict: 'unknown',
@@ -74,14 +74,14 @@ describe.each(subjects)('%s', (method, given, step) => {
     });
   });
 
-  it('is broken off when it is aborted meanwhile', () => {
+  it('stops when the signal is aborted during the check', () => {
     const abort = new AbortController();
     let time = 0;
     const told: number[] = [];
     const result = check(operations, model, {
       signal: abort.signal,
       now: () => (time += 1_000),
-      // The first time is before the start.
+      // The first progress report comes before the check starts.
       onProgress: ({ done }) => told.push(done) === 2 && abort.abort(),
     });
     expect(told.slice(0, 2)).toEqual([0, 0]);

@@ -2,8 +2,8 @@ import { Heap } from './heap.ts';
 import { sortByKey } from './sort.ts';
 
 /**
- * Things that come and go in one order: each enters at a point from `enterFrom` to `enterBy`, and leaves, not
- * earlier, at one from `leaveFrom` to `leaveBy`; `leaveFrom` is `Infinity` for those that stay.
+ * Items that must leave in the order in which they entered. Each enters between `enterFrom` and `enterBy`, and then
+ * leaves between `leaveFrom` and `leaveBy`. `leaveFrom` is `Infinity` for an item that never leaves.
  */
 export interface Passages {
   readonly enterFrom: Float64Array;
@@ -13,8 +13,8 @@ export interface Passages {
 }
 
 /**
- * Two of which one must enter before the other and must leave after it; `undefined` if there are none. Only then
- * is there no order (see packages/porcupine/proofs/fast-paths.md).
+ * Finds two items of which one must enter before the other but leave after it. An order exists unless there is such a
+ * pair (see packages/porcupine/proofs/fast-paths.md).
  */
 export function findOvertaking(passages: Passages): readonly [first: number, second: number] | undefined {
   const { enterFrom, enterBy, leaveFrom, leaveBy } = passages;
@@ -32,8 +32,8 @@ export function findOvertaking(passages: Passages): readonly [first: number, sec
 }
 
 /**
- * The order in which they enter, and leave, where none overtakes another. Each time one may be next if none that
- * is left has to enter, or to leave, before it.
+ * The order in which the items enter and leave, given that none overtakes another. An item may come next if no
+ * remaining item has to enter or leave before it.
  */
 export function orderPassages(passages: Passages): Uint32Array {
   const { enterFrom, enterBy, leaveFrom, leaveBy } = passages;

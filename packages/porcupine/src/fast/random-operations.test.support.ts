@@ -6,11 +6,11 @@ import type { Rng } from '../rng.test.support.ts';
 /** An object under test, as random clients use it. */
 export interface Subject<S, I, O> {
   readonly model: Model<S, I, O>;
-  /** What a client asks next; `fresh` is a number that was not used before. */
+  /** The next request of a client. `fresh` is a number that has not been used before. */
   ask(rng: Rng, fresh: number, state: S): I;
-  /** What the object answers when it works. */
+  /** The result that a correct object returns. */
   answer(state: S, input: I, rng: Rng): O;
-  /** Another answer, which may be right all the same. */
+  /** A different result, which may happen to be legal too. */
   lie(input: I, output: O, rng: Rng, fresh: number): O;
 }
 
@@ -34,7 +34,10 @@ interface Open<I, O> {
   applied: boolean;
 }
 
-/** The history of an object that works but for lies and shifts: each operation takes effect while it is open. */
+/**
+ * Generates a history in which each operation takes effect while it is open. The history is correct, except where
+ * results are replaced (`lies`) or times are moved (`shifts`).
+ */
 export function randomOperations<S, I, O>(
   rng: Rng,
   { model, ask, answer, lie }: Subject<S, I, O>,

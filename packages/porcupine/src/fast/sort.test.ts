@@ -20,7 +20,7 @@ describe('sortByKey', () => {
     ['what is almost in order', clock(rng)],
   ];
 
-  it.each(kinds)('sorts %s, and leaves equal ones in their order', (_name, next) => {
+  it.each(kinds)('sorts %s, and keeps equal keys in their order', (_name, next) => {
     for (const length of [0, 1, 2, 3, 10, 100, 1_000, 3_000, 20_000]) {
       const keys = Float64Array.from({ length }, next);
       const expected = [...keys.keys()].sort((a, b) =>
@@ -30,7 +30,7 @@ describe('sortByKey', () => {
     }
   });
 
-  it('keeps to the order that it is given', () => {
+  it('starts from the order that it is given', () => {
     expect([...sortByKey(Float64Array.of(2, 1, 2, 1), Uint32Array.of(3, 2, 1, 0))]).toEqual([3, 1, 2, 0]);
   });
 });

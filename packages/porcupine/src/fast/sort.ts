@@ -2,15 +2,15 @@ import type { Operation } from '../operation.ts';
 
 /** Up to this many elements, a comparison sort is quicker. */
 const FEW = 2_048;
-/** Almost sorted input is put in order by moves, up to this many for each element. */
+/** Almost sorted input gets an insertion sort, with a budget of this many moves per element. */
 const MOVES = 16;
-/** The 16-bit digits of a double, the least significant first, as all machines that run JavaScript have them. */
+/** A double has this many 16-bit digits. The least significant comes first on all machines that run JavaScript. */
 const DIGITS = 4;
 
 /**
- * The positions `order` (by default all) arranged by key, equal ones in the order in which they were. The times of a
- * recorder are almost in order: moving each a few places is enough. Otherwise, many are sorted by the digits of their
- * bits, which for such times are mostly the same.
+ * Sorts the positions in `order` (by default all) by key, stably. Recorded times are almost in order, so an insertion
+ * sort is usually enough. Other large inputs get a radix sort, which is fast because most digits of such times are
+ * equal.
  */
 export function sortByKey(keys: Float64Array, order = countUp(new Uint32Array(keys.length))): Uint32Array {
   if (insertEach(keys, order)) return order;
@@ -40,19 +40,19 @@ export function inCallOrder<I, O>(operations: readonly Operation<I, O>[]): reado
   return Array.from(sortByCall(operations), (position) => operations[position]!);
 }
 
-/** Most histories are. */
+/** Most histories are already in this order, which saves the sort. */
 function isInCallOrder(operations: readonly Operation<unknown, unknown>[]): boolean {
   for (let i = 1; i < operations.length; i++) if (operations[i - 1]!.call > operations[i]!.call) return false;
   return true;
 }
 
-/** Fills it with 0, 1, 2, … */
+/** Fills the array with 0, 1, 2, … */
 export function countUp<A extends Uint32Array>(order: A): A {
   for (let i = 0; i < order.length; i++) order[i] = i;
   return order;
 }
 
-/** Moves each to its place among those before it. Gives up, with some of them moved, if that takes long. */
+/** An insertion sort that gives up if it needs too many moves. The array is then partly sorted. */
 function insertEach(keys: Float64Array, order: Uint32Array): boolean {
   let movesLeft = order.length * MOVES;
   for (let i = 1; i < order.length; i++) {
@@ -86,10 +86,10 @@ function sortByDigits(digits: Uint16Array, order: Uint32Array<ArrayBuffer>): Uin
   return from;
 }
 
-/** The bits of the doubles, turned around so that they order as integers without sign. */
+/** The bits of the doubles, transformed so that they sort correctly as unsigned integers. */
 function sortableBits(keys: Float64Array): Uint16Array {
   const doubles = new Float64Array(keys.length);
-  // Adding 0 makes one zero of both.
+  // Adding 0 turns -0 into 0.
   for (let i = 0; i < keys.length; i++) doubles[i] = keys[i]! + 0;
   const digits = new Uint16Array(doubles.buffer);
   for (let i = 0; i < digits.length; i += DIGITS) {
@@ -99,7 +99,7 @@ function sortableBits(keys: Float64Array): Uint16Array {
   return digits;
 }
 
-/** Counts become where each digit begins. */
+/** Turns the count of each digit into the offset at which that digit begins. */
 function toOffsets(counts: Uint32Array): void {
   let offset = 0;
   for (let i = 0; i < counts.length; i++) {

@@ -1,9 +1,12 @@
 import type { Operation } from '../operation.ts';
 
 export interface StepOrder<T> {
-  /** Ids, step by step. */
+  /** The ids of the operations, one step after another. */
   readonly order: number[];
-  /** If time does not allow that: an operation, and one of a later step that returned before it was called. */
+  /**
+   * Set if that order violates real time: an operation, and an operation of a later step that returned before it was
+   * called.
+   */
   readonly overtaking: readonly [T, T] | undefined;
 }
 

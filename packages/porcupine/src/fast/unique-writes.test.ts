@@ -9,7 +9,7 @@ import type { Shape, Subject } from './random-operations.test.support.ts';
 import { uniqueWrites } from './unique-writes.ts';
 import { finish } from '../work.ts';
 
-/** A register that says what it found when it refuses. */
+/** A register whose refused compare-and-sets return the current value. */
 function subject(cas: number): Subject<CellState, CellInput, CellOutput> {
   return {
     model: register,
@@ -36,13 +36,13 @@ function subject(cas: number): Subject<CellState, CellInput, CellOutput> {
 
 const shape: Shape = { processes: 4, operations: 8, crashes: 0.15, lies: 0.07, shifts: 0.05 };
 
-describe('unique writes', () => {
+describe('the fast path for unique writes', () => {
   it.each<[string, number, Partial<Shape>, number]>([
     ['reads and writes', 0, { lies: 0.12, shifts: 0.1 }, 0],
     ['compare-and-sets, too', 0.4, {}, 1],
     ['chains of compare-and-sets', 0.8, { lies: 0.03, shifts: 0.03 }, 2],
     ['many lost outcomes', 0.4, { crashes: 0.4, processes: 5 }, 3],
-  ])('agree with every order there is: %s', (_name, cas, change, number) => {
+  ])('agrees with a brute-force check: %s', (_name, cas, change, number) => {
     const seeds = { from: number * 1_000_000, count: 6_000 };
     const { decided, valid } = expectAgreement(uniqueWrites, subject(cas), { ...shape, ...change }, seeds);
     expect(decided).toBeGreaterThan(5_000);
@@ -75,12 +75,12 @@ describe('unique writes', () => {
       [{ ...one, id: 1, input: { f: 'read', key: null }, output: undefined }],
     ],
     ['a number that is none', [write(1, NaN)]],
-  ])('leave to the search: %s', (_name, operations) => {
+  ])('leaves the history to the search: %s', (_name, operations) => {
     expect(finish(uniqueWrites.decide(operations))).toBeUndefined();
     expect(check(operations, register).partitions[0]?.method).toBe('search');
   });
 
-  it('are said in the result, for each partition', () => {
+  it('is named as the method of each partition that it decides', () => {
     const keyed = (id: number, key: string, value: Value) => ({
       ...write(id, value),
       input: { f: 'write', key, value } as const,

@@ -23,7 +23,7 @@ type Outcome = FastOutcome<CellInput, CellOutput>;
  */
 export const uniqueWrites = uniqueWritesAfter(null);
 
-/** The same, for registers that hold a value at first. It counts as written before everything else. */
+/** Like {@link uniqueWrites}, for registers with an initial value, which counts as written before everything else. */
 export function uniqueWritesAfter(initial: Value | null): FastPath<CellInput, CellOutput> {
   return {
     method: 'unique-writes',
@@ -40,8 +40,8 @@ export function uniqueWritesAfter(initial: Value | null): FastPath<CellInput, Ce
 }
 
 /**
- * Of the slab that all tables are cut from. Arrays of their own would weigh on the garbage collector, which goes
- * through the whole history whenever some more have been made: time would grow like the square of the operations.
+ * The size of the slab that holds all tables. Separate arrays would repeatedly trigger the garbage collector, which
+ * traverses the whole history each time, so the time would grow with the square of the number of operations.
  */
 function wordsFor(operations: number): number {
   const clusters = operations + 1;
@@ -71,7 +71,7 @@ function* decide(
   return yield* unique.decide();
 }
 
-/** Collects the positions of what writes; `true` if the history is not of the kind. */
+/** Collects the positions of the operations that write. Returns `true` if the fast path does not apply. */
 function findWriters(
   operations: readonly CellOperation[],
   values: ValueIndex,
@@ -106,12 +106,12 @@ function isUnderstood(operation: CellOperation): boolean {
   }
 }
 
-/** Whether the operation, if it takes effect, leaves a value that it did not find. */
+/** Whether the operation, if it takes effect, replaces the current value. */
 function isWriter({ input, output }: CellOperation): boolean {
   return input.f === 'write' || (input.f === 'cas' && !isRefused(output) && input.expected !== input.value);
 }
 
-/** What the operation certainly saw, but for what a writer saw before. */
+/** The value that the operation certainly saw. What a writer saw before it wrote is not included. */
 function sightOf(operation: CellOperation): Value | null | undefined {
   const { input, output } = operation;
   if (isOptional(operation) || isWriter(operation) || input.f === 'write') return undefined;
@@ -120,7 +120,7 @@ function sightOf(operation: CellOperation): Value | null | undefined {
   return isRefused(output) && output !== false ? output.current : input.expected;
 }
 
-/** A refusal that found what it expected. */
+/** Whether a compare-and-set was refused although it found the value that it expected. */
 function isContradiction({ input, output }: CellOperation): boolean {
   return input.f === 'cas' && isRefused(output) && output !== false && output.current === input.expected;
 }
@@ -131,7 +131,7 @@ class UniqueWrites {
   readonly #values: ValueIndex;
   readonly #slab: Slab;
   readonly #clusters: Clusters;
-  /** For each operation, the cluster of which it saw the value. */
+  /** For each operation, the cluster of the value that it saw. */
   readonly #seen: Int32Array;
 
   constructor(
@@ -159,7 +159,7 @@ class UniqueWrites {
     return 'witness' in built ? { verdict: 'invalid', ...built } : yield* this.#order(built.chains);
   }
 
-  /** Gives each operation that saw a value to its cluster. */
+  /** Adds each operation that saw a value to the cluster of that value. */
   #include(from: number, to: number): CellOperation[] | undefined {
     for (let position = from; position < to; position++) {
       const operation = this.#operations[position]!;
@@ -185,7 +185,7 @@ class UniqueWrites {
     return number === NONE ? NONE : number + 1;
   }
 
-  /** Links clusters whose writers are compare-and-sets that took effect to those of the values they expected. */
+  /** Links the cluster of each compare-and-set that took effect to the cluster of the value that it expected. */
   #link(): CellOperation[] | undefined {
     const { isLive, count } = this.#clusters;
     const found: number[] = [];
@@ -233,11 +233,14 @@ class UniqueWrites {
     return { verdict: 'valid', order: this.#unroll(chains.heads, ordered.order) };
   }
 
-  /** Chain by chain and cluster by cluster, first the writer and then those that saw the value. */
+  /**
+   * Builds the linearization chain by chain and cluster by cluster: first the writer, then the operations that saw its
+   * value.
+   */
   #unroll(heads: Int32Array, order: Uint32Array): number[] {
     const { writer, next, isLive } = this.#clusters;
     const { starts, positions } = this.#sightings();
-    // Cluster 0 has no writer. An array that grows would be copied time and again.
+    // Cluster 0 has no writer. The size is computed first, because a growing array would be copied repeatedly.
     const writers = isLive.reduce((total, live) => total + live, -1);
     const ids = new Array<number>(positions.length + writers);
     let length = 0;
@@ -259,7 +262,7 @@ class UniqueWrites {
     for (let i = 2; i < starts.length; i++) starts[i]! += starts[i - 1]!;
     const positions = this.#slab.ints(starts.at(-1)!);
     const byCall = sortByCall(this.#operations, this.#slab.positions(seen.length));
-    // Filling moves each start to where the next one is.
+    // Filling advances each start to the start of the next cluster.
     for (let i = 0; i < byCall.length; i++) {
       const cluster = seen[byCall[i]!]!;
       if (cluster !== NONE) positions[starts[cluster + 1]!++] = byCall[i]!;
@@ -268,7 +271,10 @@ class UniqueWrites {
   }
 }
 
-/** Of a slab: what each operation saw, where the sightings of each cluster begin, and the operations twice. */
+/**
+ * The slab words for: what each operation saw, where the sightings of each cluster begin, and two lists of the
+ * operations.
+ */
 function sightingsWordsFor(operations: number, clusters: number): number {
   return operations * 3 + clusters + 2;
 }

@@ -10,7 +10,7 @@ export class ValueIndex {
   readonly #others = new Map<Value, number>();
   size = 0;
 
-  /** Of a slab. */
+  /** The number of slab words that an index needs. */
   static wordsFor(expected: number): number {
     return expected * SPREAD;
   }
@@ -20,7 +20,7 @@ export class ValueIndex {
     this.#dense = slab.ints(expected * SPREAD).fill(-1);
   }
 
-  /** `false` when the value was there already. */
+  /** Returns `false` if the value was already in the index. */
   add(value: Value): boolean {
     if (this.#isDense(value)) {
       if (this.#dense[value] !== -1) return false;

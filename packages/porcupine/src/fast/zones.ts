@@ -2,9 +2,9 @@ import { Slab } from '../slab.ts';
 import { countUp, sortByKey } from './sort.ts';
 
 /**
- * What must be done in one go, one after the other: zone `i` stands for operations of which the first returns at
- * `firstReturn[i]` and the last is called at `lastCall[i]`. Zone `a` can be done before zone `b` if and only if
- * no operation of `b` returns before one of `a` is called: `lastCall[a] <= firstReturn[b]`.
+ * A *zone* is a group of operations that must take effect together, with no other zone in between. In zone `i`, the
+ * earliest return is at `firstReturn[i]` and the latest call is at `lastCall[i]`. Zone `a` can come before zone `b` if
+ * and only if no operation of `b` returns before an operation of `a` is called: `lastCall[a] <= firstReturn[b]`.
  */
 export interface Zones {
   readonly firstReturn: Float64Array;
@@ -13,16 +13,16 @@ export interface Zones {
 
 export type ZoneOrder =
   | { readonly order: Uint32Array }
-  /** Two zones neither of which can be done before the other. */
+  /** Two zones of which neither can come before the other. */
   | { readonly conflict: readonly [number, number] };
 
 /**
- * Orders zones, or finds two that cannot be. (Gibbons and Korach 1997: of forward zones, which last from the
- * first return to the last call, no two may overlap, and none may contain a backward one, whose operations all
- * overlap in a point.)
+ * Orders the zones, or finds two that conflict (Gibbons and Korach 1997). A *forward* zone lasts from its first return
+ * to its last call. In a *backward* zone, all operations overlap in one point. Two forward zones must not overlap, and
+ * a forward zone must not contain a backward one.
  *
- * The order is by where zones begin, a backward one before a forward one. What follows a zone in it then
- * conflicts with it only if it returns before the last call, and to look at the latest call so far is enough.
+ * The zones are sorted by where they begin, backward zones first. A zone can then conflict with an earlier one only by
+ * returning before that zone's last call, so it is enough to track the latest call so far.
  */
 export function orderZones(zones: Zones, slab = slabFor(zones.firstReturn.length)): ZoneOrder {
   const { firstReturn, lastCall } = zones;
@@ -39,7 +39,7 @@ export function orderZones(zones: Zones, slab = slabFor(zones.firstReturn.length
   return { order };
 }
 
-/** Of a slab. */
+/** The number of slab words that {@link orderZones} needs. */
 export function zonesWordsFor(zones: number): number {
   return zones * 3 + 1;
 }
@@ -48,7 +48,7 @@ function slabFor(zones: number): Slab {
   return new Slab(new Int32Array(zonesWordsFor(zones)));
 }
 
-/** Among zones that begin at one point. */
+/** Among zones that begin at the same point, puts the backward zones first. */
 function putBackwardFirst(order: Uint32Array, begin: Float64Array, { firstReturn, lastCall }: Zones): void {
   const isForward = (zone: number) => firstReturn[zone]! < lastCall[zone]!;
   let from = 0;

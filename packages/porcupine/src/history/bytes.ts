@@ -3,8 +3,8 @@ import { HistoryReader } from './history.ts';
 import type { History, HistoryCodec, ReadOptions } from './history.ts';
 
 /**
- * Reads a history from bytes that come in pieces, such as a file, a response, or the standard input: UTF-8 or UTF-16,
- * also packed by gzip. Holds no more of the text than one event.
+ * Reads a history from a stream of bytes, such as a file, a response or standard input. The bytes may be UTF-8 or
+ * UTF-16, and may be compressed with gzip. At most one event of the text is held in memory.
  *
  * @throws {HistoryTextError} naming the line, the column and what was expected there.
  */

@@ -6,11 +6,12 @@ export const EVENT_ORDERS = ['lines', 'time'] as const;
 export type EventOrder = (typeof EVENT_ORDERS)[number];
 
 /**
- * Holds times to the order of the lines.
+ * Checks that the times of the events are consistent with the order of the lines.
  *
- * Processes take the time and then wait for their turn to write, so a time may lie before that of the line before it.
- * But a process that writes a second time took that time after its first line stood there, and so did all lines above it. Where
- * that is not so, as in files put together from several, the lines are not in the order in which things happened.
+ * A process reads the clock and then waits for its turn to write, so a line may have an earlier time than the line
+ * above it. But a process reads the clock for its next line only after its previous line was written, and so after all
+ * lines above that one. A time that breaks this rule shows that the lines are not in the order in which the events
+ * happened, as in a file that was concatenated from several.
  */
 export class ClockOrder {
   /** By process: its last event, and the latest time of all events up to it. Arrays are faster than a map. */
@@ -20,7 +21,8 @@ export class ClockOrder {
   #latest = -Infinity;
 
   /**
-   * Where an event stands if times alone count: only those of one process have to keep the order of their lines.
+   * The position of an event if events are ordered by time. Only the times of the same process must then agree with the
+   * order of the lines.
    *
    * @throws {HistoryError}
    */

@@ -3,8 +3,8 @@ import { HistoryTextError, placeAfter } from './place.ts';
 import type { Place } from './place.ts';
 
 /**
- * What EDN is read as: numbers, booleans, `null` for `nil`, text as it is, keywords and symbols as text (a keyword
- * keeps its colon, so that `:a` and `"a"` stay apart), vectors, lists and sets as arrays, maps as objects.
+ * The JavaScript form of an EDN value. `nil` becomes `null`. Keywords and symbols become strings, and a keyword keeps
+ * its colon so that `:a` differs from `"a"`. Vectors, lists and sets become arrays, and maps become objects.
  */
 export type Edn = string | number | boolean | null | readonly Edn[] | { readonly [name: string]: Edn };
 
@@ -12,7 +12,10 @@ export interface EdnField {
   readonly value: Edn;
   /** Offset of the value in the text. */
   readonly at: number;
-  /** Why it cannot be read. The value is its text then, for fields that the checker does not need. */
+  /**
+   * Set if the value cannot be read. The value is then its raw text, which is enough for fields that the checker
+   * ignores.
+   */
   readonly fault?: HistoryTextError;
 }
 
@@ -23,7 +26,7 @@ export function isEdnSet(array: readonly unknown[]): boolean {
   return SETS.has(array);
 }
 
-/** Nothing that deep is an operation. */
+/** No real operation is nested this deeply. */
 const MAX_DEPTH = 200;
 const BLANK = /[\s,]/;
 const TOKEN = /[^\s,;"{}()[\]]*/y;
@@ -73,7 +76,7 @@ class EdnReader {
   readonly #start: Place;
   #at = 0;
   #depth = 0;
-  /** The first value that stands where one may, but cannot be read. */
+  /** The error for the first value that is in a legal position but cannot be read. */
   #unread: HistoryTextError | undefined;
 
   constructor(text: string, start: Place) {
@@ -110,7 +113,7 @@ class EdnReader {
     return fault;
   }
 
-  /** Goes on behind a value that cannot be read: a field that the checker does not need may hold it. */
+  /** Skips a value that cannot be read, since it may be in a field that the checker ignores. */
   #passOver(from: number, end: number, expected: string, found: string): null {
     this.#at = from;
     this.#unread ??= this.#fault(expected, found);
@@ -119,7 +122,7 @@ class EdnReader {
   }
 
   #read(): Edn {
-    // Also tags and dropped values nest.
+    // Tags and discarded values count as nesting too.
     if (this.#depth >= MAX_DEPTH) throw this.#fault(`values nested at most ${MAX_DEPTH} deep`, 'more');
     this.#depth += 1;
     const value = this.#readNext();
@@ -155,7 +158,7 @@ class EdnReader {
     return values;
   }
 
-  /** What a map calls a field: keywords and text are one. */
+  /** Reads the name of a field. A keyword and a string with the same text are the same name. */
   #readName(): string {
     const name = this.#read();
     if (typeof name === 'string') return name.startsWith(':') ? name.slice(1) : name;
@@ -204,7 +207,7 @@ class EdnReader {
     return this.#passOver(from, this.#at, 'a character such as \\a or \\newline', cut(`\\${name}`));
   }
 
-  /** `#{…}` is a set, `#tag value` is that value. Clojure also prints what EDN does not know. */
+  /** `#{…}` is a set, and `#tag value` is read as the value. Clojure also prints forms that are not valid EDN. */
   #readDispatch(): Edn {
     const from = this.#at++;
     const next = this.#text[this.#at];
@@ -254,7 +257,7 @@ class EdnReader {
     return token;
   }
 
-  /** Passes blanks, comments, and values that `#_` drops. */
+  /** Skips whitespace, comments, and values that `#_` discards. */
   #skip(): void {
     for (;;) {
       const char = this.#text[this.#at];

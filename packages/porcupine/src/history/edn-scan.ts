@@ -3,19 +3,19 @@ import type { TextParser } from './lines.ts';
 import { HistoryTextError } from './place.ts';
 import type { Place } from './place.ts';
 
-/** Nothing that deep is an operation. */
+/** No real operation is nested this deeply. */
 const MAX_DEPTH = 64;
 const CLOSERS: Readonly<Record<string, string>> = { '{': '}', '[': ']', '(': ')' };
-/** Inside of a map, what needs no look: everything but brackets, quotes, comments, escapes and ends of lines. */
+/** The characters that can be skipped inside a map: all except brackets, quotes, comments, escapes and line ends. */
 const PLAIN = /[^"\\;{}()[\]\n]+/y;
 const IN_TEXT = /[^"\\\n]+/y;
 const BETWEEN = /[\s,]/;
 const TOKEN_END = /[\s,;"{}()[\]]/;
 
-/** What a text is written in. In JSON there are neither comments nor tags, and maps are called objects. */
+/** The differences between EDN and JSON. JSON has neither comments nor tags, and calls its maps objects. */
 export interface MapSyntax {
   readonly code: 'INVALID_EDN' | 'INVALID_JSON';
-  /** What is expected where no map is. */
+  /** What an error says was expected where a map is missing. */
   readonly expected: string;
 }
 
@@ -27,9 +27,9 @@ const EDN: MapSyntax = {
 type Mode = 'between' | 'token' | 'comment' | 'map' | 'map comment' | 'text';
 
 /**
- * Cuts a text in Extensible Data Notation into the maps that stand in it one after another, or in one vector or
- * list. Tags and commas before a map are dropped, and so is what `#_` stands before. Holds no more than one map, of
- * limited length. Also cuts JSON, which has the same brackets and quotes.
+ * Splits a text in Extensible Data Notation into its maps, which either follow one another or are in one vector or
+ * list. It drops tags and commas before a map, and values that follow `#_`. It holds at most one map in memory, of
+ * limited length. It also splits JSON, which has the same brackets and quotes.
  */
 export class EdnSplitter implements TextParser {
   readonly #onMap: (text: string, place: Place) => void;
@@ -37,16 +37,16 @@ export class EdnSplitter implements TextParser {
   readonly #syntax: MapSyntax;
   #mode: Mode = 'between';
   #line = 1;
-  /** Characters before the piece at hand, less those before the line at hand. */
+  /** The offset of the current chunk minus the offset of the current line. */
   #column = 0;
-  /** What is open inside of the map at hand, from outside to inside. */
+  /** The closing brackets that the current map still needs, from the outermost to the innermost. */
   #closers = '';
-  /** What closes the one vector or list that holds all maps. */
+  /** The closing bracket of the vector or list that holds all maps. */
   #container = '';
   #token = '';
   /** How many of the next values are dropped: each `#_` drops one, and `#_ #_` two. */
   #discards = 0;
-  /** Whether the next character stands for itself. */
+  /** Whether the next character is escaped. */
   #escaped = false;
   #held = '';
   #start: Place = { line: 1, column: 1 };
@@ -84,7 +84,7 @@ export class EdnSplitter implements TextParser {
     return this.#closers !== '';
   }
 
-  /** Takes the character at that point, and those after it that are like it; answers the point after them. */
+  /** Consumes the character at `at` and any similar ones after it, and returns the next offset. */
   #step(text: string, at: number): number {
     const char = text[at]!;
     if (this.#escaped) this.#escaped = false;

@@ -34,12 +34,12 @@ describe('the bytes of a history', () => {
     for (const size of [1, 5, 1_000]) expect(await read(bytes, size)).toEqual(['für']);
   });
 
-  it('may be in several parts of gzip', async () => {
+  it('may consist of several gzip members', async () => {
     const other = TEXT.replace(':1', ':2');
     expect(await read(Buffer.concat([gzipSync(TEXT), gzipSync(other)]), 7)).toEqual(['für', 'für']);
   });
 
-  it('name the first one that is not UTF-8, and the option that names another encoding', async () => {
+  it('are refused at the first byte that is not UTF-8, with a hint about the option encoding', async () => {
     const bytes = Buffer.from(TEXT, 'latin1');
     for (const size of [1, 1_000]) {
       await expect(read(bytes, size)).rejects.toThrow(
@@ -52,15 +52,18 @@ describe('the bytes of a history', () => {
 
   it.each([
     [gzipSync(TEXT).subarray(0, 30), 'expected a complete gzip file'],
-    [Buffer.concat([gzipSync(TEXT).subarray(0, 10), Buffer.from('nonsense')]), 'expected a complete gzip file'],
+    [
+      Buffer.concat([gzipSync(TEXT).subarray(0, 10), Buffer.from('nonsense')]),
+      'expected a complete gzip file',
+    ],
     [Buffer.from('PK\u0003\u0004....'), 'found a file compressed with zip'],
     [Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'found bytes that look like UTF-32'],
     [le(`\ufeff${TEXT}`).subarray(0, 41), 'expected text in UTF-16LE'],
-  ])('are refused where they are something else', async (bytes, message) => {
+  ])('are refused if they are neither text nor intact gzip', async (bytes, message) => {
     await expect(read(bytes, 1_000)).rejects.toThrow(message);
   });
 
-  it('end as their source does', async () => {
+  it('pass on an error of their source', async () => {
     async function* broken() {
       yield gzipSync(TEXT).subarray(0, 20);
       throw new Error('the line is dead');

@@ -7,7 +7,7 @@ import { Utf8Decoder } from './utf8.ts';
 type AnyDecoder = InstanceType<typeof TextDecoder>;
 
 const START: Place = { line: 1, column: 1 };
-/** The number of leading bytes that tell how a text is packed and encoded, if anything does. */
+/** The number of leading bytes that are examined to detect compression and encoding. */
 const HEAD = 6;
 
 /** Turns bytes into text, a piece at a time. */
@@ -18,9 +18,9 @@ export interface Decoder {
 }
 
 /**
- * Makes the text of bytes: unpacks gzip, and tells UTF-16 by its first bytes.
+ * Decodes bytes into text. It decompresses gzip, and detects UTF-16 from the first bytes.
  *
- * @param label an encoding as `TextDecoder` knows it; otherwise what the bytes begin like, or else UTF-8.
+ * @param label an encoding that `TextDecoder` knows. Default: the detected encoding, or else UTF-8.
  */
 export async function* decodeText(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
@@ -56,7 +56,10 @@ function startsWith(head: Uint8Array, bytes: readonly number[]): boolean {
   return bytes.every((byte, i) => head[i] === byte);
 }
 
-/** A byte order mark tells, and so does where the zeros of the first two characters are: all formats begin in ASCII. */
+/**
+ * Detects the encoding from a byte order mark, or from the zero bytes in the first two characters. The latter works
+ * because every format begins with ASCII.
+ */
 function guessEncoding(head: Uint8Array): string {
   const [a = 1, b = 1, c = 1, d = 1] = head;
   if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0)) {
@@ -82,7 +85,7 @@ function decoderOf(label: string): Decoder {
   return decoder.encoding === 'utf-8' ? new Utf8Decoder() : new OtherDecoder(decoder);
 }
 
-/** Any encoding but UTF-8. Tells only about where it ends. */
+/** Decodes any encoding other than UTF-8. Its errors give only the approximate position of the invalid bytes. */
 class OtherDecoder implements Decoder {
   readonly #decoder: AnyDecoder;
   #place = START;
@@ -106,7 +109,13 @@ class OtherDecoder implements Decoder {
       return text;
     } catch (cause) {
       const expected = `text in ${this.#decoder.encoding.toUpperCase()} from here on`;
-      throw new HistoryTextError('INVALID_ENCODING', this.#place, expected, 'bytes that are not valid in that encoding', { cause });
+      throw new HistoryTextError(
+        'INVALID_ENCODING',
+        this.#place,
+        expected,
+        'bytes that are not valid in that encoding',
+        { cause },
+      );
     }
   }
 }

@@ -4,17 +4,20 @@ import { historyParser } from './format.ts';
 import type { HistoryFormat } from './format.ts';
 import { HistoryTextError } from './place.ts';
 
-/** How a history is written down. */
+/** The format and encoding of a history. */
 export interface TextOptions {
-  /** Default: the format that the text looks like. */
+  /** Default: detected from the text. */
   readonly format?: HistoryFormat;
-  /** Of bytes, such as `latin1`, as `TextDecoder` knows them. Default: told by the first bytes, or else UTF-8. */
+  /**
+   * The encoding of the bytes, such as `latin1`, by a name that `TextDecoder` knows. Default: detected from the first
+   * bytes, or else UTF-8.
+   */
   readonly encoding?: string;
-  /** Characters of one line, or of one operation in EDN. Longer ones are refused. Default: 8 Mi. */
+  /** The maximum number of characters in one line, or in one operation in EDN. Default: 8 Mi. */
   readonly maxEventLength?: number;
 }
 
-/** Hands on the events of a text that comes in pieces, whatever they mean. */
+/** Splits a text that arrives in chunks into raw events, without interpreting them. */
 export class EventReader {
   readonly #parser: ReturnType<typeof historyParser>;
   readonly #format: HistoryFormat | undefined;
@@ -49,9 +52,9 @@ export class EventReader {
   }
 
   /**
-   * Tells that the text has ended, and answers the field `format` of its history.
+   * Ends the text, and returns the field `format` of its history.
    *
-   * @throws {HistoryTextError} also if there was no event.
+   * @throws {HistoryTextError} if the text is malformed or has no event.
    */
   end(): { readonly format?: HistoryFormat } {
     this.#parser.end();
@@ -63,7 +66,7 @@ export class EventReader {
 }
 
 /**
- * Hands on the events of bytes that come in pieces, and answers the field `format` of their history.
+ * Passes on the raw events of a stream of bytes, and returns the field `format` of their history.
  *
  * @internal
  */

@@ -5,12 +5,12 @@ import type { Place } from './place.ts';
 
 export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
-/** What stands where an event is expected, as it was read. */
+/** A value that should be an event, before it is validated. */
 export interface RawEvent {
   /** Line of the text, or position in the sequence, from 1. */
   readonly line: number;
   readonly value: unknown;
-  /** Where a field of it stands in the text, or else where it begins. Events that never were text have none. */
+  /** The position of a field in the text, or else of the event. Missing if the event did not come from text. */
   readonly locate?: (field?: string) => Place;
 }
 
@@ -19,14 +19,16 @@ export interface HistoryEvent {
   /** Line of the text, or position in the array, from 1. */
   readonly line: number;
   readonly index: number;
-  /** Monotonic nanoseconds since the start of the run, when recorded. Decides order only where that is asked for. */
+  /**
+   * Monotonic nanoseconds since the start of the run, if recorded. It determines the order only with `order: 'time'`.
+   */
   readonly time: number | undefined;
   readonly process: number | 'nemesis';
   readonly type: EventType;
   readonly f: string;
   /** Everything that was recorded, `key` and `value` among it. */
   readonly fields: Readonly<Record<string, unknown>>;
-  /** Where a field stands in the text, if the event came from one. */
+  /** The position of a field in the text. Missing if the event did not come from text. */
   readonly locate?: (field?: string) => Place;
 }
 
@@ -46,7 +48,7 @@ export function readEvent(raw: RawEvent, position: number): HistoryEvent {
   };
   if (event.process === 'nemesis') return event;
   refuseRounded(raw, 'key', fields.key);
-  // What else is told of an operation that failed, or may have, decides nothing.
+  // The other fields of a `fail` or `info` event do not affect the verdict.
   if (event.type === 'invoke' || event.type === 'ok') {
     refuseRounded(raw, 'value', fields.value);
     if (fields.current !== undefined) refuseRounded(raw, 'current', fields.current);
@@ -96,7 +98,7 @@ export function show(value: unknown): string {
   }
 }
 
-/** Text as it goes into an error message: one that does nothing to the terminal it is shown on. */
+/** Prepares text for an error message, so that it cannot send control sequences to a terminal. */
 export function cut(text: string): string {
   return printable(text.length > 80 ? `${text.slice(0, 77)}...` : text);
 }
@@ -106,7 +108,9 @@ export function printable(text: string): string {
   return text.replace(/\p{Cc}/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** Two values that are one after rounding would make a wrong verdict. */
+/**
+ * Refuses numbers that JavaScript has rounded, since two different values could become equal and change the verdict.
+ */
 export function refuseRounded(raw: RawEvent, field: string, value: unknown, depth = 0): void {
   if (Array.isArray(value) && depth < 3) for (const item of value) refuseRounded(raw, field, item, depth + 1);
   if (!Number.isInteger(value) || Number.isSafeInteger(value)) return;
@@ -116,7 +120,7 @@ export function refuseRounded(raw: RawEvent, field: string, value: unknown, dept
 
 export function readIndex(fields: Record<string, unknown>, raw: RawEvent, position: number): number {
   const { index } = fields;
-  // Recorders that number events later put null or -1 here; likewise with times.
+  // Recorders that number their events later write null or -1 here, and do the same with times.
   if (index === undefined || index === null || index === -1) return position;
   if (typeof index === 'number' && Number.isSafeInteger(index) && index >= 0) return index;
   throw problem(raw, 'INVALID_EVENT', '"index" to be a non-negative integer', show(index), 'index');

@@ -70,7 +70,7 @@ function tell({ operations, failed, nemesis }: History<unknown, unknown>): strin
 }
 
 describe("the logs of Porcupine's key-value labs", () => {
-  it('are read, the empty text as an absent key', () => {
+  it('are read with the empty string as an absent key', () => {
     expect(tell(parseHistory(LABS, kv))).toEqual([
       '0 did {"f":"write","key":"0","value":"a"} -> null',
       '1 did {"f":"append","key":"0","value":"b \\" }"} -> null',
@@ -92,7 +92,7 @@ describe("the logs of Porcupine's key-value labs", () => {
 });
 
 describe("Jepsen's logs of etcd", () => {
-  it('are read, a failed compare-and-set as a refused one, and other lines passed over', () => {
+  it('are read with a failed compare-and-set as a refused one, and without their other lines', () => {
     expect(tell(parseHistory(LOG, register))).toEqual([
       '0 did {"f":"read","key":null} -> null',
       '1 did {"f":"cas","key":null,"expected":3,"value":4} -> false',
@@ -110,7 +110,7 @@ describe("Jepsen's logs of etcd", () => {
     ['INFO  jepsen.util - 0 :invoke :write 1 2', 40, 'one value', '2'],
     ['INFO  jepsen.util - 0 :start :read nil', 23, '"type" to be invoke, ok, fail or info', '"start"'],
     ['INFO  jepsen.util - 0 :invoke :frob nil', 31, '"f" to be one of read, get, write, put, cas', '"frob"'],
-  ])('name the column of what is wrong: %s', (line, column, expected, found) => {
+  ])('are refused with the column of the error: %s', (line, column, expected, found) => {
     expect(() => parseHistory(`${LOG}${line}`, register)).toThrow(
       `line 13, column ${column}: expected ${expected}, found ${found}`,
     );
@@ -206,7 +206,7 @@ describe("Jepsen's EDN", () => {
     ['{:process 0 :value # 1}', 1, 21, 'a tag after #', '1}'],
     [`{:process 0 :value ${'['.repeat(70)}`, 1, 83, 'values nested at most 64 deep', '['],
     [`{:process 0 :value ${'#_'.repeat(220)}}`, 1, 422, 'values nested at most 200 deep', 'more'],
-  ])('is refused where it is wrong: %s', (text, line, column, expected, found) => {
+  ])('is refused at the position of the error: %s', (text, line, column, expected, found) => {
     const parse = () => parseHistory(text, register, { format: 'edn' });
     expect(parse).toThrow(HistoryTextError);
     expect(parse).toThrow(expect.objectContaining({ line, column }));
@@ -215,14 +215,14 @@ describe("Jepsen's EDN", () => {
     );
   });
 
-  it('is refused where its vector does not end', () => {
+  it('is refused if its vector is never closed', () => {
     const text = '[{:process 0 :type :invoke :f :read}\n';
     expect(() => parseHistory(text, register)).toThrow(
       'line 2, column 1: expected a closing ], found the end of the text',
     );
   });
 
-  it('is refused where times of an operation run backwards', () => {
+  it('is refused if an operation completes at an earlier time than it was invoked', () => {
     const text =
       '{:process 0 :type :invoke :f :read :time 5}\n{:process 0 :type :ok :f :read :value 1 :time 4}';
     expect(() => parseHistory(text, register)).toThrow(
@@ -230,7 +230,7 @@ describe("Jepsen's EDN", () => {
     );
   });
 
-  it('is refused where an operation is too long, without having been read to its end', () => {
+  it('is refused as soon as an operation exceeds the maximum length', () => {
     const reader = new HistoryReader(register, { format: 'edn', maxEventLength: 1_000 });
     reader.write('{:process 0 :value "');
     let written = 0;
@@ -255,7 +255,7 @@ describe('any format', () => {
     );
   });
 
-  it('tells bytes that are not UTF-8 by a code', async () => {
+  it('reports bytes that are not UTF-8 with an error code', async () => {
     await expect(readHistoryStream([Uint8Array.of(0x7b, 0xff)], register)).rejects.toMatchObject({
       code: 'INVALID_UTF8',
       line: 1,
@@ -274,7 +274,7 @@ describe('any format', () => {
     'jepsen-log': JEPSEN_LOG,
   };
 
-  it.each(HISTORY_FORMATS)('%s is told by its look, however the text comes in pieces', (format) => {
+  it.each(HISTORY_FORMATS)('%s is detected, however the text is split into chunks', (format) => {
     const model = format === 'porcupine-kv' ? kv : register;
     const whole = parseHistory(samples[format], model, { format });
     expect(tell(parseHistory(samples[format], model))).toEqual(tell(whole));
@@ -290,16 +290,16 @@ describe('any format', () => {
     ['oops', 1, 'oops'],
     ['\n\n  <html>', 3, '<html>'],
     ['\u001b[2J\u008b', 1, 'found \\u001b[2J\\u008b'],
-  ])('what looks like none is refused: %j', (text, line, found) => {
+  ])('a text in no known format is refused: %j', (text, line, found) => {
     expect(() => parseHistory(text, kv)).toThrow(expect.objectContaining({ line }));
     expect(() => parseHistory(text, kv)).toThrow(found);
   });
 
-  it('is told in no time from a head that is made to take long', () => {
+  it('is detected quickly even if the start of the text is crafted to be slow', () => {
     expect(() => parseHistory('#'.repeat(60_000), kv)).toThrow(expect.objectContaining({ column: 60_001 }));
   });
 
-  it('names the formats there are', () => {
+  it('is listed in the error for an unknown format', () => {
     expect(() => parseHistory('oops', kv)).toThrow(expect.objectContaining({ code: 'UNKNOWN_FORMAT' }));
     expect(() => parseHistory('oops', kv)).toThrow(
       'line 1, column 1: expected a history in one of the formats jsonl, edn, porcupine-kv, porcupine-etcd, json, jepsen-txt, jepsen-log, found oops',

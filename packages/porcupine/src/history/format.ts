@@ -19,18 +19,21 @@ const PARSERS = {
 } as const;
 
 /**
- * How a history is written down: `jsonl`, one JSON object per line; `edn`, as Jepsen stores it; `porcupine-kv` and
- * `porcupine-etcd`, the logs that Porcupine is tested with; `json`, objects over any number of lines, in an array or not;
- * `jepsen-txt` and `jepsen-log`, the `history.txt` and `jepsen.log` that Jepsen leaves.
+ * The format of a history:
+ * - `jsonl`: one JSON object per line
+ * - `json`: JSON objects over any number of lines, with or without an enclosing array
+ * - `edn`: Jepsen's `history.edn`
+ * - `jepsen-txt` and `jepsen-log`: Jepsen's `history.txt` and `jepsen.log`
+ * - `porcupine-kv` and `porcupine-etcd`: the logs with which Go's Porcupine is tested
  */
 export type HistoryFormat = keyof typeof PARSERS;
 
 export const HISTORY_FORMATS = Object.keys(PARSERS) as readonly HistoryFormat[];
 
-/** The maximum length of text that is looked at to tell its format. */
+/** The maximum number of characters that are examined to detect the format. */
 const HEAD = 65_536;
 
-/** Reads a text of the format given, or else of the one that it looks like. */
+/** A parser for the given format, or one that detects the format. */
 export function historyParser(
   format: HistoryFormat | undefined,
   emit: (event: RawEvent) => void,
@@ -41,7 +44,7 @@ export function historyParser(
   return format === undefined ? new GuessingParser(parserOf) : parserOf(format);
 }
 
-/** Waits for enough of the text to tell its format. */
+/** Buffers the text until there is enough to detect its format. */
 class GuessingParser implements TextParser {
   format: HistoryFormat | undefined;
   readonly #parserOf: (format: HistoryFormat) => TextParser;
@@ -76,9 +79,9 @@ class GuessingParser implements TextParser {
 const BLANKS = /^(?:[\s,]|;[^\n]*)*/;
 
 /**
- * The format of a text that begins like this; `undefined` when it takes more to tell.
+ * Detects the format from the start of a text. Returns `undefined` if more text is needed.
  *
- * @throws {HistoryTextError} when it looks like none, once it is enough.
+ * @throws {HistoryTextError} if `isEnough` is set and the text matches no format.
  */
 function guessFormat(head: string, isEnough: boolean): HistoryFormat | undefined {
   const text = head.slice(0, HEAD);
@@ -93,7 +96,7 @@ function guessFormat(head: string, isEnough: boolean): HistoryFormat | undefined
     return isPorcupineKv(first ?? start) ? 'porcupine-kv' : 'edn';
   }
   if (!isEnough) return undefined;
-  // Whatever is wrong with these, their parsers say it best.
+  // Even if such a text is malformed, its parser gives the most helpful error.
   if (/^(?:\{|"|$)/.test(start)) return 'jsonl';
   if (/^(?:[[(]\s*(?:[\])#;]|$)|#)/.test(start)) return 'edn';
   if (/^(?:\d+|:?nemesis)[ \t]+:(?:invoke|ok|fail|info)\b/.test(start)) return 'jepsen-txt';
@@ -109,7 +112,7 @@ function guessFormat(head: string, isEnough: boolean): HistoryFormat | undefined
 /** A line of `jepsen.log`; the first operation may come much later. */
 const LOG_HEAD = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^\t\n]*\t[A-Z]+\t\[/;
 
-/** An object that goes on after the end of its line, or is followed by a comma, is none of JSON Lines. */
+/** An object that continues on the next line, or is followed by a comma, cannot be JSON Lines. */
 function guessJson(start: string, isEnough: boolean): HistoryFormat | undefined {
   const end = start.indexOf('\n');
   if (end < 0) return isEnough ? 'jsonl' : undefined;

@@ -1,9 +1,9 @@
 import { HistoryTextError } from './place.ts';
 
 /**
- * Unpacks gzip, in Node.js as in browsers.
+ * Decompresses gzip, both in Node.js and in browsers.
  *
- * @throws {HistoryTextError} where the file is damaged, or not whole.
+ * @throws {HistoryTextError} if the file is damaged or truncated.
  */
 export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const { readable, writable } = createDecompressor();
@@ -29,7 +29,7 @@ function createDecompressor(): Pick<DecompressionStream, 'readable' | 'writable'
   return node.getBuiltinModule('node:stream').Duplex.toWeb(node.getBuiltinModule('node:zlib').createGunzip());
 }
 
-/** Tells whether it was the chunks that failed, and not what they hold. */
+/** Records whether an error came from reading the chunks, as opposed to decompressing them. */
 class Source {
   failure: { readonly cause: unknown } | undefined;
   readonly #chunks: AsyncIterable<Uint8Array>;

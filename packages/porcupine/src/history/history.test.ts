@@ -59,12 +59,12 @@ describe('parseHistory', () => {
     ]);
   });
 
-  it('takes positions where there is no index, and forgives blank lines, CRLF and a byte order mark', () => {
+  it('uses positions if there is no index, and accepts blank lines, CRLF and a byte order mark', () => {
     const text = `\ufeff${JSON.stringify(invoke({}))}\r\n\r\n  \n${JSON.stringify(ok({ value: null }))}\r\n`;
     expect(parseHistory(text, kv).operations).toMatchObject([{ id: 0, call: 0, return: 1, output: null }]);
   });
 
-  it('tells when events happened, in milliseconds, if all of them tell', () => {
+  it('gives the times of the events in milliseconds if every event has a time', () => {
     const events = [invoke({ index: 3, time: 1_500_000 }), ok({ index: 7, time: 4_000_000, value: 1 })];
     const { time } = parseHistory(lines(...events), kv);
     expect([3, 7, 5, 99].map((index) => time?.(index))).toEqual([1.5, 4, 1.5, 4]);
@@ -85,7 +85,7 @@ describe('parseHistory', () => {
 });
 
 describe('HistoryReader', () => {
-  it('reads a text in pieces of any size as it reads the whole', () => {
+  it('reads a text in chunks of any size with the same result as the whole text', () => {
     const text = `\ufeff${lines(invoke({ value: 'ä\n' }), ok({ value: 'x' }), invoke({}))}\r\n`;
     for (const size of [1, 2, 7, 50]) {
       const reader = new HistoryReader(kv);
@@ -95,7 +95,7 @@ describe('HistoryReader', () => {
   });
 });
 
-describe('a history that is wrong', () => {
+describe('a malformed history', () => {
   const good = lines(invoke({}), ok({ value: 1 }));
   const cases: readonly (readonly [name: string, code: string, text: string, expected: string])[] = [
     ['is empty', 'EMPTY_HISTORY', '', 'at least one event'],
@@ -266,14 +266,14 @@ describe('a history that is wrong', () => {
     });
   }
 
-  it('has the position as line, and no column, when events are objects', () => {
+  it('is reported with the position as its line, and no column, if the events are objects', () => {
     const error = catchError(() => readHistory([invoke({}), ok({ value: 1 }), 'no event'], kv));
     expect(error).toMatchObject({ code: 'INVALID_EVENT', line: 3 });
     expect(error).not.toHaveProperty('column');
     expect(error.message).toMatch(/^line 3: expected an event/);
   });
 
-  it('keeps the cause of broken JSON, and shows no more than a glimpse of it', () => {
+  it('keeps the JSON error as the cause, and quotes only a short excerpt', () => {
     const error = catchError(() => parseHistory(`{"value":"${'x'.repeat(10_000)}`, kv));
     expect(error.cause).toBeInstanceOf(SyntaxError);
     expect(error.message.length).toBeLessThan(200);
@@ -291,7 +291,7 @@ describe('a history that is wrong', () => {
     ['{"process":01}', 13, '"," or "}"', '1}'],
     ['{"process":1} {}', 15, 'the end of the line after one JSON object', '{}'],
     [`{"a":${'['.repeat(300)}`, 205, 'values nested at most 200 deep', `${'['.repeat(77)}...`],
-  ])('names the column where JSON ends: %s', (text, column, expected, found) => {
+  ])('is reported at the column where the JSON becomes invalid: %s', (text, column, expected, found) => {
     const error = catchError(() => parseHistory(`${good}\n${text}`, kv));
     expect(error).toMatchObject({ code: 'INVALID_JSON', line: 3, column, expected });
     expect(error.message).toContain(`found ${found}`);
@@ -305,20 +305,20 @@ describe('a history that is wrong', () => {
     ['value', { f: 'put', value: {} }, '{}'],
     ['time', { time: 'noon' }, '"noon"'],
     ['index', { index: 1.5 }, '1.5'],
-  ])('names the column of a wrong %s', (field, fields, text) => {
+  ])('is reported at the column of a wrong %s', (field, fields, text) => {
     const line = JSON.stringify(invoke(fields));
     const { column } = catchError(() => parseHistory(line, kv));
     expect(line.slice(column - 1)).toMatch(text);
     expect(line.slice(0, column - 1)).toMatch(new RegExp(`"${field}":$`));
   });
 
-  it('names the beginning of an event that lacks the field', () => {
+  it('is reported at the start of the event if a field is missing', () => {
     expect(catchError(() => parseHistory('  {"process":1,"type":"invoke"}', kv))).toMatchObject({
       column: 3,
     });
   });
 
-  it('is refused where a line is too long, without having been read to its end', () => {
+  it('is refused as soon as a line exceeds the maximum length', () => {
     const reader = new HistoryReader(kv, { maxEventLength: 1_000 });
     reader.write(`${good}\n{"value":"`);
     let written = 0;
@@ -334,7 +334,7 @@ describe('a history that is wrong', () => {
     expect(written).toBeLessThan(1_000);
   });
 
-  it('may hold an event nested deeper than can be shown', () => {
+  it('gets an error message even if an event is nested too deeply to print', () => {
     const deep = `{"process":1,"type":"invoke","f":"get","key":${'['.repeat(100_000)}${']'.repeat(100_000)}}`;
     const error = catchError(() => parseHistory(deep, kv));
     expect(error).toMatchObject({ code: 'INVALID_KEY', column: 46 });
@@ -342,7 +342,7 @@ describe('a history that is wrong', () => {
     expect(error.message).toMatch(/found (a value nested too deeply to show|\[{77}\.{3})/);
   });
 
-  it('a register does not append or delete', () => {
+  it('is refused if it appends to a register or deletes one', () => {
     for (const f of ['append', 'delete']) {
       const error = catchError(() => readHistory([invoke({ f, value: 1 })], register));
       expect(error).toMatchObject({ code: 'UNKNOWN_FUNCTION', line: 1 });

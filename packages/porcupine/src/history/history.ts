@@ -9,18 +9,22 @@ import { Times } from './times.ts';
 
 /** How a model reads its operations from events. Both functions throw {@link HistoryError}. */
 export interface HistoryCodec<I, O> {
-  /** What the invocation asks. */
+  /** Reads the input of an operation from its invocation. */
   readInput(invocation: HistoryEvent): I;
-  /** What the `ok` completion answers. */
+  /** Reads the output of an operation from its `ok` completion. */
   readOutput(input: I, completion: HistoryEvent): O;
-  /** Whether a value `[key, value]` is taken apart, if the first operation has one. EDN always is. */
+  /**
+   * Whether a value `[key, value]` is split into key and value if the first operation has that form. In EDN it always
+   * is.
+   */
   readonly separatesKeys?: boolean;
   /** With `separatesKeys`: whether the value `[key, expected, new]` of a `cas` is taken apart too. */
   readonly readsFlatCas?: boolean;
   /** @internal Whether a value that looks like `[key, value]` stays whole even in Jepsen's formats. */
   readonly isKeyless?: boolean;
   /**
-   * Puts several operations in place of one that does not take effect at one point; answers the same if there is none.
+   * Replaces each operation that does not take effect at a single point with several operations that do. Returns the
+   * same list if there is no such operation.
    *
    * @param freeId is greater than all ids.
    */
@@ -33,14 +37,14 @@ export interface History<I, O> {
   readonly operations: readonly Operation<I, O>[];
   /** Operations that certainly did not happen; no verdict depends on them. */
   readonly failed: readonly Operation<I, O>[];
-  /** What was done to the system meanwhile. */
+  /** The events of the nemesis, such as faults. */
   readonly nemesis: readonly HistoryEvent[];
   /**
-   * Milliseconds since the start of the run, for the index of an event: where an operation was called or returned.
-   * Only where all events have a time.
+   * Maps the index of a call or return to milliseconds since the start of the run. Present only if every event has a
+   * time.
    */
   readonly time?: (index: number) => number;
-  /** How it was written down, if it was a text. */
+  /** The format, if the history was read from text. */
   readonly format?: HistoryFormat;
 }
 
@@ -90,7 +94,7 @@ export class HistoryReader<I, O> {
   }
 
   /**
-   * What was read, once the text has ended.
+   * Ends the text and returns the history.
    *
    * @throws {HistoryTextError}
    */
@@ -100,7 +104,7 @@ export class HistoryReader<I, O> {
   }
 }
 
-/** Makes a history of events. */
+/** Builds a history from events. */
 export class Collector<I, O> {
   readonly #codec: HistoryCodec<I, O>;
   readonly #pairing: Pairing<I, O>;

@@ -4,8 +4,8 @@ import type { RawEvent } from './event.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Takes keys out of the values of independent workloads, `[key, value]`, as Jepsen has them. The first invocation tells
- * whether they are there.
+ * Extracts the keys from values of the form `[key, value]`, which Jepsen's independent workloads record. The first
+ * invocation determines whether the history has such keys.
  */
 export class IndependentKeys {
   #independent: boolean | undefined;
@@ -25,7 +25,7 @@ export class IndependentKeys {
     this.#readsFlatCas = readsFlatCas;
   }
 
-  /** The same fields if there is nothing to take out. */
+  /** Returns the event unchanged if it has no key to extract. */
   separate<T extends Fields>(event: T, raw: Pick<RawEvent, 'line' | 'locate'>): T {
     if (this.#independent === false || event['process'] === 'nemesis' || (event['key'] ?? null) !== null)
       return event;
@@ -48,7 +48,7 @@ export class IndependentKeys {
   #complete<T extends Fields>(event: T, value: unknown): T {
     const key = this.#invoked.get(event['process']);
     if (!Array.isArray(value) || value.length !== 2 || value[0] !== key) return { ...event, key };
-    // `[1, 2]` may also be what a compare-and-set was asked, without the key.
+    // `[1, 2]` may also be the arguments of a compare-and-set, without a key.
     const isAnswer = isKeyed(event['f'], value) || typeof value[1] === 'boolean';
     return isAnswer ? { ...event, key, value: value[1] as unknown } : { ...event, key };
   }

@@ -8,7 +8,7 @@ import { LineSplitter } from './lines.ts';
 import type { TextParser } from './lines.ts';
 import { HistoryTextError } from './place.ts';
 
-/** Before an operation in `jepsen.log`. */
+/** The prefix of an operation in `jepsen.log`. */
 const LOGGED = /\bjepsen\.util:\s+(?=(?:\d+|:?nemesis)\s+:\w)/g;
 const OPERATION = /\s*(\d+|:?nemesis)\s+:([\w-]+)\s+:?([\w./*+!?<>=-]+)[ \t]*/y;
 
@@ -24,7 +24,7 @@ export function jepsenTextParser(
   }, limit);
 }
 
-/** `jepsen.log`: the same operations among other messages, which are passed over. */
+/** `jepsen.log`: the same operations, among other log messages that are skipped. */
 export function jepsenLogParser(
   emit: (event: RawEvent) => void,
   limit: number,
@@ -60,7 +60,7 @@ function readLine(text: string, line: number, from: number, independent: Indepen
   };
   const locate = (field = 'process') => ({ line, column: (places[field] ?? from) + 1 });
   const isNemesis = process.endsWith('nemesis');
-  // Why an operation failed may be told in place of its value, and in any words.
+  // A failed operation may have free-form error text in place of its value.
   const isTold = !isNemesis && type !== 'fail' && type !== 'info';
   const event = {
     process: isNemesis ? 'nemesis' : Number(process),
@@ -72,7 +72,7 @@ function readLine(text: string, line: number, from: number, independent: Indepen
   return { line, locate, value: toOperation(event, independent, { line, locate }) };
 }
 
-/** The value ends at the next tab: in EDN, none stands for itself. */
+/** The value ends at the next tab, since Clojure escapes tabs inside a value. */
 function readValue(text: string, line: number, at: number): Edn {
   const end = text.indexOf('\t', at);
   const value = text.slice(at, end < 0 ? undefined : end);

@@ -11,12 +11,12 @@ type Fields = ReadonlyMap<string, EdnField>;
 export type RawFields = Record<string, unknown>;
 
 /**
- * Histories as Jepsen stores them: `{:process 0, :type :invoke, :f :read, :value nil}`, one map after another or all
- * in one vector or list, with tags such as `#jepsen.history.Op` or without.
+ * Reads histories as Jepsen stores them: `{:process 0, :type :invoke, :f :read, :value nil}`. The maps follow one
+ * another or are all in one vector or list, and may have tags such as `#jepsen.history.Op`.
  *
- * - Keys stand in `:key`, or before the value, `:value [key value]`, as Jepsen's independent workloads have it. The
- *   first invocation tells whether they do.
- * - `:fail` means that the operation did not happen. A compare-and-set that is `:ok` has won.
+ * - A key is either in `:key`, or in the value as `:value [key value]`, as in Jepsen's independent workloads. The first
+ * invocation determines whether values contain keys.
+ * - `:fail` means that the operation did not happen. A compare-and-set that is `:ok` has succeeded.
  */
 export function jepsenParser(emit: (event: RawEvent) => void, limit: number, isKeyless = false): TextParser {
   const independent = new IndependentKeys({ expected: ':value to be [key value]', isKeyless });
@@ -26,7 +26,7 @@ export function jepsenParser(emit: (event: RawEvent) => void, limit: number, isK
   });
 }
 
-/** Takes the key out of the value, and the answer of a compare-and-set out of its type. */
+/** Extracts the key from the value, and derives the result of a compare-and-set from the type of its event. */
 export function toOperation(
   event: RawFields,
   independent: IndependentKeys,
@@ -37,7 +37,7 @@ export function toOperation(
   return hasWon ? { ...separated, value: true } : separated;
 }
 
-/** Maps of EDN as events, made of their fields by `convert`. */
+/** A parser that turns each EDN map into an event, using `convert`. */
 export function ednParser(
   emit: (event: RawEvent) => void,
   limit: number,
@@ -54,7 +54,7 @@ export function ednParser(
   }, limit);
 }
 
-/** The fields of an event, with the words of Jepsen without their colons. */
+/** The fields of an event, with the colons removed from Jepsen's keywords. */
 export function toFields(fields: Fields): RawFields {
   const event: RawFields = {};
   for (const [name, { value }] of fields) event[name] = value;
@@ -64,7 +64,7 @@ export function toFields(fields: Fields): RawFields {
   return event;
 }
 
-/** Whether a field has a say in the verdict. What a fault did, or why an operation failed, has none. */
+/** Whether a field can affect the verdict. The details of a fault or of a failure cannot. */
 function isNeeded(name: string, { process, type }: RawFields): boolean {
   if (['process', 'type', 'f', 'index', 'time'].includes(name)) return true;
   if (process === 'nemesis' || type === 'fail' || type === 'info')

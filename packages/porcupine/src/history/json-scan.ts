@@ -5,7 +5,7 @@ export interface JsonFault {
   readonly expected: string;
 }
 
-/** Nothing that deep is an event; deeper nesting is reported as an error. */
+/** No real event is nested this deeply. Deeper nesting is reported as an error. */
 const MAX_DEPTH = 200;
 const ESCAPE = /\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4})/y;
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
@@ -31,7 +31,7 @@ export function locateInJson(text: string, field: string | undefined): number {
   try {
     scan.value(0);
   } catch (error) {
-    // Deeper than the scan goes: fields before that have been seen.
+    // The text is nested too deeply to scan, but the fields before that point have been recorded.
     if (!(error instanceof Fault)) throw error;
   }
   return (field === undefined ? undefined : scan.fields.get(field)) ?? scan.start;

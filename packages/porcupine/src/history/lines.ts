@@ -4,11 +4,15 @@ import { HistoryTextError } from './place.ts';
 export interface TextParser {
   /** @throws {HistoryError} */
   write(text: string): void;
-  /** Tells that this was all. @throws {HistoryError} */
+  /**
+   * Ends the text.
+   *
+   * @throws {HistoryError}
+   */
   end(): void;
 }
 
-/** Hands on the lines of a text, without their ends. Holds no more than one line, of limited length. */
+/** Splits a text into lines, without their line ends. Holds at most one line in memory, of limited length. */
 export class LineSplitter implements TextParser {
   readonly #onLine: (text: string, line: number) => void;
   readonly #limit: number;

@@ -6,10 +6,10 @@ import type { EventType, HistoryEvent, RawEvent } from './event.ts';
 import { IndependentKeys } from './independent.ts';
 import type { HistoryCodec } from './history.ts';
 
-/** An operation that is completed when its completion is met. */
+/** A mutable operation, which is filled in when its completion is read. */
 export type GrowingOperation<I, O> = { -readonly [K in keyof Operation<I, O>]: Operation<I, O>[K] };
 
-/** What an event has told. */
+/** The meaning of one event, after pairing. */
 export type Recorded<I, O> = Pick<HistoryEvent, 'index' | 'time'> &
   (
     | { readonly type: 'nemesis'; readonly event: HistoryEvent }
@@ -24,19 +24,19 @@ interface Open<I, O> {
 /** How events are understood. */
 export interface PairingOptions {
   /**
-   * Whether events happened in the order of their `lines`, or in that of their `time`. Default: that of the lines, as
-   * long as times do not say otherwise.
+   * Whether events happened in the order of their `lines` or of their `time`. By default the lines count, and a history
+   * whose times contradict them is refused.
    */
   readonly order?: EventOrder;
-  /** Whether a read that is answered by `nil` or `null` found nothing, or is not known. Default: `absent`. */
+  /** Whether a read that returns `nil` or `null` found an absent key, or has an unknown result. Default: `absent`. */
   readonly nil?: NilMeaning;
 }
 
-/** What `nil` stands for where a read tells what it found. */
+/** The possible meanings of a read that returns `nil`. */
 export const NIL_MEANINGS = ['absent', 'unknown'] as const;
 export type NilMeaning = (typeof NIL_MEANINGS)[number];
 
-/** Puts invocations and completions together, and holds events to the order they claim. */
+/** Pairs invocations with completions, and checks that the events are in a consistent order. */
 export class Pairing<I, O> {
   readonly #codec: HistoryCodec<I, O>;
   readonly #options: PairingOptions;
@@ -96,7 +96,7 @@ export class Pairing<I, O> {
       throw problem(invocation, 'ALREADY_OPEN', expected, found);
     }
     const operation: GrowingOperation<I, O> = {
-      // Times need be neither whole nor different.
+      // A time cannot serve as an id, because times need not be integers or unique.
       id: this.#options.order === 'time' ? this.#position - 1 : invocation.index,
       process,
       input: this.#codec.readInput(invocation),
@@ -108,7 +108,7 @@ export class Pairing<I, O> {
     return operation;
   }
 
-  /** After `info` Jepsen retires a process; here it may go on, and the operation it left stays optional. */
+  /** Jepsen retires a process after `info`. Here the process may continue, and its earlier operation stays optional. */
   #complete(process: number, completion: HistoryEvent): GrowingOperation<I, O> {
     const open = this.#open.get(process);
     if (open === undefined) {
@@ -119,7 +119,7 @@ export class Pairing<I, O> {
     expectSame(invocation, completion);
     this.#open.delete(process);
     const { type, index } = completion;
-    // A read that tells nothing is one of unknown outcome: nothing depends on it.
+    // A read with an unknown result is treated as having an unknown outcome, so that nothing depends on it.
     if (type === 'info' || (this.#options.nil === 'unknown' && isNilRead(completion))) return operation;
     if (type === 'ok') operation.output = this.#codec.readOutput(operation.input, completion);
     operation.return = index;

@@ -7,7 +7,7 @@ export interface Place {
   readonly column: number;
 }
 
-/** A history that cannot be read, and the very place in its text. */
+/** A history that cannot be read, with the exact position of the problem in its text. */
 export class HistoryTextError extends HistoryError {
   /** The column (from 1) in the line. */
   readonly column: number;
@@ -25,7 +25,7 @@ export class HistoryTextError extends HistoryError {
   }
 }
 
-/** The place `offset` characters after another one, in the text that begins there. */
+/** The position `offset` characters into a text that begins at the given position. */
 export function placeAfter({ line, column }: Place, text: string, offset: number): Place {
   let lines = 0;
   let lineStart = 0;

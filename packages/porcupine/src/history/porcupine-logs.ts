@@ -20,12 +20,12 @@ export function porcupineKvParser(emit: (event: RawEvent) => void, limit: number
   });
 }
 
-/** What is done with the empty text, told of a store that knows absent keys. */
+/** Translates operations on the empty string, which these logs use for an absent key. */
 function emptyText(event: RawFields): void {
   event['value'] = null;
   if (event['f'] === 'put') event['f'] = 'delete';
   if (event['f'] !== 'append') return;
-  // Changes nothing and tells nothing: a read whose answer is unknown.
+  // This operation changes nothing and reveals nothing, so it becomes a read with an unknown result.
   event['f'] = 'get';
   if (event['type'] === 'ok') event['type'] = 'info';
 }

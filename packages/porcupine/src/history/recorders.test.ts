@@ -51,16 +51,16 @@ describe('JSON as recorders write it', () => {
     ['[\n7]', 'line 1, column 1: expected a history'],
     [`[\n${JSON.stringify(EVENTS[0])},\n7]`, 'line 3, column 1: expected a JSON object for each event'],
     [`[\n${JSON.stringify(EVENTS[0])}`, 'expected a closing ], found the end of the text'],
-  ])('is refused where it is wrong: %j', (text, message) => {
+  ])('is refused at the position of the error: %j', (text, message) => {
     expect(() => parseHistory(text, register)).toThrow(message);
   });
 
-  it('may have null or -1 for times and indices that were not taken', () => {
+  it('may have null or -1 for times and indices that were not recorded', () => {
     const text = lines(...EVENTS.map((each, i) => ({ ...each, time: i % 2 === 0 ? null : -1, index: null })));
     expect(parseHistory(text, register).operations).toHaveLength(2);
   });
 
-  it('may answer a compare-and-set by what was asked, but by nothing else', () => {
+  it('may repeat the arguments of a compare-and-set as its result, but no other pair', () => {
     const text = (answer: unknown, more?: Fields) =>
       lines(
         event(0, 'invoke', 'write', 1),
@@ -74,7 +74,7 @@ describe('JSON as recorders write it', () => {
     expect(() => parseHistory(text([1, 2], { current: 3 }), casRegister)).toThrow('found [1,2]');
   });
 
-  it('may have keys in pairs', () => {
+  it('may have values of the form [key, value]', () => {
     const text = lines(
       event(0, 'invoke', 'write', ['x', 1]),
       event(1, 'invoke', 'cas', ['y', [1, 2]]),
@@ -94,7 +94,7 @@ describe('JSON as recorders write it', () => {
     );
   });
 
-  it('may hold what is too large to read, where it decides nothing', () => {
+  it('may have numbers that are too large in fields that do not affect the verdict', () => {
     const large = (type: string) =>
       `${lines(event(0, 'invoke', 'write', 1))}\n{"process":0,"type":"${type}","f":"write","value":9007199254740993}`;
     expect(parseHistory(large('info'), register).operations).toHaveLength(1);
@@ -108,7 +108,7 @@ describe('times that disagree with lines', () => {
   const timed = (process: number, type: string, f: string, value: unknown, time: number) =>
     event(process, type, f, value, { time });
 
-  it('are those of processes that waited for their turn', () => {
+  it('are accepted if they come from processes that waited for their turn to write', () => {
     const text = lines(
       timed(0, 'invoke', 'write', 1, 100),
       timed(1, 'invoke', 'read', null, 90),
@@ -118,7 +118,7 @@ describe('times that disagree with lines', () => {
     expect(verdictOf(text)).toBe('valid');
   });
 
-  it('stop the check where the file was put together from several, until one is told which counts', () => {
+  it('are refused in a concatenated file, unless the option order says which order counts', () => {
     const text = lines(
       timed(0, 'invoke', 'write', 1, 100),
       timed(0, 'ok', 'write', 1, 200),
@@ -146,11 +146,11 @@ describe('times that disagree with lines', () => {
   });
 });
 
-describe('what Jepsen writes', () => {
+describe('a history from Jepsen', () => {
   const edn = (text: string) =>
     text.replace(/\( (\d+) (\w+) (\w+)/g, '{:process $1 :type :$2 :f :$3').replaceAll(' )', '}');
 
-  it('drops as many values as there are #_', () => {
+  it('loses one value for each #_', () => {
     const lost = '( 0 invoke write :value 1 ) ( 0 ok write :value 1 )';
     const rest = '( 0 invoke read ) ( 0 ok read :value 1 )';
     for (const discard of ['#_#_', '#_ #_ ', '#_ #_#a.Record', '#_#a.Record #_']) {
@@ -171,7 +171,7 @@ describe('what Jepsen writes', () => {
     "#'jepsen.core/run!",
     '#"a.*b"',
     '"\\q"',
-  ])('may hold what cannot be read where nobody needs it: %s', (odd) => {
+  ])('may have unreadable values in fields that the checker ignores: %s', (odd) => {
     const text = edn(`( 0 invoke write :value 3 ) ( 0 info write :value ${odd} :error ${odd} :time 5 )
       {:process :nemesis :type :info :f :start :value ${odd}}
       ( 1 invoke read :extra ${odd} ) ( 1 ok read :value 3 )`);
@@ -181,19 +181,19 @@ describe('what Jepsen writes', () => {
     );
   });
 
-  it('tells by false that a compare-and-set was refused', () => {
+  it('reports a refused compare-and-set as false', () => {
     const text = edn('( 0 invoke cas :value [1 2] ) ( 0 ok cas :value false )');
     expect(parseHistory(text, casRegister).operations).toMatchObject([{ output: false }]);
   });
 
-  it('has nil for a read that found nothing, or for one that tells nothing', () => {
+  it('may use nil for a read of an absent key, or for a read with an unknown result', () => {
     const text = edn('( 0 invoke write :value 1 ) ( 0 ok write ) ( 0 invoke read ) ( 0 ok read :value nil )');
     expect(verdictOf(text)).toBe('invalid');
     expect(verdictOf(text, 'register', { nil: 'absent' })).toBe('invalid');
     expect(verdictOf(text, 'register', { nil: 'unknown' })).toBe('valid');
   });
 
-  it('has transactions, of which only those of one operation are read', () => {
+  it('is accepted with transactions only if each has a single operation', () => {
     const text = edn(`( 0 invoke txn :value [[:append 7 1]] ) ( 0 ok txn :value [[:append 7 1]] )
       ( 1 invoke txn :value [[:r 8 nil]] ) ( 1 ok txn :value [[:r 8 nil]] )
       ( 1 invoke txn :value [[:r 7 nil]] ) ( 1 ok txn :value [[:r 7 [1]]] )`);

@@ -1,4 +1,4 @@
-/** Remembers when events happened, as long as all of them tell. */
+/** Records the time of each event, provided that every event has one. */
 export class Times {
   #isComplete = true;
   readonly #indices: number[] = [];
@@ -21,7 +21,7 @@ export class Times {
     return this.#isComplete && this.#indices.length > 0 ? { time: (index) => this.#find(index) } : {};
   }
 
-  /** Milliseconds at an event; for an index that is none, at the last event before it. */
+  /** The time of an event in milliseconds. If no event has this index, the time of the last event before it. */
   #find(index: number): number {
     let low = 0;
     let high = this.#indices.length;

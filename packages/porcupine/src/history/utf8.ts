@@ -2,7 +2,7 @@ import type { Decoder } from './encoding.ts';
 import { HistoryTextError, placeAfter } from './place.ts';
 import type { Place } from './place.ts';
 
-/** Turns bytes into text, and tells where they are not UTF-8. */
+/** Decodes UTF-8, and reports the exact position of invalid bytes. */
 export class Utf8Decoder implements Decoder {
   #place: Place = { line: 1, column: 1 };
   /** The beginning of a character whose rest is still to come. */
@@ -35,14 +35,14 @@ export class Utf8Decoder implements Decoder {
     }
     const before = tryDecode(bytes.subarray(0, good), true) ?? '';
     const place = placeAfter(this.#place, before, before.length);
-    // The byte before may have begun a character that this one does not go on with.
+    // The invalid sequence may have begun at an earlier byte, which is then the one to report.
     const byte = bytes[new TextEncoder().encode(before).length];
     const found = `the byte 0x${byte?.toString(16).padStart(2, '0')} (set the option "encoding" to read another encoding)`;
     return new HistoryTextError('INVALID_UTF8', place, 'text in UTF-8', found);
   }
 }
 
-/** `undefined` where it is not UTF-8. A partial text may end in the midst of a character. */
+/** Returns `undefined` if the bytes are not UTF-8. With `partial`, they may end in the middle of a character. */
 function tryDecode(bytes: Uint8Array, partial: boolean): string | undefined {
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: partial });
@@ -51,7 +51,7 @@ function tryDecode(bytes: Uint8Array, partial: boolean): string | undefined {
   }
 }
 
-/** How many bytes there are before a character that may not be whole. */
+/** The number of bytes that remain after cutting off an incomplete character at the end. */
 function wholeCharacters(bytes: Uint8Array): number {
   for (let at = bytes.length - 1; at >= Math.max(0, bytes.length - 4); at--) {
     const byte = bytes[at]!;

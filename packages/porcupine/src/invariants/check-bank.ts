@@ -10,7 +10,10 @@ import type { Balances } from './find-bank-fault.ts';
 import type { InvariantResult, InvariantViolation } from './invariant-result.ts';
 
 export interface BankOptions {
-  /** What the balances add up to. Default: what they do in `init`, or in the first read that finds a balance in every account. */
+  /**
+   * The expected sum of the balances. Default: their sum in `init`, or else in the first read that finds a balance in
+   * every account.
+   */
   readonly total?: number | undefined;
   /** Whether a balance may be below 0. Default: false. */
   readonly negativeBalances?: boolean | undefined;
@@ -104,7 +107,9 @@ class Bank {
     const accounts = [...new Set([...Object.keys((first ?? reads[0]!).balances), ...this.#inTransfers])];
     const origin = this.#init === undefined ? 'the read' : 'init';
     const source =
-      this.#options.total === undefined ? ` The expected total comes from ${origin} in line ${first!.line}.` : '';
+      this.#options.total === undefined
+        ? ` The expected total comes from ${origin} in line ${first!.line}.`
+        : '';
     const anomalies = new Map<string, InvariantViolation>();
     for (const { id, line, balances } of reads) {
       const fault = findBankFault(balances, { accounts, total, negativeBalances });

@@ -5,7 +5,7 @@ import { Outcome } from '../isolation/transaction-table.ts';
 import type { TransactionTable } from '../isolation/transaction-table.ts';
 import type { InvariantResult, InvariantViolation } from './invariant-result.ts';
 
-/** A read costs the square of its keys. */
+/** The cost of checking a read grows with the square of its number of keys. */
 const MAX_KEYS = 1_000;
 
 /** Two rows: the first saw `key` and missed `other`, the second saw `other` and missed `key`. */
@@ -24,7 +24,7 @@ interface Fork {
 export function checkLongFork({ table }: TransactionHistory): InvariantResult {
   if (table.model !== 'rw-register')
     throw new ArgumentError(`expected a history of the model rw-register, found ${table.model}`);
-  // By key: the keys that a read of it missed, and the first row that did.
+  // For each key: the keys that were missed by a read that saw this key, each with the row of the first such read.
   const missedWith = new Map<number, Map<number, number>>();
   let [reads, count] = [0, 0];
   let first: Fork | undefined;

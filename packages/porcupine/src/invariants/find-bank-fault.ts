@@ -22,7 +22,7 @@ export function findBankFault(
   { accounts, total, negativeBalances }: BankRules,
 ): { readonly type: Exclude<InvariantViolation['type'], 'long-fork'>; readonly what: string } | undefined {
   const found = Object.keys(balances);
-  // Reads mostly list the accounts in one order, which spares the search.
+  // Most reads list the accounts in the same order, which avoids searching the list.
   const unexpected = found.find((account, at) => account !== accounts[at] && !accounts.includes(account));
   if (unexpected !== undefined)
     return { type: 'unexpected-key', what: `found the unknown account ${unexpected}` };

@@ -96,7 +96,7 @@ describe('outcomes', () => {
 });
 
 describe('the result', () => {
-  it('tells the strongest levels that hold, and what the level allows', () => {
+  it('lists the strongest levels that hold, and the anomalies that the level allows', () => {
     const result = checkIsolation(sequential('list-append', 'x: y+1', 'y: x+1'), SNAPSHOT);
     expect(result).toMatchObject({
       verdict: 'valid',
@@ -123,7 +123,7 @@ describe('the result', () => {
     ]);
   });
 
-  it('does not call a level proved that it could not refute', () => {
+  it('does not call a level proved merely because no violation was found', () => {
     // Whichever of the two unread appends to z comes first, its writer is in the snapshot of the other.
     const history = sequential('list-append', 'z+1 x: y+1', 'z+2 y: x+1');
     const { verdict, proved } = checkIsolation(history, SNAPSHOT);
@@ -140,7 +140,7 @@ describe('the result', () => {
     expect([result.verdict, result.reason]).toEqual([reason === undefined ? 'valid' : 'unknown', reason]);
   });
 
-  it('takes other names of a level, and refuses what is none', () => {
+  it('accepts the aliases of a level, and refuses an unknown name', () => {
     const history = sequential('list-append', 'x+1');
     expect(checkIsolation(history, 'strong-serializable').isolation).toBe('strict-serializable');
     expect(() => checkIsolation(history, 'toString' as IsolationLevelName)).toThrow(ArgumentError);
@@ -148,10 +148,10 @@ describe('the result', () => {
   });
 });
 
-describe('mistakes of the test', () => {
+describe('the list of mistakes in the test', () => {
   const mistakesOf = ({ mistakes }: IsolationResult): string[] => mistakes.map(({ type }) => type);
 
-  it('names a run without commits, and one without dependencies', () => {
+  it('reports a run without commits, and a run without dependencies', () => {
     expect(lists('fail x+1')).toMatchObject({
       verdict: 'unknown',
       mistakes: [{ type: 'nothing-committed' }],
@@ -159,7 +159,7 @@ describe('mistakes of the test', () => {
     expect(mistakesOf(lists('x+1', 'y:'))).toEqual(['no-dependencies']);
   });
 
-  it('tells data of an earlier run from garbage', () => {
+  it('distinguishes data of an earlier run from a garbage read', () => {
     expect(mistakesOf(lists('x+1', 'x:7,1'))).toEqual(['key-not-empty']);
     expect(mistakesOf(lists('x:1', 'x+1'))).toEqual(['key-not-empty']);
     expect(mistakesOf(lists('x+1', 'x:1,7'))).toEqual([]);
@@ -182,7 +182,7 @@ describe('mistakes of the test', () => {
   });
 });
 
-it('makes one edge of the appends that follow each other in a list', () => {
+it('merges consecutive appends in a list into one edge', () => {
   const { anomalies } = lists('x+1 y+2', 'x+2', 'x+3', 'x+4 y+1', 'x:1,2,3,4 y:1,2');
   expect(anomalies[0]?.cycle?.map(({ from, to }) => [from, to])).toEqual([
     [0, 6],
@@ -190,7 +190,7 @@ it('makes one edge of the appends that follow each other in a list', () => {
   ]);
 });
 
-it('gives a short example in real time beside a long one without', () => {
+it('gives a short example that uses real time as well as a long one that does not', () => {
   const chain = Array.from({ length: 8 }, (_, key) => `k${key}:1 k${key + 1}+1`);
   const { anomalies } = lists('k0+1', ...chain, 'k8:1 k0:');
   expect(anomalies.map(({ type, cycle }) => [type, cycle?.length])).toEqual([
@@ -199,7 +199,7 @@ it('gives a short example in real time beside a long one without', () => {
   ]);
 });
 
-it('finds a cycle that is longer than the search for short ones looks', () => {
+it('finds a cycle that is too long for the search for short cycles', () => {
   const length = 6_000;
   const events = Array.from({ length }, (_, key) => ({
     type: 'ok',

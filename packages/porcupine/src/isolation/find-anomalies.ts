@@ -21,7 +21,10 @@ import type { MissedWrite } from './versions/visibility.ts';
 export interface Found {
   readonly anomalies: readonly Anomaly[];
   readonly graph: Graph & { readonly dependencies: number };
-  /** Up to this level, the lack of an anomaly proves that it holds. Missing if a limit left that open for all. */
+  /**
+   * Up to this level, finding no anomaly proves that the level holds. Undefined if a limit was reached, so that this is
+   * true of no level.
+   */
   readonly exactUpTo: Base | undefined;
 }
 
@@ -55,7 +58,7 @@ export function findAnomalies(analysis: Analysis): Found {
   }
 
   if (lists === undefined) {
-    // What a transaction must see tells the order of a register, so the graph needs it.
+    // The writes that a transaction must see constrain the order of a register's versions, which the graph needs.
     orderRegisters(analysis);
     checkVisibility(writes.isCommitted);
   } else orderLists(analysis, lists);

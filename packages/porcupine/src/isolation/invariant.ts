@@ -1,4 +1,4 @@
-/** Ends the check where the checker itself is wrong: a crash is better than a verdict that it cannot stand by. */
+/** Throws if the checker itself has a bug, because a crash is better than an unreliable verdict. */
 export function invariant(condition: boolean, what: string): asserts condition {
   if (!condition) throw new Error(`internal error in the isolation checker: expected ${what}`);
 }

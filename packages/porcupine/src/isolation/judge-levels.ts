@@ -7,7 +7,7 @@ import { NONE, Outcome } from './transaction-table.ts';
 import type { TransactionTable } from './transaction-table.ts';
 import type { Analysis } from './versions/analysis.ts';
 
-/** Says of each level what is known, and tries to prove those that no anomaly violates. */
+/** Determines the status of each level, and tries to prove those that no anomaly violates. */
 export function judgeLevels(analysis: Analysis, found: Found): Record<IsolationLevel, LevelStatus> {
   const gapOf = gapsOf(analysis.table);
   const violated = found.anomalies.flatMap(({ violates }) => violates);
@@ -42,7 +42,7 @@ export function judgeLevels(analysis: Analysis, found: Found): Record<IsolationL
   return Object.fromEntries([...statuses].reverse()) as Record<IsolationLevel, LevelStatus>;
 }
 
-/** Tells what the history lacks to be judged at a level. */
+/** Returns a function that says what the history lacks for a verdict at a given level. */
 export function gapsOf(table: TransactionTable): (level: IsolationLevel) => IsolationResult['reason'] {
   const outcomes = table.outcome.view();
   const lacks = (column: Int32Array | Float64Array): boolean =>

@@ -95,7 +95,7 @@ export function joinLevels(...levels: readonly Level[]): IsolationLevel {
   return joined ?? 'strict-serializable';
 }
 
-/** Those of the levels that imply no other of them. */
+/** The weakest of these levels: those that imply none of the others. */
 export function weakestOf(levels: readonly IsolationLevel[]): IsolationLevel[] {
   return ISOLATION_LEVELS.filter(
     (level) =>
@@ -103,7 +103,7 @@ export function weakestOf(levels: readonly IsolationLevel[]): IsolationLevel[] {
   );
 }
 
-/** Those of the levels that no other of them implies. */
+/** The strongest of these levels: those that none of the others implies. */
 export function strongestOf(levels: readonly IsolationLevel[]): IsolationLevel[] {
   return ISOLATION_LEVELS.filter(
     (level) =>

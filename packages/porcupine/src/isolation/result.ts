@@ -29,7 +29,7 @@ export interface Dependency {
    * than `from` read. `process`: `to` followed in the same session. `realtime`: `to` began after `from` had completed.
    */
   readonly type: 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
-  /** With `ww`, `wr` and `rw`. */
+  /** The key, for edges of the types `ww`, `wr` and `rw`. */
   readonly key?: Scalar;
   /** The reason, with keys and values. */
   readonly sentence: string;
@@ -40,7 +40,7 @@ export interface Anomaly {
   readonly type: AnomalyType;
   /** Its common name, such as `write skew`. */
   readonly name: string;
-  /** The weakest levels that forbid this example; all that imply one of them do too. */
+  /** The weakest levels that forbid this example. Every level that implies one of them forbids it too. */
   readonly violates: readonly IsolationLevel[];
   /** What happened. */
   readonly sentence: string;
@@ -62,9 +62,12 @@ export interface TestMistake {
 }
 
 /**
- * What is known about one level. `proved`: an execution at this level gives the history. `no-violation-found`: the
- * history leaves the order of some writes open, and the checker found neither an anomaly nor such an execution.
- * `unknown`: the history lacks what the level speaks of.
+ * What is known about one level:
+ * - `proved`: some execution at this level produces the history.
+ * - `no-violation-found`: the history does not determine the order of some writes, and the checker found neither an
+ * anomaly nor such an execution.
+ * - `violated`: the history has an anomaly that the level forbids.
+ * - `unknown`: the history lacks information that the level depends on.
  */
 export type LevelStatus = 'proved' | 'no-violation-found' | 'violated' | 'unknown';
 

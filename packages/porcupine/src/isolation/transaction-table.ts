@@ -9,7 +9,7 @@ export const NONE = -1;
 export const Outcome = { ok: 0, fail: 1, info: 2 } as const;
 const OUTCOMES = ['ok', 'fail', 'info'] as const;
 
-/** A list as it was read. Shorter reads that are a prefix of it refer to it too. */
+/** A list that was read. Shorter reads that are a prefix of it share this entry. */
 export interface StoredList {
   readonly key: number;
   readonly elements: Scalar[];
@@ -18,10 +18,10 @@ export interface StoredList {
 }
 
 /**
- * The transactions of a history in columns, which lose nothing and take about 200 bytes for each.
+ * The transactions of a history, stored losslessly in columns. Each takes about 200 bytes.
  *
- * A _row_ is a transaction's position in the order of completion. Steps, keys and sessions are numbered in the order
- * in which they appear, so no result depends on their names.
+ * A _row_ is a transaction's position in the order of completion. Steps, keys and sessions are numbered in the order in
+ * which they appear, so no result depends on their names.
  */
 export class TransactionTable {
   readonly model: TransactionModel;

@@ -14,7 +14,7 @@ export type Step =
 export interface Transaction {
   /** The index of its invocation, or of its completion if it has none. Explanations call it `T` and this number. */
   readonly id: number;
-  /** Its session, if the history tells. */
+  /** Its session, if the history records one. */
   readonly process: number | string | undefined;
   /** `ok`: committed. `fail`: certainly not committed. `info`: unknown, also if it never completed. */
   readonly outcome: 'ok' | 'fail' | 'info';

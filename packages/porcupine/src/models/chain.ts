@@ -1,16 +1,16 @@
 import type { Value } from '../values/cell.ts';
 import { hashValue } from './hash.ts';
 
-/** A list that grows at its end at no cost: each version shares all that came before with the others. */
+/** An immutable list with constant-time append. Each version shares its earlier elements with the previous versions. */
 export interface Chain {
   readonly length: number;
   readonly last: Value;
-  /** All but the last; `null` for none. */
+  /** The list without its last element, or `null` if that is empty. */
   readonly rest: Chain | null;
   readonly hash: number;
 }
 
-/** One longer. */
+/** Appends an element. */
 export function extend(rest: Chain | null, last: Value): Chain {
   return { length: lengthOf(rest) + 1, last, rest, hash: hashNext(hashChain(rest), last) };
 }
@@ -38,10 +38,13 @@ export function holds(chain: Chain | null, values: readonly Value[]): boolean {
   return true;
 }
 
-/** The hashes of all beginnings of a list, by length. */
+/** The hashes of all prefixes of a list, by length. */
 const hashesOf = new WeakMap<readonly Value[], Int32Array>();
 
-/** `false` when the values certainly do not begin with the chain. Quick, for lists that are asked for often. */
+/**
+ * Returns `false` if the chain is certainly not a prefix of the values. It is fast when called repeatedly with the same
+ * list.
+ */
 export function mayBeBeginning(chain: Chain | null, values: readonly Value[]): boolean {
   if (lengthOf(chain) > values.length) return false;
   let hashes = hashesOf.get(values);

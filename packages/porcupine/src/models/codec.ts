@@ -22,7 +22,7 @@ export function readKey(event: HistoryEvent): CellKey {
   throw problem(event, 'INVALID_KEY', '"key" to be a string or a number', show(event.fields.key));
 }
 
-/** What is written, added, pushed, … */
+/** The argument of an operation that writes, adds or pushes a value. */
 export function readValue(event: HistoryEvent): Value {
   const { value } = event.fields;
   if (isValue(value)) return value;
@@ -44,7 +44,7 @@ export function readList(event: HistoryEvent): readonly Value[] {
   throw problem(event, 'INVALID_VALUE', 'the "value" read: an array of strings and numbers', show(value));
 }
 
-/** The answer yes or no; `null` where the recorder left it out, or repeated what was asked. */
+/** A boolean result, or `null` if the recorder omitted it or repeated the argument instead. */
 export function readAnswer(event: HistoryEvent): boolean | null {
   const { value } = event.fields;
   return typeof value === 'boolean' ? value : null;

@@ -108,7 +108,7 @@ describe('built-in models', () => {
     }
   });
 
-  it('say what operations do', () => {
+  it('describe their operations in words', () => {
     const described = valid.flatMap(([name, lines]) => run(name, lines).described);
     expect([...new Set(described)]).toMatchInlineSnapshot(`
       [

@@ -2,7 +2,7 @@ import type { Partition } from '../model.ts';
 import type { Operation } from '../operation.ts';
 import type { CellKey } from '../values/cell.ts';
 
-/** Keys know nothing of one another: each can be checked on its own. */
+/** Keys are independent of one another, so each can be checked separately. */
 export function partitionByKey<I extends { readonly key: CellKey }, O>(
   operations: readonly Operation<I, O>[],
 ): Partition<I, O>[] {
@@ -16,7 +16,10 @@ export function partitionByKey<I extends { readonly key: CellKey }, O>(
   }));
 }
 
-/** Groups are counted first, as an array that grows leaves room: in many small ones, most of it. */
+/**
+ * Counts the groups first, because a growing array reserves spare capacity, which wastes most of the memory of many
+ * small arrays.
+ */
 export function groupBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
   const numbers = new Map<K, number>();
   const sizes: number[] = [];

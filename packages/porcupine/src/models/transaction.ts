@@ -2,11 +2,11 @@ import type { HistoryError } from '../errors.ts';
 import { problem, show } from '../history/event.ts';
 import type { HistoryEvent } from '../history/event.ts';
 
-/** What transactions call the functions of models. */
+/** Maps the function names in transactions to those of the models. */
 const FUNCTIONS: Readonly<Record<string, string>> = { r: 'read', w: 'write' };
 
 /**
- * A transaction `[[f, key, value]]` of one operation, as that operation; any other event as it is.
+ * Unwraps a transaction `[[f, key, value]]` that has a single operation. Any other event is returned unchanged.
  *
  * @throws {HistoryError} for a transaction of several operations.
  */

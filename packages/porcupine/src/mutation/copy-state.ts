@@ -1,7 +1,7 @@
 // Copies and compares the states of a user's model. `structuredClone` would not do: it drops prototypes, which the
 // model's `equal` may need, it calls getters, and it refuses a state that holds a function.
 
-/** Says what stands for `original` in the copy. `copy` is still empty when it is called. */
+/** Returns the object that replaces `original` in the copy. `copy` is still empty when it is called. */
 export type Substitute = (original: object, copy: object) => object;
 
 export function isObject(value: unknown): value is object {

@@ -88,7 +88,7 @@ function* searchAgain<S, I, O>(
   operations: readonly Operation<I, O>[],
   memoryLimit: number,
 ): Probe<I, O> {
-  // These are the signs of primitive states, which no step can change.
+  // The model appears to have primitive states, which no step can mutate.
   if (model.equal === undefined && !isObject(model.init())) return;
   const watch = new StepWatch(model);
   const watched: Model<S, I, O> = {

@@ -1,4 +1,4 @@
-/** Makes the canvas as sharp as the screen and returns its context, scaled to CSS pixels and wiped. */
+/** Sizes the canvas for the screen's pixel ratio, and returns its context, cleared and scaled to CSS pixels. */
 export function prepare(canvas: HTMLCanvasElement, width: number, height: number): CanvasRenderingContext2D {
   const ratio = window.devicePixelRatio || 1;
   const [w, hgt] = [Math.round(width * ratio), Math.round(height * ratio)];
@@ -15,7 +15,7 @@ export function prepare(canvas: HTMLCanvasElement, width: number, height: number
   return ctx;
 }
 
-/** Writes text, cut with an ellipsis so that it fits; nothing when not even a few letters do. */
+/** Draws text, shortened with an ellipsis to fit. Draws nothing if not even a few letters fit. */
 export function fitText(
   ctx: CanvasRenderingContext2D,
   text: string,
@@ -24,7 +24,7 @@ export function fitText(
   room: number,
 ): void {
   if (room < 12) return;
-  // What is far too long need not be measured.
+  // Cut very long text before measuring it.
   const shown = text.length > room ? text.slice(0, Math.ceil(room)) : text;
   const full = ctx.measureText(shown).width;
   if (full <= room) {

@@ -2,18 +2,22 @@ import { fade } from './colours.ts';
 import type { PlotFrame } from './frame.ts';
 import type { BaseTheme } from './theme.ts';
 
-/** How full a pixel has to be of operations to be painted darker. */
+/** The shares of a pixel that operations must cover for it to be painted in a darker shade. */
 const LEVELS = [0.34, 0.67];
 
-/** By rank, as {@link Cells} takes them; the outcome ok has one for each level. More ranks may follow. */
+/**
+ * The colours in the order of the ranks of {@link Cells}. The outcome ok has one colour for each shade. A caller may
+ * append more.
+ */
 export function cellColours({ dim, outcomes }: BaseTheme): string[] {
   const [ok, fail, info] = outcomes.map((shades) => shades[1]!);
   return ['', dim, fade(ok!, 0.5), fade(ok!, 0.75), ok!, fail!, info!];
 }
 
 /**
- * The operations of one row that are too narrow to be seen alone, gathered by device pixel. Ranks say what wins where
- * they meet: 0 not admitted by the filter, then ok, fail, unknown, and what else there are colours for.
+ * Merges the operations of one row that are too narrow to draw individually, by device pixel. Where several share a
+ * pixel, the highest rank wins. Rank 0 is an operation that the filter excludes, followed by ok, fail, unknown, and any
+ * further ranks that have a colour.
  */
 export class Cells {
   readonly #frame: PlotFrame;
@@ -42,7 +46,7 @@ export class Cells {
     this.#last = Math.max(this.#last, column);
   }
 
-  /** Paints what was gathered, neighbours alike as one rectangle, and forgets it. */
+  /** Paints the collected pixels, with equal neighbours as one rectangle, and then clears them. */
   paint(y: number, height: number): void {
     if (this.#last < 0) return;
     const { ctx, ratio, left, right } = this.#frame;
@@ -65,7 +69,7 @@ export class Cells {
     this.#last = -1;
   }
 
-  /** A position in the colours; pixels full of operations that went well are darker than those with few. */
+  /** The index of a pixel's colour. A pixel that is full of ok operations is darker than one with few. */
   #cellAt(column: number): number {
     const worst = column > this.#last ? 0 : this.#worst[column]!;
     if (worst < 2) return worst;

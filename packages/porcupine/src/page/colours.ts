@@ -1,6 +1,6 @@
 export const faultClasses = ['partition', 'kill', 'pause', 'clock', 'other'] as const;
 
-/** Faults are told apart by colours, by what they do. */
+/** The classes of faults that get different colours. */
 export type FaultClass = (typeof faultClasses)[number];
 
 /** @param words the name of a fault, or what is said about it. */
@@ -12,7 +12,7 @@ export function faultClass(words: string): FaultClass {
   return 'other';
 }
 
-/** A hexadecimal colour, seen through. */
+/** Makes a hexadecimal colour translucent. */
 export function fade(colour: string, alpha: number): string {
   const byte = Math.round(alpha * 255)
     .toString(16)

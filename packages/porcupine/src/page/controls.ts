@@ -3,7 +3,7 @@ import { clip, visible } from './format.ts';
 
 const SEARCH_DELAY_MS = 120;
 
-/** One of several, or all. */
+/** A drop-down list for choosing one option, or all. */
 export function select(
   label: string,
   all: string,
@@ -24,9 +24,9 @@ export interface Chips {
 }
 
 /**
- * Names that can be switched on together; none on means all.
+ * A group of toggle buttons. If none is on, all names are selected.
  *
- * @param mark the beginning of a class for a coloured mark before each name.
+ * @param mark the prefix of the class for a coloured mark before each name.
  */
 export function chips(label: string, names: readonly string[], changed: () => void, mark?: string): Chips {
   const chosen = new Set<string>();
@@ -56,7 +56,10 @@ export function chips(label: string, names: readonly string[], changed: () => vo
   };
 }
 
-/** Tells of what is typed once the typing rests; Enter steps forward, with Shift back. */
+/**
+ * A search box that reports its text when the user pauses typing. Enter goes to the next match, and Shift+Enter to the
+ * previous one.
+ */
 export function searchBox(
   placeholder: string,
   label: string,

@@ -2,7 +2,7 @@ import { visible } from './format.ts';
 
 type Fact = readonly [name: string, text: string];
 
-/** What is said about a thing: a heading, and facts by name. */
+/** The content of a tooltip: a heading and named facts. */
 export interface Description {
   readonly heading: string;
   /** A class for the coloured mark beside the heading. */
@@ -10,14 +10,14 @@ export interface Description {
   readonly facts: readonly Fact[];
 }
 
-/** The facts that are known, fit to be shown. */
+/** Drops the facts that have no value, and escapes invisible characters in the rest. */
 export function factsOf(pairs: readonly (readonly [name: string, text: string | undefined])[]): Fact[] {
   return pairs.flatMap(([name, text]): Fact[] =>
     text === undefined || text === '' ? [] : [[name, visible(text)]],
   );
 }
 
-/** The same in one line, for those who listen. */
+/** The description as one line, for screen readers. */
 export function spoken({ heading, facts }: Description): string {
   return [heading, ...facts.map(([name, text]) => `${name} ${text}`)].join(', ');
 }

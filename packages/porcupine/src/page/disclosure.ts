@@ -1,14 +1,14 @@
 import { h } from './dom.ts';
 import { count, visible } from './format.ts';
 
-/** What can be opened; nothing in it is made before that. */
+/** A collapsible section whose content is created when it is first opened. */
 export function disclosure(summary: string, make: () => HTMLElement): HTMLElement {
   const details = h('details', { class: 'further' }, h('summary', {}, visible(summary)));
   details.addEventListener('toggle', () => details.append(make()), { once: true });
   return details;
 }
 
-/** Further things of a kind, closed: the first `most` of them, and how many more there are. */
+/** A collapsed list that shows the first `most` items, and says how many more there are. */
 export function listOthers<T>(
   summary: string,
   others: readonly T[],

@@ -20,13 +20,13 @@ interface Route {
 }
 
 const HEAD = 7;
-/** Between a bar and an arrow lies the bar's frame. */
+/** The gap between a bar and an arrow, which leaves room for the bar's outline. */
 const GAP = 3;
 /** How far an arrow between two bars of one row swings out. */
 const SWING = 12;
 /** The room that a label takes beside a vertical arrow. */
 const LABEL_WIDTH = 60;
-/** Where a vertical arrow may stand, as shares of the overlap of its bars, the best first. */
+/** The positions to try for a vertical arrow, as fractions of the overlap of its bars, the best first. */
 const SHARES = [0.5, 0.75, 0.25, 0.95, 0.05];
 
 /** Arrows from bar to bar, numbered as in the picture of the cycle. */

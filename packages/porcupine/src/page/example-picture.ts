@@ -2,7 +2,7 @@ import { button, h } from './dom.ts';
 import type { EdgeType, Example, ExampleEdge, ExampleTransaction } from './example.ts';
 import { count, plural } from './format.ts';
 
-/** What a click on a picture of an anomaly asks to see on the time line. */
+/** The callbacks that show a clicked part of an anomaly on the timeline. */
 export interface ExampleLinks {
   readonly all: () => void;
   readonly transaction: (id: number) => void;
@@ -162,7 +162,7 @@ function drawBox(
   links: ExampleLinks,
 ): HTMLElement {
   const attributes = { 'aria-label': `T${id}: show in the timeline` };
-  // The whole box takes clicks, its button's among them; a drag that selects text is none.
+  // A click anywhere in the box counts, including on its button. A drag that selects text does not.
   const click = (event: Event): void => {
     if (event.target instanceof HTMLButtonElement || getSelection()?.isCollapsed !== false)
       links.transaction(id);

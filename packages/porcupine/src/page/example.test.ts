@@ -36,7 +36,7 @@ it('describes steps so that different keys and values look different', () => {
   expect(describeStep(['r', 'x', upTo(100)], { isOk: true, length: 2 })).toBe('read x → [1, 2]');
 });
 
-it('shows of a long transaction the steps at its edges, and counts the others', () => {
+it('shows the steps of a long transaction that its edges involve, and counts the others', () => {
   const noise = upTo(200).map((i): TransactionStep => ['w', i, 0]);
   const cycle = [
     { from: 0, to: 1, type: 'rw', key: 'x', sentence: '' },
@@ -61,7 +61,7 @@ it('shows of a long transaction the steps at its edges, and counts the others', 
   expect(short?.steps.map(({ kind }) => kind)).toEqual(['key', 'key', 'other']);
 });
 
-it('shows of long lists where they differ, and what the example wrote', () => {
+it('shows the elements at which long lists differ, and those that the example wrote', () => {
   const steps: TransactionStep[][] = [
     [['r', 'x', upTo(100)]],
     [['r', 'x', upTo(100).with(49, 0)]],

@@ -30,7 +30,7 @@ interface SourceTransaction {
   readonly error?: string | undefined;
 }
 
-/** An anomaly as it is drawn: plain JSON of a bounded size, whose texts are fit to be shown. */
+/** An anomaly prepared for drawing: plain JSON of a bounded size, with texts that are ready to display. */
 export interface Example extends Pick<ExampleSource, 'type' | 'name' | 'sentence' | 'violates' | 'count'> {
   /** Edge `i` leaves transaction `i`. Empty if it is no cycle. */
   readonly edges: readonly ExampleEdge[];
@@ -50,7 +50,7 @@ export interface ExampleEdge {
 
 export interface ExampleTransaction {
   readonly id: number;
-  /** `null` if the history that is at hand lacks the transaction. */
+  /** `null` if the transaction is not in the available part of the history. */
   readonly outcome: 'ok' | 'fail' | 'info' | null;
   readonly details: string;
   readonly steps: readonly ExampleStep[];

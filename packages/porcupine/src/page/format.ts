@@ -34,7 +34,7 @@ export function digits(number: number): string {
 // eslint-disable-next-line no-control-regex -- control characters are what it looks for
 const unseen = /[\u0000-\u001f\u007f-\u009f\u061c\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
 
-/** Text with what cannot be seen, or would turn the reading direction, spelt out. */
+/** Replaces invisible characters, and those that change the reading direction, with escapes. */
 export function visible(text: string): string {
   return text.replace(unseen, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
@@ -43,7 +43,7 @@ export function clip(text: string, length = 96): string {
   return text.length <= length ? text : `${text.slice(0, length - 1)}…`;
 }
 
-/** A key as written: bare where that is unmistakable. */
+/** Formats a key, without quotes unless it would be ambiguous. */
 export function key(text: string): string {
   return /^[\w./:-]+$/.test(text) ? text : clip(visible(JSON.stringify(text)));
 }

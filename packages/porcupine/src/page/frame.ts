@@ -2,7 +2,7 @@ import { fade } from './colours.ts';
 import type { BaseTheme } from './theme.ts';
 import type { Span } from './view.ts';
 
-/** A picture along an axis, to be drawn: where to, in which colours, and which pixel a place on the axis falls on. */
+/** What is needed to draw along an axis: the canvas context, the colours, and the mapping from the axis to pixels. */
 export interface PlotFrame {
   readonly ctx: CanvasRenderingContext2D;
   readonly theme: BaseTheme;
@@ -37,7 +37,7 @@ export function toSpan(frame: PlotFrame, from: number, to: number): { x: number;
   return { x, width: Math.max(right - x, 1) };
 }
 
-/** A frame around an operation: one of a violation, or one that is looked at. */
+/** Outlines an operation that is part of a violation, or that the user has selected. */
 export function outline({ ctx, theme, left, right }: PlotFrame, box: Box, colour: string): void {
   const from = Math.max(box.x - 2.5, left - 4);
   const to = Math.min(box.x + box.width + 2.5, right + 4);
@@ -52,7 +52,7 @@ export function outline({ ctx, theme, left, right }: PlotFrame, box: Box, colour
   ctx.stroke();
 }
 
-/** Says what an operation is, beside its frame, for those too short to hold their own words. */
+/** Draws a label beside the outline of an operation whose bar is too short for its own text. */
 export function callout({ ctx, theme, left, right }: PlotFrame, box: Box, text: string): void {
   if (box.width > 34 || box.height < 8 || box.x > right || box.x + box.width < left) return;
   ctx.font = `600 11px ${theme.font}`;
@@ -69,7 +69,7 @@ export function callout({ ctx, theme, left, right }: PlotFrame, box: Box, text: 
   ctx.fillText(text, x, box.y + box.height / 2 + 0.5);
 }
 
-/** A span that is being chosen with the pointer. */
+/** Draws the range that the user is selecting with the pointer. */
 export function drawChoice(frame: PlotFrame, { from, to }: Span, height: number): void {
   const x = toX(frame, from);
   frame.ctx.fillStyle = fade(frame.theme.accent, 0.18);

@@ -5,13 +5,13 @@ const right = 24;
 const rowHeight = 44;
 const barHeight = 26;
 const bandHeight = 20;
-/** Between the last moment and where open intervals end. */
+/** The space between the last moment and the end of the open intervals. */
 const openRoom = 40;
 
 export interface Interval {
   readonly process: number;
   readonly from: number;
-  /** Not looked at if the interval is open. */
+  /** Ignored if the interval is open. */
   readonly to: number;
   readonly isOpen: boolean;
   readonly text: string;
@@ -26,7 +26,7 @@ export interface IntervalMoment {
   readonly label: string;
 }
 
-/** What lasted meanwhile, behind the intervals. */
+/** A period, such as a fault, that is shaded behind the intervals. */
 export interface IntervalBand {
   readonly from: number;
   readonly to: number;
@@ -39,16 +39,16 @@ interface IntervalPicture {
   readonly intervals: readonly Interval[];
   /** In order. */
   readonly moments: readonly IntervalMoment[];
-  /** Between moments, their distances in any measure; without it, all are the same. */
+  /** The relative distances between the moments, in any unit. By default they are evenly spaced. */
   readonly gaps?: readonly number[];
   readonly bands?: readonly IntervalBand[];
-  /** What a click does, for those who listen. */
+  /** What a click does, for screen readers. */
   readonly visits: string;
 }
 
 /**
- * A few operations, large: one row per process in the order of their first calls, every begin and end in its true
- * order.
+ * Draws a few operations at a large size. Each process has a row, in the order of the first calls, and all calls and
+ * returns appear in their true order.
  */
 export function drawIntervals(picture: IntervalPicture): HTMLElement {
   const box = h('div', { class: 'interval-picture' });

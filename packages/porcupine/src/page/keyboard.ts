@@ -7,7 +7,7 @@ export type KeyHelp = readonly (readonly [keys: string, does: string])[];
 
 type Acts = Readonly<Record<string, () => void>>;
 
-/** Zooms and pans from the keyboard, and lets go of what is pinned. */
+/** The keys that zoom, pan and unpin. */
 export function viewKeys(pane: Pane<unknown>): Acts {
   const { view } = pane;
   return {
@@ -45,7 +45,7 @@ export function attachKeys(element: HTMLElement, acts: Acts): void {
   });
 }
 
-/** The element that canvases name as their description. */
+/** The table of keyboard shortcuts, which the canvases name as their description. */
 export function keyTable(keys: KeyHelp): HTMLElement {
   return h(
     'details',

@@ -53,13 +53,17 @@ export function drawLevels({ isolation, levels }: Levels): HTMLElement {
   return h(
     'table',
     { class: 'levels' },
-    h('caption', { class: 'hint' }, `Levels grow stronger downward and to the right. The frame marks ${isolation}.`),
+    h(
+      'caption',
+      { class: 'hint' },
+      `Levels grow stronger downward and to the right. The frame marks ${isolation}.`,
+    ),
     h('thead', {}, h('tr', {}, h('td'), ...COLUMNS.map((name) => head('col', name)))),
     h('tbody', {}, ...ROWS.map(([name, ...cells]) => h('tr', {}, head('row', name), ...cells.map(cell)))),
   );
 }
 
-/** The borders of what holds, as facts by name. */
+/** The strongest levels that hold and the weakest that are violated, as named facts. */
 export function levelFacts({ holds, violated }: Levels): (readonly [name: string, text: string])[] {
   return [
     ['Strongest that hold', holds.join(', ') || 'none'],

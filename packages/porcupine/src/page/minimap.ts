@@ -16,21 +16,24 @@ interface Grabbed extends Span {
   readonly x: number;
 }
 
-/** What there is to see in the strip. */
+/** The content of the overview strip. */
 export interface MinimapContent {
   readonly theme: BaseTheme;
   /** Faults and the like; `alpha` is how much they shade. */
   readonly bands: readonly (Span & { readonly colour: string; readonly alpha: number })[];
   /** Places of violations. */
   readonly alarms: readonly number[];
-  /** How many operations there are, and of each whether it is counted, what came of it, and where it begins. */
+  /** The number of operations, and for each one whether it is counted, its outcome, and where it begins. */
   readonly count: number;
   readonly mask: Uint8Array;
   readonly outcome: Uint8Array;
   readonly begin: (number: number) => number;
 }
 
-/** The whole axis in a strip: how many operations where, faults, violations, and the window that is looked at. */
+/**
+ * An overview of the whole axis in one strip: the density of operations, the faults, the violations, and the visible
+ * window.
+ */
 export class Minimap {
   readonly element: HTMLElement;
   readonly #canvas: HTMLCanvasElement;
@@ -57,7 +60,7 @@ export class Minimap {
     this.#listen();
   }
 
-  /** To be called when there is something else to see. */
+  /** Call this when the content has changed. */
   redraw(): void {
     this.#width = this.element.clientWidth;
     if (this.#width === 0) return;
@@ -79,7 +82,7 @@ export class Minimap {
     return whole.from + ((x - this.#gutter) / this.#plotWidth) * (whole.to - whole.from);
   }
 
-  /** What does not move with the window is drawn once. */
+  /** Draws the parts that do not move with the window, so that they are drawn only once. */
   #drawStill(content: MinimapContent): void {
     const { theme, bands, alarms } = content;
     this.#theme = theme;

@@ -20,8 +20,8 @@ export interface Shown<T> {
 }
 
 /**
- * A big picture along an axis: one canvas for what lasts, one upon it for what changes with the pointer, and a card
- * about the thing that is pointed at.
+ * A large picture along an axis. It has one canvas for the static content, a second canvas on top for what changes with
+ * the pointer, and a tooltip for the item under the pointer.
  */
 export abstract class Pane<T> {
   readonly canvas: HTMLCanvasElement;
@@ -95,7 +95,7 @@ export abstract class Pane<T> {
     this.refresh();
   }
 
-  /** Pins what lies here, or lets go of what was pinned. */
+  /** Pins the item at this point, or unpins if there is none. */
   pinAt(point: Point): void {
     this.hover(point);
     this.#pinned = this.#hovered;
@@ -134,7 +134,7 @@ export abstract class Pane<T> {
   /** Where the card of a pinned thing goes when the picture moves. */
   protected abstract follow(shown: Shown<T>): Point;
 
-  /** Pins a thing for those who use the keyboard, and says what it is. */
+  /** Pins an item that was chosen with the keyboard, and announces it to screen readers. */
   protected pin(target: T, point: Point): void {
     this.#pinned = { target, point };
     this.#hovered = undefined;
@@ -166,7 +166,7 @@ export abstract class Pane<T> {
     };
   }
 
-  /** Draws in the plotted area alone, from one line to another. */
+  /** Clips the drawing to the plotted area, between two vertical positions. */
   protected within({ ctx, left, right }: PlotFrame, top: number, bottom: number, draw: () => void): void {
     ctx.save();
     ctx.beginPath();

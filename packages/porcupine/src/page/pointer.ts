@@ -1,7 +1,7 @@
 import type { Pane, Point } from './pane.ts';
 import { land } from './view.ts';
 
-/** A wheel that has been turning the page keeps turning the page, until it has rested this long (milliseconds). */
+/** A wheel that was scrolling the page keeps scrolling it until it has been idle for this many milliseconds. */
 const wheelRest = 280;
 
 interface Pressed {
@@ -113,7 +113,7 @@ function attachWheel(pane: Pane<unknown>): void {
   );
 }
 
-/** Two fingers: the places under them stay under them. */
+/** Zooms with two fingers, so that the points under the fingers stay under them. */
 function pinch(pane: Pane<unknown>, fingers: Map<number, Point>, moving: number, point: Point): void {
   const { view } = pane;
   const other = [...fingers].find(([id]) => id !== moving)?.[1];

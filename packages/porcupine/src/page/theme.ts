@@ -62,7 +62,7 @@ export function readBaseTheme({ get, list }: StyleReader, shades: number): BaseT
   };
 }
 
-/** Calls back when the colours change: another scheme, or paper. */
+/** Calls the listener when the colours change, because of a new colour scheme or for printing. */
 export function onThemeChange(listener: () => void): void {
   matchMedia('(prefers-color-scheme: dark)').addEventListener('change', listener);
   const print = (on: boolean) => (): void => {

@@ -32,7 +32,7 @@ describe('View', () => {
     expect((12e9 - view.from) / view.span).toBeCloseTo(share);
   });
 
-  it('tells of changes, and only of changes', () => {
+  it('notifies its listeners only when it has changed', () => {
     const view = viewOf();
     let told = 0;
     view.onChange(() => (told += 1));

@@ -1,6 +1,6 @@
 import { reducedMotion } from './theme.ts';
 
-/** The part of the axis that is looked at. */
+/** The visible part of the axis. */
 export interface Span {
   readonly from: number;
   readonly to: number;
@@ -25,7 +25,7 @@ export class View {
     this.#listeners.add(listener);
   }
 
-  /** Another axis, on which the span lies elsewhere. */
+  /** Switches to another axis, and shows the span `wanted` on it. */
   reset(whole: Span, closest: number, wanted: Span): void {
     this.whole = whole;
     this.closest = Math.min(closest, whole.to - whole.from);
@@ -68,7 +68,7 @@ export class View {
 const LASTS = 220;
 const flights = new WeakMap<View, number>();
 
-/** Moves the view there smoothly, or at once for those who asked for less motion. */
+/** Animates the view to the span, or jumps there if the user prefers reduced motion. */
 export function glide(view: View, wanted: Span): void {
   const target = view.fit(wanted);
   if (reducedMotion()) {
@@ -87,7 +87,7 @@ export function glide(view: View, wanted: Span): void {
   requestAnimationFrame(step);
 }
 
-/** Ends a flight that is under way, when a hand takes over. */
+/** Stops a running animation, for when the user moves the view. */
 export function land(view: View): number {
   const flight = (flights.get(view) ?? 0) + 1;
   flights.set(view, flight);

@@ -40,11 +40,11 @@ describe('checkParallel', () => {
     expect([...verdicts].sort()).toEqual(['invalid', 'valid']);
   });
 
-  it('checks nothing', async () => {
+  it('accepts an empty history', async () => {
     expect(await checkParallel([], 'kv')).toMatchObject({ verdict: 'valid', partitions: [] });
   });
 
-  it('leaves the rest alone once a partition is invalid, whichever thread it is in', async () => {
+  it('stops checking once a partition is invalid, whichever thread found it', async () => {
     const operations = [...overlapping('hard', ENDLESS), ...overlapping('easy', [-1], 100)];
     const { verdict, partitions } = await checkParallel(operations, model('slow'), { workers: 2 });
     expect(verdict).toBe('invalid');
@@ -55,9 +55,9 @@ describe('checkParallel', () => {
     expect(partitions[0]!.operations).toHaveLength(61);
   });
 
-  it('goes on where it is told not to stop, until time is up', async () => {
+  it('continues until the time limit if stopOnInvalid is false', async () => {
     const operations = [...overlapping('hard', ENDLESS), ...overlapping('easy', [-1], 100)];
-    // As much time as it takes until the easy one is decided: a busy machine is long about beginning at all.
+    // Raise the limit until the easy partition is decided, since a busy machine is slow to start the threads.
     for (let timeLimit = 500; ; timeLimit *= 2) {
       const options = { workers: 2, stopOnInvalid: false, timeLimit };
       const { verdict, partitions } = await checkParallel(operations, model('slow'), options);
@@ -69,7 +69,7 @@ describe('checkParallel', () => {
     }
   });
 
-  it('gives all the memory to what a share of it is too little for', async () => {
+  it('checks a partition again with all the memory if its share was too small', async () => {
     const hard = [...Array(7).keys(), -1];
     const operations = [...overlapping('hard', hard), ...overlapping('easy', [1, 2], 100)];
     const options = {
@@ -85,7 +85,7 @@ describe('checkParallel', () => {
     expect(scarce).toMatchObject({ verdict: 'unknown', reason: 'memory' });
   });
 
-  it('tells how far all threads are', async () => {
+  it('reports the combined progress of all threads', async () => {
     const operations = [...overlapping('a', [1, 2, 3]), ...overlapping('b', [4, -1], 10)];
     const seen: Progress[] = [];
     await checkParallel(operations, model('slow'), {
@@ -101,7 +101,7 @@ describe('checkParallel', () => {
     });
   });
 
-  it('ends with what is known when it is aborted', async () => {
+  it('returns a partial result when it is aborted', async () => {
     const operations = [...overlapping('hard', ENDLESS), ...overlapping('easy', [1], 100)];
     const controller = new AbortController();
     const { verdict, reason, partitions, stats } = await checkParallel(operations, model('slow'), {
@@ -141,7 +141,7 @@ describe('checkParallel', () => {
     });
   });
 
-  it('tells of a thread that ended', async () => {
+  it('reports a thread that exited', async () => {
     await expect(checkParallel(overlapping('a', [1]), model('leaving'))).rejects.toThrow(
       'ended with exit code 7',
     );
@@ -180,7 +180,7 @@ describe('checkParallel', () => {
 });
 
 describe('deal', () => {
-  it('deals every partition once, the heaviest apart', () => {
+  it('assigns every partition once, and puts the largest ones in different threads', () => {
     const partitions = [3, 50, 1, 40, 8].map((size, key) => ({
       key,
       operations: overlapping('', [...Array(size).keys()]),

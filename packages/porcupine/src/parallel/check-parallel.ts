@@ -16,19 +16,19 @@ import { deal } from './share.ts';
 import { runThread } from './thread.ts';
 
 export interface ParallelOptions<I = unknown, O = unknown> extends Omit<CheckOptions<I, O>, 'now'> {
-  /** Threads, at most; never more than there are partitions. Default: what the machine runs at once. */
+  /** The maximum number of threads. No more threads than partitions are started. Default: the available parallelism. */
   readonly workers?: number;
 }
 
 /**
- * Like `check`, with partitions dealt out to threads. The verdicts are the same; of the statistics, `peakBytes` is the
- * sum of what the threads held at most. The memory limit is shared among them, and what a share of it was too little
- * for is checked once more with all of it. An abort ends the threads; what they know by then is in the result.
+ * Like `check`, but distributes the partitions over threads. The verdicts are the same. In the statistics, `peakBytes`
+ * is the sum of the peaks of all threads. The threads share the memory limit, and a partition that exceeds its share is
+ * checked again with the whole limit. An abort ends the threads, and the result has what they had found by then.
  *
- * Operations are copied into the threads: they must be of what `structuredClone` takes.
+ * The operations are copied to the threads, so `structuredClone` must accept them.
  *
- * @throws {ArgumentError} when operations, options or the model make no sense, or cannot be sent to a thread.
- * @throws {ModelError} when a function of the model throws.
+ * @throws {ArgumentError} if the operations, options or model are invalid, or cannot be sent to a thread.
+ * @throws {ModelError} if a function of the model throws.
  */
 export async function checkParallel<I, O>(
   operations: readonly Operation<I, O>[],
@@ -78,7 +78,7 @@ class ParallelCheck<I, O> {
       await this.#check(deal(this.#partitions, workers));
       if (!this.#isStopped()) await this.#check(this.#starved());
     } finally {
-      // Whatever still runs, for one that threw, ends.
+      // If one thread threw, end the threads that are still running.
       abort();
       signal?.removeEventListener('abort', abort);
     }
@@ -123,7 +123,7 @@ class ParallelCheck<I, O> {
     };
   }
 
-  /** Threads take a stop for an abort. */
+  /** A thread cannot distinguish being stopped from being aborted, so correct the reason that it reports. */
   #correct(finding: Finding): Finding {
     if (finding.reason !== 'aborted' || this.#options.signal?.aborted === true) return finding;
     return { ...finding, reason: 'stopped' };
@@ -134,7 +134,7 @@ class ParallelCheck<I, O> {
     return this.#options.stopOnInvalid !== false && Atomics.load(this.#flags, INVALID) !== 0;
   }
 
-  /** Partitions that need more memory than a share of it, for a single thread that has it all. */
+  /** The partitions that exceeded their share of the memory. A single thread checks them again with all of it. */
   #starved(): number[][] {
     if (this.#stats.length < 2) return [];
     const numbers = [...this.#findings.keys()].filter(

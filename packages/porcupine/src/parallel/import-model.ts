@@ -5,8 +5,8 @@ import { mayStartAnywhere, startingAt } from '../models/register/starting-at.ts'
 import type { Model } from '../model.ts';
 
 /**
- * How another thread finds a model, for functions cannot be sent to it: by its name, if it is one of this package, or
- * by the module that exports it.
+ * How another thread finds a model, since functions cannot be sent to a thread: by its name if it is built in, and
+ * otherwise by the module that exports it.
  */
 export type ModelReference =
   | string
@@ -18,7 +18,7 @@ export type ModelReference =
     }
   | StartingModel;
 
-/** A model of registers or keys of this package, that hold a value at first. */
+/** A built-in model of registers or keys, with an initial value. */
 export interface StartingModel {
   readonly name: string;
   readonly initial: Value;
@@ -38,7 +38,9 @@ export async function importModel(reference: ModelReference): Promise<Model<unkn
   if (typeof portable !== 'string' && 'initial' in portable) {
     const started = builtInModels.get(portable.name);
     if (started !== undefined && mayStartAnywhere(started)) return startingAt(started, portable.initial);
-    throw new ArgumentError(`expected a model of registers, since only those take an initial value, found ${portable.name}`);
+    throw new ArgumentError(
+      `expected a model of registers, since only those take an initial value, found ${portable.name}`,
+    );
   }
   const model = typeof portable === 'string' ? builtInModels.get(portable) : await importFrom(portable);
   if (isModel(model)) return model;

@@ -9,12 +9,12 @@ export interface Job {
   readonly reference: PortableReference;
   readonly partitions: readonly Partition<unknown, unknown>[];
   readonly options: Omit<CheckOptions, 'signal' | 'onProgress' | 'now' | 'timeLimit'>;
-  /** Milliseconds since 1970: threads have clocks with beginnings of their own. */
+  /** In milliseconds since 1970, because `performance.now` has a different origin in each thread. */
   readonly deadline: number;
   readonly flags: Flags;
 }
 
-/** Told to all threads at once. Each is 0 until it comes true. */
+/** Flags that all threads share. Each is 0 until it is set. */
 export type Flags = Int32Array;
 /** The check was aborted. */
 export const ABORTED = 0;
@@ -25,10 +25,10 @@ export function createFlags(): Flags {
   return new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
 }
 
-/** What a thread found about a partition; the thread that gave it the operations has them already. */
+/** A thread's result for one partition, without the operations, which the main thread already has. */
 export type Finding = Omit<PartitionResult<unknown, unknown>, 'operations'>;
 
-/** What a thread has to say. */
+/** A message from a worker thread. */
 export type Answer =
   | { readonly type: 'progress'; readonly progress: Progress }
   | { readonly type: 'done'; readonly findings: readonly Finding[]; readonly stats: CheckStats }

@@ -7,7 +7,10 @@ export interface SlowInput {
   readonly value: number;
 }
 
-/** Every order of operations leads to a state of its own, and a negative value fits none: all are tried. */
+/**
+ * A slow model: every order leads to a different state, and a negative value is illegal in all, so the search tries
+ * every order.
+ */
 export const slow: Model<string, SlowInput, null> = {
   name: 'slow',
   init: () => '',
@@ -26,7 +29,7 @@ export const broken: Model<number, SlowInput, null> = {
   partition: byKey,
 };
 
-/** Never comes back from its first step. */
+/** Never returns from its first step. */
 export const stuck: Model<number, SlowInput, null> = {
   name: 'stuck',
   init: () => 0,

@@ -18,10 +18,10 @@ interface Watch {
 }
 
 /**
- * Has a share of a check done by a thread of its own.
+ * Runs one share of a check in a new thread.
  *
- * @throws {ArgumentError} when its operations cannot be sent to another thread.
- * @throws {ModelError} when a function of the model throws.
+ * @throws {ArgumentError} if its operations cannot be sent to another thread.
+ * @throws {ModelError} if a function of the model throws.
  */
 export async function runThread(job: Job, modelName: string, watch: Watch): Promise<ShareResult> {
   const worker = start(job);
@@ -43,7 +43,7 @@ function start(job: Job): Worker {
   }
 }
 
-/** A thread does not inherit the means to run TypeScript. */
+/** A thread does not inherit the TypeScript loader, so it has to register the loader itself. */
 function fromSource(): string {
   const program = JSON.stringify(new URL('./worker.ts', import.meta.url).href);
   const loader = JSON.stringify(import.meta.resolve('tsx/esm/api'));
@@ -92,7 +92,7 @@ function toModelError(
   return error;
 }
 
-/** What is known of a share when its thread never answered. */
+/** The result for a share whose thread never answered. */
 function undecided({ partitions }: Job, reason: UnknownReason): ShareResult {
   return {
     findings: partitions.map(({ key }) => ({ key, verdict: 'unknown', reason, method: 'search' })),

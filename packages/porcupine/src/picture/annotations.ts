@@ -2,25 +2,25 @@ import { ArgumentError } from '../errors.ts';
 import type { AnnotationData } from './data.ts';
 import type { Clock } from './clock.ts';
 
-/** Something that happened beside the operations: a fault, a leader's reign, a phase of the test. */
+/** Something that happened alongside the operations, such as a fault, a leader's term or a phase of the test. */
 export interface Annotation {
   /** A few words, drawn where they fit. */
   readonly label: string;
-  /** What sort of thing it is: `fault`, `leader`, `note` or a word of yours. Each kind has its colours. */
+  /** The kind of annotation: `fault`, `leader`, `note`, or any name that you choose. Each kind has its own colours. */
   readonly kind: string;
-  /** More words, for those who point at it. */
+  /** A longer text for the tooltip. */
   readonly detail?: string;
   /** The name of the lane; annotations that overlap in it are drawn under one another. Default: the kind. */
   readonly lane?: string;
   /** The process whose lane it marks, instead of a lane of its own. */
   readonly process?: number;
-  /** Where it began, as a point on the line of calls and returns... */
+  /** When it began, in the same units as the calls and returns of the operations. */
   readonly from?: number;
-  /** ...and where it ended. The same as `from` for a moment, `Infinity` when it never ended. */
+  /** When it ended. Use the value of `from` for a single moment, and `Infinity` if it never ended. */
   readonly to?: number;
-  /** Where it began in milliseconds since the start, in place of `from`; needs the option `time`... */
+  /** When it began, in milliseconds since the start, as an alternative to `from`. Requires the option `time`. */
   readonly fromMs?: number;
-  /** ...and where it ended, in place of `to`. */
+  /** When it ended, in milliseconds since the start, as an alternative to `to`. */
   readonly toMs?: number;
 }
 

@@ -1,6 +1,6 @@
-/** The times at which the points of a history lay. */
+/** Maps between the points of a history and their times. */
 export class Clock {
-  /** Milliseconds by point; never decreasing, for the order of the points is what counts. */
+  /** The time of each point in milliseconds. It never decreases, because the order of the points takes precedence. */
   readonly times: readonly number[];
   readonly #points: readonly number[];
 
@@ -11,7 +11,7 @@ export class Clock {
     this.times = points.map((point) => (latest = Math.max(latest, time(point))));
   }
 
-  /** The point at which a time lay, between two known ones if need be. */
+  /** The point that corresponds to a time, interpolated between two known points if necessary. */
   pointAt(milliseconds: number): number {
     const { times } = this;
     const points = this.#points;

@@ -3,7 +3,7 @@ import type { IsolationResult } from '../isolation/result.ts';
 import type { Example } from '../page/example.ts';
 import type { Verdict } from '../result.ts';
 
-/** What the page is given to show. Times are points on the line of calls and returns. */
+/** The data that the page displays. Times are in the same units as the calls and returns of the operations. */
 export interface PictureData {
   readonly title: string;
   readonly model: string;
@@ -29,7 +29,7 @@ export interface TransactionsData extends Pick<
   'isolation' | 'levels' | 'violated' | 'holds' | 'proved' | 'stats'
 > {
   readonly examples: readonly Example[];
-  /** How many of the examples, from the first on, the level forbids. It allows the others. */
+  /** The first this many examples are forbidden by the level, and the rest are allowed. */
   readonly forbidden: number;
   readonly mistakes: readonly string[];
   /** In the whole history. */
@@ -67,7 +67,7 @@ export interface OperationColumns {
   readonly text: readonly number[];
   readonly types: readonly OperationType[];
   readonly texts: readonly string[];
-  /** By number of operation; only what is asked about has one. */
+  /** By number of operation. Only operations whose outcome was inferred have an entry. */
   readonly inferred: Readonly<Record<number, Inference>>;
 }
 
@@ -83,7 +83,9 @@ export interface PartitionData {
   readonly verdict: Verdict;
   readonly reason: string | null;
   readonly method: string | null;
-  /** The order that is shown, and after it, for an invalid partition, those that work if one outcome were unknown. */
+  /**
+   * The main order. For an invalid partition, it is followed by orders that would be legal if one outcome were unknown.
+   */
   readonly orders: readonly OrderData[];
   readonly violation: ViolationData | null;
   /** Set if the model was seen to change its states. */
@@ -96,9 +98,9 @@ export interface OrderData {
   readonly label: string;
   /** Numbers of operations. */
   readonly operations: readonly number[];
-  /** Numbers of states: the one at first, then the one after each operation. */
+  /** Numbers of states: the initial state, then the state after each operation. */
   readonly states: readonly number[];
-  /** Numbers of operations that time allows to come next, and the model does not. */
+  /** Numbers of the operations that real time allows to come next, but the model does not. */
   readonly blocked: readonly number[];
 }
 

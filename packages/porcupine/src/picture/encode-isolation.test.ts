@@ -3,7 +3,7 @@ import { encodeIsolationPicture } from './encode-isolation.ts';
 import { renderIsolationPicture } from './render.ts';
 import { checked, filler, ring } from './transactions.test.support.ts';
 
-it('holds a short history whole, with the cycle of its anomaly', () => {
+it('includes all of a short history, and the cycle of its anomaly', () => {
   const { operations, transactions, times, annotations } = encodeIsolationPicture(...checked(ring(2)));
   expect(operations).toMatchObject({ id: [0, 1], return: [2, 3], process: [0, 1] });
   expect(operations.texts[0]).toBe('T0: read k0 → [];\nappend k1 + 1');
@@ -11,7 +11,7 @@ it('holds a short history whole, with the cycle of its anomaly', () => {
   expect([times, annotations]).toEqual([null, []]);
 });
 
-it('keeps of a long history the ends and the surroundings of anomalies, and counts what it leaves out', () => {
+it('keeps the ends of a long history and the surroundings of its anomalies, and counts what it leaves out', () => {
   const events = [...filler(11_000, 'before'), ...ring(2), ...filler(11_000, 'after')];
   const { operations, annotations } = encodeIsolationPicture(...checked(events));
   expect(operations.count).toBeLessThanOrEqual(20_000);
@@ -31,7 +31,7 @@ it('places transactions without processes or invocations, and names processes th
   expect(named.operations.process).toEqual([2, 1, 0]);
 });
 
-it('tells the sentences where scripts do not run, as text', () => {
+it('includes the sentences as plain text for browsers without scripts', () => {
   const [history, result] = checked(ring(2, (i) => `</script><b>${i}`));
   const html = renderIsolationPicture(history, result, { title: '<b>' });
   expect(html).not.toContain('<b>');

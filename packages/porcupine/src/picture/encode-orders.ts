@@ -13,7 +13,7 @@ import { clip, Words } from './words.ts';
 /** Encodes what the check found out about partitions, with the states that its orders go through. */
 export class OrderEncoder<S, I, O> {
   readonly states = new Words();
-  /** Numbers of operations that change the state where they stand in an order. */
+  /** Numbers of the operations that change the state at their position in an order. */
   readonly changing = new Set<number>();
   readonly #model: Model<S, I, O>;
   readonly #numberOf: (partition: number, id: number) => number;

@@ -23,7 +23,7 @@ describe('the data of a picture', () => {
     expect(columns.types.filter(({ readOnly }) => readOnly).map(({ name }) => name)).toEqual(['read']);
   });
 
-  it('tells the states that the order of a valid history goes through', () => {
+  it('has the states that the order of a valid history passes through', () => {
     const { operations, result } = sample();
     expect(result.verdict).toBe('valid');
     const { partitions, states, operations: columns } = encodePicture(operations, result, { model: kv });
@@ -40,7 +40,7 @@ describe('the data of a picture', () => {
     expect(partitions[0]!.violation).toBeNull();
   });
 
-  it('of an invalid history has its longest linearizable prefix, what cannot follow, and orders that nearly work', () => {
+  it('has the longest linearizable prefix of an invalid history, the blocked operations, and the nearly legal orders', () => {
     const { partitions, operations: columns } = encodePicture(staleRead, check(staleRead, kv), { model: kv });
     const [{ violation, orders }] = partitions as [(typeof partitions)[number]];
     const ids = (numbers: readonly number[]) => numbers.map((number) => columns.id[number]);
@@ -55,7 +55,7 @@ describe('the data of a picture', () => {
     expect(columns.inferred).toEqual({ [columns.id.indexOf(7)]: 'undetermined' });
   });
 
-  it('adds what failed and what the nemesis did, from a history', () => {
+  it('includes the failed operations and the nemesis events of a history', () => {
     const history = readHistory(
       [
         { process: 1, type: 'invoke', f: 'put', key: 'a', value: 1 },
@@ -110,14 +110,14 @@ describe('the data of a picture', () => {
     [{ label: 'x', kind: 'fault' }, 'expected annotation x to have from or fromMs'],
     [{ label: 'x', kind: 'fault', from: 5, to: 4 }, 'expected annotation x to end after it began'],
     [{ label: 'x', kind: 'fault', from: NaN }, 'expected annotation x to end after it began'],
-  ])('refuses an annotation that lies nowhere: %j', (annotation, message) => {
+  ])('refuses an annotation without a valid position: %j', (annotation, message) => {
     const { operations, result } = sample();
     expect(() => encodePicture(operations, result, { model: kv, annotations: [annotation] })).toThrow(
       message,
     );
   });
 
-  it('is made for what could not be decided, too', () => {
+  it('is also produced for an unknown verdict', () => {
     const { operations } = sample({ values: 2, lies: 0.05, operations: 300 });
     const result = check(operations, kv, { timeLimit: 0 });
     const data = encodePicture(operations, result, { model: kv });
@@ -125,7 +125,7 @@ describe('the data of a picture', () => {
     expect(data.operations.count).toBe(300);
   });
 
-  it('cuts texts that nobody could read', () => {
+  it('shortens very long texts', () => {
     const long = 'x'.repeat(100_000);
     const operations = staleRead.map((operation) =>
       operation.input.f === 'write'

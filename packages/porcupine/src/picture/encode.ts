@@ -16,17 +16,17 @@ import { OrderEncoder } from './encode-orders.ts';
 import { clip, Words } from './words.ts';
 
 export interface PictureOptions<S, I, O> {
-  /** The model that the history was checked with: it has the words for operations and states. */
+  /** The model with which the history was checked. It describes the operations and states. */
   readonly model: Model<S, I, O>;
   /** Default: the name of the model. */
   readonly title?: string;
-  /** Faults, leaders and whatever else explains what is seen. Nemesis events of a history are added by themselves. */
+  /** Faults, leaders and other context to draw. The nemesis events of a history are added automatically. */
   readonly annotations?: readonly Annotation[];
   /** Milliseconds since the start of the run for a point at which an operation was called or returned. */
   readonly time?: (point: number) => number;
-  /** What {@link inferOutcomes} told, if it was asked already. */
+  /** The result of {@link inferOutcomes}, if you have already computed it. */
   readonly inferences?: ReadonlyMap<number, Inference>;
-  /** Milliseconds for what is worked out for the picture alone. Default: 5,000. */
+  /** The time in milliseconds for the searches that only the picture needs. Default: 5,000. */
   readonly timeLimit?: number;
   /** Bytes that one search for the picture may hold. Default: 512 MiB. */
   readonly memoryLimit?: number;
@@ -34,11 +34,12 @@ export interface PictureOptions<S, I, O> {
 
 export type PictureSource<I, O> = History<I, O> | readonly Operation<I, O>[];
 
-/** Milliseconds for a picture whose options tell none. */
+/** The default of the option `timeLimit`. */
 const TIME_LIMIT = 5_000;
 
 /**
- * Milliseconds for a picture that is drawn under the limit of the check: what the check left of it, and at least a tenth.
+ * The milliseconds for a picture that shares the time limit of its check: whatever the check left, but at least a tenth
+ * of the limit.
  *
  * @internal
  */
@@ -160,7 +161,7 @@ function encodeOperations<S, I, O>(
   };
 }
 
-/** What sort of operation it is: its function, or the first word about it. */
+/** The type of an operation: its function, or else the first word of its description. */
 function typeOf(input: unknown, words: string): string {
   if (typeof input === 'string') return input;
   if (typeof input === 'object' && input !== null && 'f' in input && typeof input.f === 'string')

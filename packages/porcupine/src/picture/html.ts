@@ -1,11 +1,11 @@
-/** Text as it may stand in HTML, between tags or in a quoted attribute. */
+/** Escapes text for HTML, between tags or in a quoted attribute. */
 export function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 /**
- * JSON as it may stand inside a script element: nothing in it can end the element, open a comment, or be a line
- * terminator in JavaScript, and it still parses to the same value.
+ * Serializes JSON for use inside a script element. Nothing in the result can end the element, open a comment or act as
+ * a line terminator in JavaScript, and it still parses to the same value.
  */
 export function escapeJson(value: unknown): string {
   return JSON.stringify(value).replace(

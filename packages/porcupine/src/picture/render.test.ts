@@ -34,7 +34,7 @@ describe('renderPicture', () => {
     expect(policy).not.toContain('http');
   });
 
-  it('says the verdict without scripts, too', () => {
+  it('shows the verdict even without scripts', () => {
     expect(html).toContain('<title>Valid: a run</title>');
     const invalid = renderPicture(staleRead, check(staleRead, kv), { model: kv });
     const noscript = /<noscript>(.*)<\/noscript>/.exec(invalid)?.[1];
@@ -58,7 +58,7 @@ describe('renderPicture', () => {
 });
 
 describe('escaping', () => {
-  it('of JSON leaves nothing that HTML or JavaScript could take for its own, and still means the same', () => {
+  it('of JSON leaves no character that is special in HTML or JavaScript, and preserves the value', () => {
     const hostile = fc.array(
       fc.constantFrom('<', '>', '&', '</script', '<!--', ']]>', '\u2028', '\u2029', '"', '\\', 'a'),
     );
@@ -77,7 +77,7 @@ describe('escaping', () => {
 });
 
 describe('the bundled page', () => {
-  it('is fresh: made from the sources beside it', async () => {
+  it('is up to date with its sources', async () => {
     const script = fileURLToPath(new URL('../../build-picture.mjs', import.meta.url));
     await expect(promisify(execFile)(process.execPath, [script, '--check'])).resolves.toBeDefined();
   });

@@ -10,12 +10,13 @@ import { escapeHtml, escapeJson } from './html.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page.generated.ts';
 
 /**
- * One self-contained HTML page about a checked history: a lane per process, operations as intervals, the order that
- * was found and the states it goes through, and what cannot be ordered. The page reaches for nothing outside itself
- * and its policy forbids it to; values from the history are only ever shown as text.
+ * Renders a checked history as one self-contained HTML page. The page has a lane for each process, and shows the
+ * operations as intervals, the order that was found with its states, and the operations that cannot be ordered. It
+ * loads no external resources, which its content security policy also forbids, and it shows values from the history
+ * only as text.
  *
  * @param source the history that was checked, or its operations.
- * @throws {ArgumentError} for annotations that lie nowhere.
+ * @throws {ArgumentError} for an annotation without a valid position.
  */
 export function renderPicture<S, I, O>(
   source: PictureSource<I, O>,

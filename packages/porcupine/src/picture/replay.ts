@@ -5,7 +5,7 @@ import type { Operation } from '../operation.ts';
 import { clip } from './words.ts';
 import type { Words } from './words.ts';
 
-/** Says what the states of an order are: the one at first, then the one after each operation. */
+/** Replays an order and returns its states: the initial state, then the state after each operation. */
 export function replay<S, I, O>(
   model: Model<S, I, O>,
   operations: readonly Operation<I, O>[],
@@ -17,7 +17,7 @@ export function replay<S, I, O>(
     const after = model.step(state, input, output);
     if (after === ILLEGAL)
       throw new Error(`expected operation ${id} to be legal where it stands in an order`);
-    // Most operations of most histories only look.
+    // Most operations are reads, which leave the state unchanged.
     numbers.push(after === state ? numbers.at(-1)! : states.number(clip(describeState(model, after))));
     state = after;
   }

@@ -50,7 +50,7 @@ describe('ConfigSet', () => {
     expect(budget.peak).toBeLessThanOrEqual(10_000);
   });
 
-  it('takes an array that cannot be allocated for the end of memory', () => {
+  it('treats a failed allocation as running out of memory', () => {
     const budget = new MemoryBudget(Infinity);
     expect(() => budget.allocate(2 ** 40)).toThrow(MemoryExhausted);
     expect(budget.used).toBe(0);

@@ -6,23 +6,27 @@ import type { Timeline } from './timeline.ts';
 const RETURNS_AHEAD = 6;
 
 /**
- * Sees dead ends early. Before anything that was called after an operation's return can be linearized, the
- * operation itself must be. If it is illegal in every state that growth can make of the present one, and no
- * remaining operation that was called by then lands on a state that leads to it, the search may turn back.
+ * Detects dead ends early. An operation must be linearized before any operation that was called after its return. So
+ * the search can backtrack if both of these hold:
+ * - The operation is illegal in every state that growth can produce from the current state.
+ * - No remaining operation that was called before its return produces a state from which it could become legal.
  */
 export class LookAhead<S, I, O> {
   readonly #problem: Problem<S, I, O>;
   readonly #timeline: Timeline;
   readonly #landings: readonly (S | undefined)[];
   readonly #landsSomewhere: boolean;
-  /** For each completed operation, once asked for: the optional ones that may lead to it. */
+  /** For each completed operation, the optional operations that may make it legal. Computed on demand. */
   readonly #helpers: (readonly number[] | undefined)[] = [];
-  /** The return of the operation that lost its chance last: siblings of a dead end mostly end the same way. */
+  /**
+   * The return of the operation that last became impossible. The siblings of a dead end usually fail on the same
+   * operation.
+   */
   #goal = 0;
 
   static for<S, I, O>(problem: Problem<S, I, O>, timeline: Timeline): LookAhead<S, I, O> | undefined {
     const { hints } = problem.model;
-    // What leaps may lead to is not known here.
+    // The look-ahead cannot predict which states leaps may lead to.
     if (hints?.landsOn === undefined || hints.mayLead === undefined || problem.leaps !== undefined)
       return undefined;
     return new LookAhead(problem, timeline);
@@ -42,7 +46,7 @@ export class LookAhead<S, I, O> {
     return this.#goal !== 0;
   }
 
-  /** Whether an operation, if it came next, would leave what lost its chance last without one, for certain. */
+  /** Whether taking this operation next would certainly make the operation of `#goal` impossible again. */
   isFutile(state: S, operation: number, taken: Int32Array): boolean {
     const { hints } = this.#problem.model;
     const goal = ~this.#timeline.op[this.#goal]!;

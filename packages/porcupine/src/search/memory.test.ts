@@ -3,7 +3,7 @@ import { MemoryExhausted } from '../memory-exhausted.ts';
 import { MemoryBudget } from './memory.ts';
 
 describe('MemoryBudget', () => {
-  it.each([1, 4_096, 4_097, 100_000])('hands out %d words as if they were new, and counts them', (words) => {
+  it.each([1, 4_096, 4_097, 100_000])('hands out %d zeroed words, and counts them', (words) => {
     const budget = new MemoryBudget(1_000_000);
     for (let round = 0; round < 20; round++) {
       const array = budget.allocate(words);

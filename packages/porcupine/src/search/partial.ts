@@ -5,15 +5,16 @@ import { isOptional } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 import type { PartialLinearization } from '../result.ts';
 
-/** Between two questions for the time. */
+/** The number of operations that are placed between two checks of the time. */
 const PLACED_AT_ONCE = 64;
 
 /**
- * Replays an order that the search left, goes on with whatever is legal (the search turns back early), and
- * tells what blocks it in the end. In an order of a beginning of the history, an operation that had not returned
- * by then may be illegal with the answer that it came to: the replay ends before it.
+ * Replays an order that the search found, extends it with any legal operations (the search backtracks early), and
+ * reports which operations are blocked at its end. If the order is for a prefix of the history, an operation that was
+ * still open at that point may be illegal with its eventual output. The replay then stops before that operation.
  *
- * @param hasTime asked every now and then; where it says no, the order ends, and nothing is said to block it.
+ * @param hasTime is called regularly. If it returns false, the order ends there and no operation is reported as
+ * blocked.
  */
 export function describePartial<S, I, O>(
   model: Model<S, I, O>,
@@ -45,7 +46,7 @@ export function describePartial<S, I, O>(
 /** The operations that are not placed yet, by position in order of their calls. */
 class Rest<I, O> {
   readonly #operations: readonly Operation<I, O>[];
-  /** Positions in order of ids; left out where that is their own, as it is in histories from a file. */
+  /** The positions sorted by id. Undefined if they are already in that order, as in a history from a file. */
   readonly #byId: Uint32Array | undefined;
   readonly #isGone: Uint8Array;
   #first = 0;

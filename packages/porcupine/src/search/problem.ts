@@ -10,14 +10,17 @@ export interface Problem<S, I, O> {
   readonly completed: readonly Operation<I, O>[];
   /** May be ordered. In order of their calls. */
   readonly optional: readonly Operation<I, O>[];
-  /** Applied to every state before it is looked at. */
+  /** Applied to every state before the search uses it. */
   readonly collapse?: (state: S) => S;
-  /** Ways for the state to change by itself, any number of times. */
+  /** Ways in which the state may change without an operation of the problem, any number of times. */
   readonly leaps?: Leaps<S>;
 }
 
 export interface Leaps<S> {
-  /** Whether `from` looks at the time. If so, even read-only operations tell how late it is. */
+  /**
+   * Whether `from` depends on the time. If so, linearizing even a read-only operation matters, because it advances the
+   * time.
+   */
   readonly timed: boolean;
   /** The states that may follow at a point that lies, as far as is known, between these times. */
   from(state: S, earliest: number, latest: number): Iterable<S>;
@@ -31,7 +34,7 @@ export function problemOf<S, I, O>(
   const optional: Operation<I, O>[] = [];
   for (const operation of inCallOrder(operations)) {
     if (!isOptional(operation)) completed.push(operation);
-    // An optional operation that changes nothing can as well not have happened.
+    // An optional operation that changes nothing can be assumed not to have happened.
     else if (model.hints?.readOnly?.(operation.input, undefined) !== true) optional.push(operation);
   }
   return { model, completed, optional };

@@ -9,16 +9,19 @@ import { MemoryBudget } from './memory.ts';
 import { problemOf } from './problem.ts';
 import { Search } from './search.ts';
 
-/** Steps of a turn in the first round: what is easy, be it a violation, is not kept waiting by what is hard. */
+/**
+ * The steps of a turn in the first round. They are few, so that hard partitions do not delay easy ones, which may be
+ * invalid.
+ */
 const FIRST_TURN = 512;
-/** Steps of one turn, from some round on: a few milliseconds. */
+/** The maximum number of steps in a turn, which takes a few milliseconds. */
 const MOST_TURN = 8_192;
 /** Milliseconds between two reports of progress. */
 const PROGRESS_INTERVAL = 100;
-/** Bytes from which a fast path first looks whether the heap has room for it. */
+/** A fast path that needs more bytes than this first checks whether the heap has room for them. */
 const LARGE = 1 << 20;
 
-/** What the check of one partition came to. */
+/** The result of checking one partition. */
 export interface Outcome<I, O> {
   readonly verdict: Verdict;
   readonly reason: UnknownReason | undefined;
@@ -35,7 +38,7 @@ export interface Outcome<I, O> {
 
 const UNTOUCHED = { method: 'search', order: [], steps: 0, configurations: 0 } as const;
 
-/** One partition's turn-taking check, begun when its first turn comes. */
+/** The check of one partition. It runs in turns with the others, and starts at its first turn. */
 class Contender<S, I, O> {
   outcome: Outcome<I, O> | undefined;
   readonly operations: readonly Operation<I, O>[];
@@ -73,7 +76,7 @@ class Contender<S, I, O> {
     }
   }
 
-  /** Takes some memory, or gives up for the lack of it. */
+  /** Reserves memory, or gives up if there is not enough. */
   #takes(bytes: number): boolean {
     try {
       // About half of what a fast path holds lies in typed arrays, outside of the heap.
@@ -137,9 +140,9 @@ function outcomeOf<I, O>(found: FastOutcome<I, O>) {
 }
 
 /**
- * Decides all partitions: by a fast path where one applies, and otherwise by searches that take turns, so that a
- * hard one does not hide a violation in an easy one. Limits are looked at wherever it yields; the caller may
- * do something else where it yields.
+ * Decides all partitions, with a fast path where one applies and otherwise with a search. The searches take turns, so
+ * that a hard partition does not hide a violation in an easy one. The generator checks the limits whenever it yields,
+ * and the caller may do other work at those points.
  */
 export function* decideAll<S, I, O>(
   model: Model<S, I, O>,
@@ -182,7 +185,7 @@ export function* decideAll<S, I, O>(
   return { outcomes: all.map(({ outcome }) => outcome!), peakBytes: budget.peak };
 }
 
-/** Tells `onProgress` if it has been told nothing for at least `interval` milliseconds. */
+/** Calls `onProgress` if at least `interval` milliseconds have passed since the last call. */
 function progressOf<S, I, O>(
   contenders: readonly Contender<S, I, O>[],
   budget: MemoryBudget,

@@ -29,18 +29,18 @@ function read<T>(id: number, output: T) {
   return { id, process: id, input: { f: 'read', key: null } as const, output, call: id, return: id + 1 };
 }
 
-describe('reductions of the search', () => {
-  it('take operations of unknown outcome that do the same in one order', () => {
+describe('the search', () => {
+  it('tries equivalent operations of unknown outcome in only one order', () => {
     const adds = lost('add', () => 1);
     expect(stepsToRefuse([...adds, read(100, 41)], counter)).toBeLessThan(100);
   });
 
-  it('leave out operations of unknown outcome that lead to nothing seen', () => {
+  it('skips operations of unknown outcome that lead to no observed value', () => {
     const writes = lost('write', (id) => id);
     expect(stepsToRefuse([...writes, read(100, 41)], register)).toBeLessThan(100);
   });
 
-  it('grow lists only into what is read next', () => {
+  it('extends a list only towards the value that is read next', () => {
     const appends = lost('append', (id) => id);
     const list = [...Array(40).keys()].reverse();
     const operations = [...appends, read(100, list.slice(0, 20)), read(200, [...list.slice(0, 30), -1])];

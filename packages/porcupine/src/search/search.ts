@@ -10,27 +10,29 @@ import { NOWHERE, Transitions } from './transitions.ts';
 
 export type SearchStatus = 'valid' | 'invalid' | 'paused' | 'memory';
 
-/** In place of a cursor: the step was forced, there is no alternative to it. */
+/** A cursor value which means that the step was forced and has no alternative. */
 const FORCED = -1;
-/** In place of an operation: the state changed by itself. */
+/** An operation number which means that the state changed by a leap. */
 const LEAP = -1;
-/** What a key of a configuration begins with: the state, and which words of the window follow. */
+/**
+ * The length of the header of a configuration's key, which holds the state and says which words of the window follow.
+ */
 const KEY_HEAD = 3;
 
 /**
- * The search of Wing and Gong (1993) with Lowe's memoisation of configurations, resumable at any step.
+ * The search of Wing and Gong (1993) with Lowe's memoisation of configurations. It can be paused after any step.
  *
- * A configuration is the set of linearized operations and the state. The candidates to come next are the
- * completed operations that were called before the first return of one that is not linearized, then the
- * optional ones, then the leaps of the problem. Four reductions keep it small, none of which loses a
- * linearization:
+ * A configuration is the set of linearized operations together with the state. The search tries these candidates for
+ * the next step, in this order: the completed operations that were called before the earliest return of any operation
+ * that is not yet linearized, then the optional operations, then the leaps of the problem. Four reductions keep the
+ * search small, and none of them loses a linearization:
  *
- * - A read-only operation that is legal now is linearized at once: any order in which it comes later stays an
- *   order when it is moved here.
- * - Optional operations are never due, and one that would not change the state now is not taken.
- * - Of optional operations that do the same, the one that was called first is taken first: in any order, it can
- *   stand where the others do.
- * - {@link LookAhead} turns back when an operation that is due soon has lost its chance.
+ * - A read-only operation that is legal now is linearized immediately. Any legal order in which it comes later stays
+ * legal when it is moved here.
+ * - An optional operation never has to be taken, and is skipped if it would not change the current state.
+ * - Among optional operations with the same effect, the one that was called first is taken first, because it can
+ * replace any of the others in any order.
+ * - {@link LookAhead} backtracks as soon as an operation that must come soon can no longer become legal.
  */
 export class Search<S, I, O> {
   /** Candidates tried so far. */
@@ -55,16 +57,16 @@ export class Search<S, I, O> {
   #state: number;
   #firstReturn = 0;
   /**
-   * The candidate to try next: an entry of the timeline up to `timeline.entries`, above that an optional
-   * operation, above those a leap.
+   * The next candidate to try. Values up to `timeline.entries` are timeline entries, followed by the optional
+   * operations and then the leaps.
    */
   #cursor = 0;
 
-  // The way here: operation, state before, first return before, cursor before.
+  // The current path. Each step has its operation, and the state, first return and cursor from before the step.
   readonly #way: GrowingInts;
   readonly #key: Int32Array;
 
-  // The longest way so far, and how much of it the present way still shares.
+  // The longest path so far, and how much of it the current path still shares.
   readonly #best: GrowingInts;
   #bestPlaced = -1;
   #shared = 0;
@@ -94,7 +96,7 @@ export class Search<S, I, O> {
     this.#seen = new ConfigSet(budget);
     this.#way = new GrowingInts(budget);
     this.#best = new GrowingInts(budget);
-    // Where leaps depend on time, nothing is linearized early: it would take away leaps that came before.
+    // If leaps depend on time, nothing is linearized early, because that would rule out leaps that had to come first.
     const isGreedy = problem.leaps?.timed !== true;
     this.#readOnly = slab.ints(completed.length);
     if (isGreedy) findReadOnly(problem, this.#readOnly);
@@ -106,7 +108,7 @@ export class Search<S, I, O> {
     this.#state = this.#transitions.initial;
   }
 
-  /** Goes on for at most the given number of steps. */
+  /** Continues the search for at most the given number of steps. */
   run(steps: number): SearchStatus {
     try {
       return this.#explore(this.steps + steps);
@@ -121,17 +123,17 @@ export class Search<S, I, O> {
     return this.#seen.size;
   }
 
-  /** The ids of the operations on the present way; after `valid`, a linearization. */
+  /** The ids of the operations on the current path. After `valid`, this is a linearization. */
   linearization(): number[] {
     return this.#ids(this.#way, 4);
   }
 
-  /** The ids of the longest way that the search saw end. */
+  /** The ids of the operations on the longest path that ended in a dead end. */
   longest(): number[] {
     return this.#placed > this.#bestPlaced ? this.linearization() : this.#ids(this.#best, 1);
   }
 
-  /** Gives the memory back. The search can be asked for nothing afterwards. */
+  /** Releases the memory. The search cannot be used afterwards. */
   release(): void {
     const { used } = this.#budget;
     this.#transitions.release();
@@ -144,7 +146,7 @@ export class Search<S, I, O> {
     this.#budget.heap.dropped(used - this.#budget.used);
   }
 
-  /** Of the lists of operations. */
+  /** The bytes that the lists of operations take. */
   #objectBytes(): number {
     return (this.#completed + this.#optional) * 24;
   }
@@ -213,12 +215,12 @@ export class Search<S, I, O> {
     return false;
   }
 
-  /** The next operation takes effect before the first return of one that is left... */
+  /** The next operation must take effect before the earliest return of any remaining operation. */
   #latest(): number {
     return this.#problem.completed[~this.#timeline.op[this.#firstReturn]!]!.return;
   }
 
-  /** ...and after the last call of one that is linearized. */
+  /** The next operation must take effect after the latest call of any linearized operation. */
   #earliest(): number {
     const { completed, optional } = this.#problem;
     const last = highestBit(this.#done);
@@ -253,7 +255,7 @@ export class Search<S, I, O> {
     return false;
   }
 
-  /** Linearizes what is read-only and legal now, and finds the first return that is left. */
+  /** Linearizes the read-only operations that are legal now, and finds the earliest remaining return. */
   #settle(): void {
     const { op, next } = this.#timeline;
     let entry = next[0]!;
@@ -266,7 +268,7 @@ export class Search<S, I, O> {
     this.#firstReturn = entry;
   }
 
-  /** Sees without a step that it would be hopeless. */
+  /** Whether the operation is known to lead to a dead end, without calling the model's `step`. */
   #isFutile(operation: number): boolean {
     const lookAhead = this.#lookAhead;
     if (lookAhead?.hasGoal !== true) return false;
@@ -279,8 +281,9 @@ export class Search<S, I, O> {
   }
 
   /**
-   * Adds the configuration to those seen. All that was called before the oldest operation left is done, and
-   * nothing that was called after the first return is: the words in between say it all.
+   * Adds the configuration to the set of those already seen. Every operation that was called before the oldest
+   * remaining one is linearized, and none that was called after the first return is. So the key needs only the words in
+   * between.
    */
   #remember(): boolean {
     const key = this.#key;
@@ -346,7 +349,7 @@ export class Search<S, I, O> {
     return cursor <= this.#timeline.entries ? this.#timeline.next[cursor]! : cursor + 1;
   }
 
-  /** Copies only what changed since the last time, so that ever longer ways do not cost their square. */
+  /** Copies only what has changed since the last call, so that a growing path does not take quadratic time. */
   #saveBest(): void {
     const depth = this.#way.length / 4;
     this.#best.length = this.#shared;

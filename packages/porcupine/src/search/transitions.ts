@@ -24,8 +24,8 @@ export class Transitions<S, I, O> {
   readonly #states: StateTable<S>;
   readonly #budget: MemoryBudget;
   /**
-   * Recent steps, as triples (state, operation, answer) in a table where a newer one displaces an older one:
-   * a step may be dear (an append builds a string), and a search asks for the same ones over and over.
+   * A cache of recent steps, as triples (state, operation, result), in which a newer entry replaces an older one. A
+   * step may be expensive (an append builds a string), and the search repeats the same steps many times.
    */
   readonly #recent: Int32Array<ArrayBuffer>;
   readonly #mask: number;
@@ -58,12 +58,12 @@ export class Transitions<S, I, O> {
     return answer;
   }
 
-  /** Whether a read-only operation is legal: no state to number. */
+  /** Whether a read-only operation is legal. It produces no new state that would need a number. */
   allows(state: number, operation: number): boolean {
     return stepModel(this.#problem.model, this.#states.get(state), this.#operations[operation]!) !== ILLEGAL;
   }
 
-  /** States that the problem lets follow by themselves between these times. */
+  /** The states that the problem's leaps can reach between these times. */
   leaps(state: number, earliest: number, latest: number): readonly number[] {
     if (this.#problem.leaps?.timed !== false) return this.#findLeaps(state, earliest, latest);
     let known = this.#leaps.get(state);

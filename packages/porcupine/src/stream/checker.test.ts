@@ -32,7 +32,7 @@ describe('createChecker', () => {
     expect(checker.status().invalid.map(({ key }) => key)).toEqual(['k1']);
   });
 
-  it('keeps apart which operation of unknown outcome led to a value: the other one may be needed later', () => {
+  it('tracks which operation of unknown outcome produced a value, since the other one may be needed later', () => {
     const lost = (process: number, f: string, value: unknown) => [
       event(process, 'invoke', f, value),
       event(process, 'info', f, value),
@@ -50,7 +50,7 @@ describe('createChecker', () => {
     expect(checker.finish().verdict).toBe('valid');
   });
 
-  it('takes one operation of unknown outcome after another where a read came in between', () => {
+  it('applies two operations of unknown outcome in turn if a read came between them', () => {
     const checker = createChecker(kv);
     for (const value of [1, 2])
       feed(checker, event(value, 'invoke', 'put', value), event(value, 'info', 'put'));
@@ -59,7 +59,7 @@ describe('createChecker', () => {
     expect(checker.finish().verdict).toBe('valid');
   });
 
-  it('holds a bounded part of what it has settled, however much comes', () => {
+  it('holds a bounded number of settled operations, however long the history is', () => {
     const checker = createChecker(kv);
     let most = 0;
     for (let i = 0; i < 20_000; i++) {
@@ -77,7 +77,7 @@ describe('createChecker', () => {
     expect(checker.finish()).toMatchObject({ verdict: 'valid', operations: 40_400 });
   });
 
-  it('tells of a violation when the last event that it takes has come, and explains it', () => {
+  it('reports and explains a violation as soon as the event that proves it arrives', () => {
     const told: unknown[] = [];
     const checker = createChecker(kv, { onInvalid: (partition) => told.push(partition) });
     for (let i = 0; i < 500; i++) feed(checker, ...put(1, i), ...get(2, i));
@@ -106,7 +106,7 @@ describe('createChecker', () => {
     });
   });
 
-  it('says what it waits for', () => {
+  it('reports which keys are waiting, and why', () => {
     const checker = createChecker(kv);
     feed(checker, ...put(1, 1), event(9, 'invoke', 'put', 2));
     expect(checker.status()).toMatchObject({ waiting: [] });
@@ -119,7 +119,7 @@ describe('createChecker', () => {
     expect(checker.finish().verdict).toBe('valid');
   });
 
-  it('leaves to a search what may have been in too many orders, and says so', () => {
+  it('leaves a key with too many possible orders to the final search, and reports that', () => {
     const told: unknown[] = [];
     const checker = createChecker(kv, { maxStates: 10, onInvalid: ({ key }) => told.push(key) });
     const clients = [...Array(8).keys()];
@@ -136,7 +136,7 @@ describe('createChecker', () => {
     expect(told).toEqual(['k']);
   });
 
-  it('gives a key up rather than hold more than it may', () => {
+  it('gives up on a key rather than hold more than maxHeld operations', () => {
     const checker = createChecker(kv, { maxHeld: 100 });
     feed(checker, event(9, 'invoke', 'put', 2), ...put(1, 1, 'other'));
     for (let i = 0; i < 200; i++) feed(checker, ...get(1, 1));
@@ -151,20 +151,20 @@ describe('createChecker', () => {
     });
   });
 
-  it('ends the search at the end when time is up', () => {
+  it('ends the final search at the time limit', () => {
     const checker = createChecker(kv, { maxStates: 0, timeLimit: 0 });
     feed(checker, ...put(1, 1));
     expect(checker.finish()).toMatchObject({ verdict: 'unknown', reason: 'time' });
   });
 
-  it('checks sets by their keys, for a read may come after all', () => {
+  it('partitions sets only by key, because a read of the whole set may still come', () => {
     const add = (value: number) => [event(1, 'invoke', 'add', value), event(1, 'ok', 'add', true)];
     const checker = createChecker(set);
     feed(checker, ...add(1), ...add(2), event(2, 'invoke', 'read'), event(2, 'ok', 'read', [1]));
     expect(checker.finish()).toMatchObject({ verdict: 'invalid', partitions: [{ key: 'k', operations: 3 }] });
   });
 
-  it('sets faults aside, and forgets what failed', () => {
+  it('ignores nemesis events, and forgets failed operations', () => {
     const checker = createChecker(kv);
     feed(checker, { process: 'nemesis', type: 'info', f: 'kill' }, event(1, 'invoke', 'put', 1));
     feed(checker, ...get(2, null), event(1, 'fail', 'put', 1), ...get(2, null));
@@ -172,7 +172,7 @@ describe('createChecker', () => {
     expect(createChecker(kv).finish()).toEqual({ verdict: 'valid', partitions: [], operations: 0 });
   });
 
-  it('refuses what makes no sense', () => {
+  it('refuses invalid options and events', () => {
     expect(() => createChecker(kv, { maxHeld: -1 })).toThrow('expected maxHeld to be 0 or more, found -1');
     const checker = createChecker(kv);
     feed(checker, ...put(1, 1));

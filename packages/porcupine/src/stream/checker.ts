@@ -13,21 +13,21 @@ import type { Hold, StreamPartition } from './key-checker.ts';
 
 export interface StreamOptions {
   /**
-   * How many configurations are followed for each key while events come. A key with more, or with enough operations of
-   * unknown outcome that following it takes too long, is left to a search at the end, and its operations are held
-   * until then. Default: 4,096.
+   * The maximum number of configurations that are tracked for each key as events arrive. If a key has more, or has so
+   * many operations of unknown outcome that tracking takes too long, its operations are held for a search at the end.
+   * Default: 4,096.
    */
   readonly maxStates?: number;
   /**
-   * Operations held in all, at most. Beyond that, the key that holds most becomes `unknown` for want of memory.
-   * Default: 1,000,000.
+   * The maximum number of operations in memory. Beyond it, the key with the most operations becomes `unknown` with the
+   * reason `memory`. Default: 1,000,000.
    */
   readonly maxHeld?: number;
-  /** Operations of each key, about, that are held for the sake of explanations. Default: 64. */
+  /** Roughly how many operations of each key are kept for explanations. Default: 64. */
   readonly context?: number;
-  /** Only this many keys, those used last, hold operations for the sake of explanations. Default: all. */
+  /** Only this many of the most recently used keys keep operations for explanations. Default: all keys. */
   readonly contextKeys?: number;
-  /** Told of each key that is found invalid, as soon as it is. */
+  /** Called for each key as soon as it is found invalid. */
   readonly onInvalid?: (partition: StreamPartition) => void;
   /** Milliseconds for the searches at the end. Default: no limit. */
   readonly timeLimit?: number;
@@ -35,13 +35,13 @@ export interface StreamOptions {
   readonly memoryLimit?: number;
 }
 
-/** How far a check is, and what it holds. */
+/** The progress of an online check, and what it holds in memory. */
 export interface StreamStatus {
   /** Operations called so far. */
   readonly operations: number;
   /** How many of them are in memory. */
   readonly held: number;
-  /** The keys that cannot be settled as things are, and why. */
+  /** The keys that cannot be settled yet, and why. */
   readonly waiting: readonly {
     readonly key: PartitionKey;
     readonly hold: Exclude<Hold, 'nothing'>;
@@ -59,32 +59,33 @@ export interface StreamResult {
   readonly operations: number;
 }
 
-/** Checks a history as it comes. */
+/** Checks a history while its events arrive. */
 export interface StreamChecker {
   /**
-   * Takes the next event, as an object of the project's JSON Lines.
+   * Adds the next event, as an object with the fields of the JSON Lines format.
    *
    * @throws {HistoryError} whose `line` is the number of the event, from 1.
-   * @throws {ModelError} when a function of the model throws.
+   * @throws {ModelError} if a function of the model throws.
    */
   add(event: unknown): void;
   status(): StreamStatus;
   /**
-   * The verdict over all that came. Operations that are still open may have taken effect, or not.
+   * Returns the verdict for all events so far. Operations that are still open count as having an unknown outcome.
    *
-   * @throws {ModelError} when a function of the model throws.
+   * @throws {ModelError} if a function of the model throws.
    */
   finish(): StreamResult;
 }
 
 /**
- * Begins a check of events that come one by one. Whatever is settled is dropped: of each key, all that is kept is what
- * the operations so far can have led to, those of unknown outcome, and a few for explanations. Where an operation stays
- * open, or too many orders are possible, more has to be held, and {@link StreamChecker.status} says so.
+ * Starts a check of events that arrive one by one. The checker drops operations once they are settled. For each key it
+ * keeps only the states that the operations so far can have produced, the operations of unknown outcome, and a few
+ * operations for explanations. It has to hold more if an operation stays open or too many orders are possible, and
+ * {@link StreamChecker.status} reports when that happens.
  *
- * The model's `partition` must put an operation into the same part, and one part only, whatever it comes with.
+ * The model's `partition` must put each operation into exactly one partition, regardless of the other operations.
  *
- * @throws {ArgumentError} when options make no sense.
+ * @throws {ArgumentError} if the options are invalid.
  */
 export function createChecker<S, I, O>(
   model: Model<S, I, O> & HistoryCodec<I, O>,
@@ -119,7 +120,7 @@ function settle(options: StreamOptions): Settings {
   return settings;
 }
 
-/** Fewer operations than this are not what fills a heap. */
+/** With fewer operations than this in memory, a full heap is not the checker's doing. */
 const MANY_HELD = 10_000;
 
 class Checker<S, I, O> implements StreamChecker {
@@ -141,7 +142,7 @@ class Checker<S, I, O> implements StreamChecker {
     this.#model = model;
     this.#isBuiltIn = builtInModels.get(model.name) === model;
     this.#settings = settings;
-    // The heap's growth says nothing here: the program that makes the events runs between them.
+    // The growth of the heap is no measure here, because the program that produces the events also allocates.
     this.#memory = { freeBytes: settings.memoryLimit, heap: new HeapWatch() };
     this.#pairing = new Pairing(model);
   }
@@ -157,7 +158,12 @@ class Checker<S, I, O> implements StreamChecker {
     if (type === 'invoke') {
       if ((this.#model.expand?.([operation], 0) ?? [operation])[0] !== operation) {
         const expected = 'operations that take effect at a single point, which online checking requires';
-        throw new HistoryError('UNKNOWN_FUNCTION', this.#line, expected, 'an operation that takes several steps');
+        throw new HistoryError(
+          'UNKNOWN_FUNCTION',
+          this.#line,
+          expected,
+          'an operation that takes several steps',
+        );
       }
       this.#operations += 1;
       checker.call(operation);
@@ -208,7 +214,7 @@ class Checker<S, I, O> implements StreamChecker {
   }
 
   #keyOf(operation: Operation<I, O>): PartitionKey {
-    // Some models of this package split keys further, by what is not known before the end.
+    // Some built-in models split keys further, based on facts that are known only at the end of the history.
     if (this.#isBuiltIn) return (operation.input as { readonly key: PartitionKey }).key;
     const parts = partitionBy(this.#model, [operation]);
     const [part] = parts;

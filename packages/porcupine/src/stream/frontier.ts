@@ -4,13 +4,16 @@ import type { Illegal, Model } from '../model.ts';
 import type { Operation } from '../operation.ts';
 import { stateBytes } from '../state-bytes.ts';
 
-/** An operation that has been called. Its bit is its own as long as it is pending. */
+/** An operation that has been called. It owns its bit for as long as it is pending. */
 export interface Pending<I, O> {
   readonly operation: Operation<I, O>;
   bit: bigint;
 }
 
-/** Steps of the model that a return may cost on average, about half a millisecond, and how far it may be overdrawn. */
+/**
+ * The average number of model steps that one return may cost (about half a millisecond), and by how much that budget
+ * may be exceeded.
+ */
 const STEPS_PER_RETURN = 5_000;
 const OVERDRAFT = 1_000_000;
 
@@ -23,7 +26,7 @@ export interface FrontierMemory {
   readonly heap: HeapWatch;
 }
 
-/** Where the object may be: its state, and which of the pending operations led there. */
+/** One possible configuration of the object: its state, and which pending operations have taken effect. */
 export interface Config<S> {
   readonly state: S;
   readonly taken: bigint;
@@ -34,15 +37,16 @@ interface Place<S, I, O> extends Config<S> {
   readonly optional: readonly Pending<I, O>[];
 }
 
-/** What came of a return: there are more possibilities than allowed, or none. */
+/** The result of a return: some configuration is still possible, none is, or there are more than the limit allows. */
 export type Step = 'possible' | 'impossible' | 'too many';
 
 /**
- * All that a history can have led to so far, event by event: just-in-time linearization (Lowe, "Testing for
- * linearizability", 2017). An operation is taken when one that cannot wait, for it returns now, needs it to be; what
- * has returned is forgotten. Operations of unknown outcome may be taken at any time from their call on, or never.
+ * Tracks, event by event, every configuration that the history so far can have produced. This is just-in-time
+ * linearization (Lowe, "Testing for linearizability", 2017). An operation is linearized only when an operation that is
+ * returning needs it, and an operation that has returned is forgotten. Operations of unknown outcome may be linearized
+ * at any time after their call, or never.
  *
- * Exact, as long as the answers of pending operations are known when one of them returns.
+ * The result is exact, provided that the outputs of all pending operations are known whenever one of them returns.
  */
 export class Frontier<S, I, O> {
   readonly #model: Model<S, I, O>;
@@ -83,7 +87,7 @@ export class Frontier<S, I, O> {
     return pending;
   }
 
-  /** It becomes known what was answered, or that it will stay unknown. Must be told before the next return. */
+  /** Records the output of an operation, or that it will stay unknown. Must be called before the next return. */
   resolve(pending: Pending<I, O>, isOptional: boolean): void {
     const { input, output } = pending.operation;
     const isReadOnly = this.#model.hints?.readOnly?.(input, output) === true;
@@ -92,14 +96,17 @@ export class Frontier<S, I, O> {
     else if (isReadOnly) this.#readOnly.add(pending);
   }
 
-  /** The operation turns out to tell nothing: it did not happen. No configuration has taken it. */
+  /** Drops an operation that did not happen. No configuration has linearized it. */
   forget(pending: Pending<I, O>): void {
     this.#pending = this.#pending.filter((other) => other !== pending);
     this.#readOnly.delete(pending);
     this.#free.push(pending.bit);
   }
 
-  /** The operation is over: in whatever is possible, it has been taken. On `too many`, nothing has changed. */
+  /**
+   * Handles the return of an operation, after which every configuration has linearized it. If the result is `too many`,
+   * nothing has changed.
+   */
   return(pending: Pending<I, O>): Step {
     this.#credit = Math.min(OVERDRAFT, this.#credit + STEPS_PER_RETURN);
     const found = this.#explore(pending);
@@ -111,7 +118,7 @@ export class Frontier<S, I, O> {
     return this.#configs.length === 0 ? 'impossible' : 'possible';
   }
 
-  /** The first state is the object itself; the limit is for the alternatives to it. */
+  /** The first state stands for the object itself, so only the additional states count towards the limit. */
   #account(): void {
     const [first, ...others] = this.#configs;
     const bytes = COPIES * others.reduce((sum, { state }) => sum + stateBytes(state, first?.state), 0);
@@ -119,7 +126,10 @@ export class Frontier<S, I, O> {
     this.#bytes = bytes;
   }
 
-  /** All that may follow when the operation is taken, after as many others as need be: the fewest first. */
+  /**
+   * Finds all configurations in which the operation is linearized, after as many other operations as necessary, fewest
+   * first.
+   */
   #explore(pending: Pending<I, O>): Config<S>[] | undefined {
     const optional = [...this.#optional];
     const completed = this.#pending.filter((other) => !this.#optional.has(other));
@@ -157,8 +167,8 @@ export class Frontier<S, I, O> {
   }
 
   /**
-   * Of two operations of unknown outcome in a row, the second must not do what it would have done without the first.
-   * Wherever the first made something else possible, all may follow again.
+   * If two operations of unknown outcome are taken in a row, the second is skipped when it would have the same result
+   * without the first. Once the first has enabled something else, any operation may follow again.
    */
   *#takeOptional(place: Place<S, I, O>, optional: readonly Pending<I, O>[]): Generator<Place<S, I, O>> {
     const { state, taken } = place;
@@ -178,7 +188,7 @@ export class Frontier<S, I, O> {
     }
   }
 
-  /** Takes what changes nothing and is possible now: it would change nothing later, either. */
+  /** Linearizes the read-only operations that are legal now. They would not change the state later either. */
   #settle({ state, taken }: Config<S>): Config<S> {
     for (const pending of this.#readOnly) {
       const { bit } = pending;
@@ -192,7 +202,7 @@ export class Frontier<S, I, O> {
     return stepModel(this.#model, state, operation);
   }
 
-  /** Operations of unknown outcome that every possibility has taken need no place any more. */
+  /** Drops the operations of unknown outcome that every configuration has already linearized. */
   #forgetSpent(): void {
     for (const pending of this.#optional) {
       const { bit } = pending;
@@ -211,8 +221,8 @@ function isSame<S>(model: Comparison<S>, a: S, b: S): boolean {
 }
 
 /**
- * Configurations, without those that have spent more operations of unknown outcome to come to where another one came:
- * whatever follows can follow from that one, too.
+ * A set of configurations. It omits a configuration if another one reached the same point with fewer operations of
+ * unknown outcome, because anything that can follow the first can also follow the second.
  */
 class ConfigSet<S> {
   size = 0;
@@ -227,7 +237,7 @@ class ConfigSet<S> {
     this.#optional = optional;
   }
 
-  /** Whether it leads to anything new. */
+  /** Adds a configuration, and returns whether it allows anything new. */
   add({ state, taken }: Config<S>): boolean {
     const group = this.#groupOf(state);
     if (group.some((other) => this.#isAsThrifty(other, taken))) return false;

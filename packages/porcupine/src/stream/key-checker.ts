@@ -12,8 +12,10 @@ import { recheck } from './recheck.ts';
 import type { Anchor } from './recheck.ts';
 
 /**
- * What keeps a key from being settled as its events come: nothing; an operation that is `open`, so that the checker does not know
- * its answer yet; or too many `orders` that may have been, so that it is left to a search at the end.
+ * What prevents a key from being settled as its events arrive:
+ * - `nothing`: the key is being settled.
+ * - `open`: an operation is still open, so its output is not known yet.
+ * - `orders`: too many orders are possible, so the key is left to a search at the end.
  */
 export type Hold = 'nothing' | 'open' | 'orders';
 
@@ -27,7 +29,7 @@ export interface StreamPartition {
   readonly operations: number;
   /** With the verdict `invalid`: about the operations that were still held. */
   readonly explanation?: Explanation;
-  /** With the explanation: the state, in words, that it begins in; all before it is dropped. */
+  /** A description of the state in which the explanation begins. All earlier operations have been dropped. */
   readonly startingFrom?: string;
   /** With the verdict `invalid`, if the model's `step` was seen to change its state. The verdict may be false then. */
   readonly warning?: string;
@@ -50,7 +52,7 @@ interface Event<I, O> {
   readonly isReturn: boolean;
 }
 
-/** Follows one key. Settles what can be settled, and forgets it but for a few operations that explanations need. */
+/** Checks one key. It settles operations as soon as possible, and then drops all but the few that explanations need. */
 export class KeyChecker<S, I, O> {
   readonly key: PartitionKey;
   readonly #model: Model<S, I, O>;
@@ -58,14 +60,14 @@ export class KeyChecker<S, I, O> {
   readonly #frontier: Frontier<S, I, O>;
   readonly #events: Event<I, O>[] = [];
   readonly #calls = new Map<number, Call<I, O>>();
-  /** Calls among the events that wait. */
+  /** The number of calls among the queued events. */
   #queued = 0;
   /** Operations of the frontier whose answer is not known yet. */
   #open = 0;
   #operations = 0;
   #finding: StreamPartition | undefined;
   #tooMany = false;
-  /** What came after the older anchor; from `#recent` on it came after the newer one. */
+  /** The operations after the older anchor. Those from index `#recent` on also came after the newer anchor. */
   #since: Operation<I, O>[] = [];
   #recent = 0;
   #older: Anchor<S, I, O>;
@@ -127,19 +129,19 @@ export class KeyChecker<S, I, O> {
     this.#older = this.#newer = this.#anchor();
   }
 
-  /** Gives up, to make room. */
+  /** Gives up on the key, to free memory. */
   abandon(): void {
     this.#conclude({ key: this.key, verdict: 'unknown', reason: 'memory', operations: this.#operations });
   }
 
-  /** Nothing more comes: what is still open stays of unknown outcome. */
+  /** Ends the history. Operations that are still open get an unknown outcome. */
   finish(options: CheckOptions<I, O>): StreamPartition {
     for (const { operation } of [...this.#calls.values()]) this.resolve(operation, 'info');
     if (this.#tooMany && this.#finding === undefined) this.#search(options);
     return { ...(this.#finding ?? { key: this.key, verdict: 'valid' }), operations: this.#operations };
   }
 
-  /** Takes events as long as all answers that matter to them are known. */
+  /** Processes queued events for as long as all the outputs that they depend on are known. */
   #settle(): void {
     let taken = 0;
     for (const { call, isReturn } of this.#events) {
@@ -204,7 +206,7 @@ export class KeyChecker<S, I, O> {
   }
 
   #explain(): void {
-    // It is impossible from wherever it began: one beginning will do.
+    // The history is invalid from every configuration of the anchor, so one of them is enough for the explanation.
     const anchor = { ...this.#older, configs: this.#older.configs.slice(0, 1) };
     const { memoryLimit } = this.#settings;
     const found = recheck(this.#model, this.key, anchor, this.#since, { memoryLimit });

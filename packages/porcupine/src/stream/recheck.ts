@@ -5,7 +5,7 @@ import type { CheckOptions } from '../options.ts';
 import type { PartitionResult } from '../result.ts';
 import type { Config, Pending } from './frontier.ts';
 
-/** A point in the history of a key, and what had come of all before it. */
+/** A point in the history of a key, with the configurations that were possible there. */
 export interface Anchor<S, I, O> {
   readonly configs: readonly Config<S>[];
   /** What had been called and had not returned by then. */
@@ -13,8 +13,8 @@ export interface Anchor<S, I, O> {
 }
 
 /**
- * Whether what was pending at a point, and came after it, can be ordered: from any of the possibilities there were.
- * The result is that of the possibility that says most.
+ * Checks whether the operations that were pending at an anchor, and those that came after it, can be ordered from any
+ * of the anchor's configurations. Returns the most informative result.
  */
 export function recheck<S, I, O>(
   model: Model<S, I, O>,
@@ -43,7 +43,7 @@ export function recheck<S, I, O>(
   return unknown ?? invalid!;
 }
 
-/** Fast paths would take it that all begins as the model does. */
+/** The model's fast paths are left out, because they assume the model's own initial state. */
 function startingFrom<S, I, O>(model: Model<S, I, O>, state: S, key: PartitionKey): Model<S, I, O> {
   return Object.create(model, {
     init: { value: () => state },

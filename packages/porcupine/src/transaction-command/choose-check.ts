@@ -45,7 +45,7 @@ export type TransactionCheck =
   | { readonly model: 'long-fork' };
 
 /**
- * The check that the flags ask for; nothing for that of linearizability.
+ * The check that the flags ask for, or `undefined` for a check of linearizability.
  *
  * @throws {ArgumentError} naming a flag that is wrong, or does not apply.
  * @internal

@@ -3,7 +3,8 @@ import { count } from '../report.ts';
 
 const REASONS: Readonly<Record<NonNullable<InvariantResult['reason']>, string>> = {
   'no-reads': 'no read found anything',
-  'multiple-writes': 'a key has several values, but long-fork requires that each key is written only once; try --model rw-register',
+  'multiple-writes':
+    'a key has several values, but long-fork requires that each key is written only once; try --model rw-register',
 };
 
 /** The result as a person reads it in a terminal, line by line. The first line follows the verdict. */

@@ -4,7 +4,7 @@ import type { Anomaly, IsolationResult } from '../isolation/result.ts';
 import type { Scalar, Step, Transaction } from '../isolation/transaction.ts';
 import { count } from '../report.ts';
 
-/** Of a longer transaction, the steps on the keys of the anomaly are shown. */
+/** If a transaction has more steps than this, only its steps on the keys of the anomaly are shown. */
 const SHOWN_STEPS = 6;
 const MAX_STEPS = 20;
 /** A cycle can be as long as the history. At most this many of its transactions and edges are shown. */
@@ -12,7 +12,8 @@ const MAX_ROWS = 20;
 
 const REASONS: Readonly<Record<NonNullable<IsolationResult['reason']>, string>> = {
   'nothing-committed': 'no transaction committed',
-  'no-processes': 'this level depends on sessions, but the history does not name the process of every transaction',
+  'no-processes':
+    'this level depends on sessions, but the history does not name the process of every transaction',
   'no-invocations': 'this level depends on real-time order, but the history lacks invocations',
 };
 

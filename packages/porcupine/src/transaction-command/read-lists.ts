@@ -42,7 +42,8 @@ export async function readLists(
       operations.add(raw);
     } catch (error) {
       if (!(error instanceof HistoryError)) throw error;
-      // An earlier refusal, as of a value that was appended twice, matters only if these are no single operations.
+      // An earlier error of the transaction reader, such as a value appended twice, matters only if the history does
+      // consist of transactions.
       const isSeveral = beginsWithStep(value) && (value as unknown[]).length > 1;
       if (transactions === undefined)
         throw isSeveral || refusal?.line === raw.line ? (refusal ?? error) : error;

@@ -16,7 +16,7 @@ import type { TransactionCheck } from './choose-check.ts';
 import { describeInvariant } from './invariant-text.ts';
 import { describeIsolation } from './isolation-text.ts';
 
-/** What a `check` command touches, whatever it checks. */
+/** The input and output of a `check` command, for every kind of check. */
 export interface CommandIo {
   /** Opens the history. Reading it must throw once `signal` is aborted. */
   readonly open: () => AsyncIterable<Uint8Array>;
@@ -79,7 +79,8 @@ async function checkTransactions(
  */
 export function reportFullHeap(error: unknown): TransactionReport {
   if (!(error instanceof MemoryExhausted)) throw error;
-  const text = 'the history does not fit into the heap; raise the heap limit with NODE_OPTIONS=--max-old-space-size=MB';
+  const text =
+    'the history does not fit into the heap; raise the heap limit with NODE_OPTIONS=--max-old-space-size=MB';
   const json = JSON.stringify({ verdict: 'unknown', reason: 'memory', advice: [text] }, null, 2);
   return { verdict: 'unknown', text, json };
 }
@@ -96,7 +97,7 @@ async function* whileHeapHasRoom(
 }
 
 /**
- * What is read from the history; nothing if the command is interrupted meanwhile.
+ * Reads the history with `read`. Returns `undefined` if the command is interrupted in the meantime.
  *
  * @param reserve the bytes of heap that the check will need for what was read so far.
  * @throws {MemoryExhausted} for {@link reportFullHeap}.
@@ -136,7 +137,8 @@ function report(
   { givenLimits }: CommandIo,
 ): TransactionReport {
   const advice = givenLimits.map(
-    (flag) => `${flag} has no effect: transactions are checked without a search, so no limit can change the verdict.`,
+    (flag) =>
+      `${flag} has no effect: transactions are checked without a search, so no limit can change the verdict.`,
   );
   const json = JSON.stringify(
     { ...result, ...(advice.length > 0 ? { advice } : {}) },

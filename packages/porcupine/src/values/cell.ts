@@ -4,7 +4,7 @@ import type { Illegal } from '../model.ts';
 /** What can be written. */
 export type Value = string | number;
 
-/** Stands for every value that no operation in question can tell from another. */
+/** Stands for all values that the operations under consideration cannot distinguish. */
 export const OTHER: unique symbol = Symbol('other');
 
 /** What one key holds; `null` when it is absent. */
@@ -12,7 +12,7 @@ export type CellState = Value | null | typeof OTHER;
 
 export type CellKey = string | number | null;
 
-/** What can be asked of one key. */
+/** An operation on one key. */
 export type CellInput =
   | { readonly f: 'read'; readonly key: CellKey }
   | { readonly f: 'write'; readonly key: CellKey; readonly value: Value }
@@ -20,18 +20,21 @@ export type CellInput =
   | { readonly f: 'delete'; readonly key: CellKey }
   | { readonly f: 'cas'; readonly key: CellKey; readonly expected: Value | null; readonly value: Value };
 
-/** A refused compare-and-set that told what it found. */
+/** The result of a refused compare-and-set that reports the current value. */
 export interface RefusedCas {
   readonly current: Value | null;
 }
 
 /**
- * What is answered: the value of a read; `true`, `false` or {@link RefusedCas} of a compare-and-set; whether a
- * delete found something (`null`: not recorded); `null` for writes and appends.
+ * The result of an operation on one key:
+ * - read: the value
+ * - compare-and-set: `true`, `false` or {@link RefusedCas}
+ * - delete: whether the key existed, or `null` if that was not recorded
+ * - write and append: `null`
  */
 export type CellOutput = Value | null | boolean | RefusedCas;
 
-/** One key of a store, as the sequential specification has it. */
+/** The sequential specification of one key. */
 export function stepCell(
   state: CellState,
   input: CellInput,

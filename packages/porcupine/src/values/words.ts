@@ -10,7 +10,7 @@ export function describeState(state: CellState): string {
   return describeValue(state);
 }
 
-/** As it would stand in a program, and not too long. */
+/** Formats a value as a literal, shortened if it is long. */
 export function describeValue(value: Value | boolean): string {
   return shorten(JSON.stringify(value));
 }

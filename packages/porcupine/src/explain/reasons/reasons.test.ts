@@ -78,7 +78,12 @@ describe('the explanation gives the kind of violation and a sentence, for this m
     ],
     ['set', '1 add 0; 1 add 1; 2 read -> [0,0]', 'duplicate', /returned 0 more than once/],
     ['set', '1 add 7; 2 read -> [7,7]', 'duplicate', /returned 7 more than once/],
-    ['set', '1 add 7 -> true; 2 add 7 -> true', 'lost-update', /did not find 7 in the set, but it began after process 1's add/],
+    [
+      'set',
+      '1 add 7 -> true; 2 add 7 -> true',
+      'lost-update',
+      /did not find 7 in the set, but it began after process 1's add/,
+    ],
     [
       'queue',
       '1 enqueue 7; 2 dequeue -> 8',
@@ -106,7 +111,12 @@ describe('the explanation gives the kind of violation and a sentence, for this m
       /returned 8, but process 1's enqueue of 7 .* had finished before process 1's enqueue of 8 .* began, and 7 was dequeued only later/,
     ],
     ['queue', '1 enqueue 7; 1 enqueue 8; 2 dequeue -> 8', 'reordered', /7 is still in the queue/],
-    ['stack', '1 push 7; 2 pop -> 8', 'phantom-value', /pop .* returned 8, which was never added to the stack/],
+    [
+      'stack',
+      '1 push 7; 2 pop -> 8',
+      'phantom-value',
+      /pop .* returned 8, which was never added to the stack/,
+    ],
     [
       'stack',
       '1 push 7; 1 push 8; 2 pop -> 7',
@@ -133,7 +143,12 @@ describe('the explanation gives the kind of violation and a sentence, for this m
       'wrong-release',
       /as often as it had acquired it/,
     ],
-    ['mutex', '2 acquire -> false', 'wrong-refusal', /acquire by 2 .* was refused, but nobody can have held the lock at that time/],
+    [
+      'mutex',
+      '2 acquire -> false',
+      'wrong-refusal',
+      /acquire by 2 .* was refused, but nobody can have held the lock at that time/,
+    ],
     ['mutex', '1 acquire -> true; 1 release -> false', 'wrong-refusal', /was not released in between/],
     [
       'list-append',

@@ -5,7 +5,7 @@ import { forEachPredecessor } from '../versions/causality.ts';
 import { joinEdges, orderEdge, readEdge } from './edge.ts';
 import type { Edge } from './edge.ts';
 
-/** A short path of `wr` and `process` edges between two transactions that have one. */
+/** Finds a short path of `wr` and `process` edges between two transactions. Such a path must exist. */
 export function causalPath(analysis: Analysis, from: number, to: number): Edge[] {
   const { session, outcome } = analysis.table;
   const own = outcome.data[from] === Outcome.ok ? session.data[from]! : NONE;

@@ -89,7 +89,7 @@ function simplify(analysis: Analysis, path: readonly Edge[]): Edge[] {
   // The second pass joins a run that is divided between the two ends.
   const edges = joinEdges(analysis, rotate(joinEdges(analysis, withoutRepeats(path)), 1));
   const conflict = edges.find((edge) => edge.type === 'conflict');
-  // Without another `rw` edge beside it, a conflict is shown as the `rw` edge that it is too.
+  // A conflict edge is also an `rw` edge, and is shown as one unless another `rw` edge is next to it.
   if (conflict !== undefined && 'fact' in conflict && edges.every(({ type }) => type !== 'rw'))
     edges[edges.indexOf(conflict)] = { ...conflict, type: 'rw' };
   const earliest = edges.reduce((best, { from }, at) => (from < edges[best]!.from ? at : best), 0);
@@ -123,7 +123,7 @@ function rotate(edges: readonly Edge[], start: number): Edge[] {
   return edges.slice(start).concat(edges.slice(0, start));
 }
 
-/** How strong the weakest level is that a cycle violates, to sort by. */
+/** A sort key: the strength of the weakest level that a cycle violates. */
 export function strengthOf({ violates }: Cycle): number {
   return Math.min(...violates.map(partsOf).map(({ base, order }) => 8 * order + base));
 }

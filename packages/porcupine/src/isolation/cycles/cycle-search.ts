@@ -11,22 +11,23 @@ import type { Edge } from './edge.ts';
 import type { Examples } from './examples.ts';
 import { PathFinder } from './path-finder.ts';
 
-// The limits count steps, so that no machine gets another answer. They choose the example, and never the verdict.
+// The limits count steps instead of time, so that every machine gets the same result. They affect only which example is
+// shown, never the verdict.
 const STEPS_PER_KIND = 2_000_000;
 const STEPS_PER_SEED = 10_000;
-/** What naming a cycle costs, in steps. */
+/** The number of steps that is charged for classifying one cycle. */
 const STEPS_PER_CYCLE = 500;
 /** How many edges of a long cycle are tried in search of a shorter one. */
 const RETRIED_EDGES = 3;
 
-/** What to look for: cycles that start with an edge of `seeds` and go on by `rest`. */
+/** What to look for: cycles that start with an edge in `seeds` and continue with edges in `rest`. */
 export interface Wanted {
   readonly kind: CycleKind;
   readonly seeds: EdgeFilter;
   readonly rest: EdgeFilter;
 }
 
-/** Searches a graph all of whose edges lie on cycles, and hands what it finds to the examples. */
+/** Searches a graph in which every edge lies on a cycle, and adds the cycles that it finds to the examples. */
 export class CycleSearch {
   readonly #analysis: Analysis;
   readonly #graph: Subgraph;
@@ -71,7 +72,10 @@ export class CycleSearch {
     invariant(this.#examples.isViolated(level), `a cycle that ${level} forbids`);
   }
 
-  /** The positions of the edges that lead furthest back in the history. The other edges are mostly as they should be. */
+  /**
+   * The positions of the edges that lead furthest back in the history. Edges that lead forward are usually not the
+   * anomaly.
+   */
   #mostBackward(path: readonly number[]): number[] {
     const entered = this.#transactionsOn(path);
     return entered
@@ -89,7 +93,7 @@ export class CycleSearch {
       .filter((entered) => entered.row !== NONE);
   }
 
-  /** A way through extra nodes becomes one edge, of the kind that leaves them. */
+  /** Replaces each path through extra nodes with one edge, which has the kind of the edge that leaves those nodes. */
   #edgesOf(path: readonly number[]): Edge[] {
     const entered = this.#transactionsOn(path);
     return entered.map(({ at, row: to }, index): Edge => {

@@ -26,7 +26,10 @@ export function keyOfEdge({ writes }: Analysis, edge: Edge): number {
   return edge.type === 'wr' ? writes.keyOf(edge.version) : NONE;
 }
 
-/** Makes one edge of each run along a transitive order: a session, real time, or a list that was read. */
+/**
+ * Merges consecutive edges of a transitive order into one edge. The orders are a session, real time, and a list that
+ * was read.
+ */
 export function joinEdges(analysis: Analysis, path: readonly Edge[]): Edge[] {
   const joined: Edge[] = [];
   for (const edge of path) {

@@ -5,7 +5,7 @@ import { classify, strengthOf } from './classify.ts';
 import type { Cycle } from './classify.ts';
 import type { Edge } from './edge.ts';
 
-/** The edges of a cycle that is easy to follow, at most. */
+/** A cycle with at most this many edges counts as easy to follow. */
 const SHORT = 6;
 
 /** The shortest cycles found so far, and the levels that they and the other anomalies violate. */
@@ -38,8 +38,8 @@ export class Examples {
   }
 
   /**
-   * The shortest of each kind, without sessions and real time if it can be. Further ones where they violate a further
-   * level, or are shorter than a long one.
+   * Selects the shortest cycle of each kind, if possible one without session or real-time edges. Further cycles are
+   * added if they violate an additional level, or are shorter than a long example.
    */
   select(): Cycle[] {
     const cycles = [...this.#shortest.values()].sort(
@@ -48,7 +48,8 @@ export class Examples {
     const selected: Cycle[] = [];
     for (const cycle of cycles) {
       const { kind, violates, edges } = cycle;
-      // Sessions or real time lengthen one stale read to any number of cycles with several `rw` edges.
+      // With session or real-time edges, a single stale read yields any number of longer cycles with several `rw`
+      // edges.
       const isDerived = orderOf(cycle) > 0 && (kind === 'G-nonadjacent-item' || kind === 'G2-item');
       const isNewKind = !isDerived && selected.every((other) => other.kind !== kind);
       const maxLength = Math.max(SHORT, edges.length);

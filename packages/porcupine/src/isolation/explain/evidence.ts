@@ -14,7 +14,7 @@ export type Evidence = { readonly from: Transaction; readonly to: Transaction } 
   | ({ readonly type: 'ww' | 'rw' | 'conflict' } & VersionPair)
 );
 
-/** That one value of a key precedes another. */
+/** The fact that one value of a key precedes another. */
 export interface VersionPair {
   readonly key: Scalar;
   /** `null` for the initial state of a key that starts empty. */
@@ -37,7 +37,9 @@ export type Because =
       readonly second: Transaction;
     };
 
-/** Looks up what the numbers of edges stand for, and keeps the transactions that it met. */
+/**
+ * Turns the numeric form of edges into transactions, keys and values, and collects the transactions that they involve.
+ */
 export class EvidenceCollector {
   /** By row, in the order in which they were asked for. */
   readonly transactions = new Map<number, Transaction>();

@@ -7,7 +7,7 @@ import { EvidenceCollector } from './evidence.ts';
 import { isEdge, saw, wrote } from './verify.ts';
 import { enumerate, nameOf, show } from './words.ts';
 
-/** Of more transactions than this, the first sentence gives only the number. */
+/** If a cycle has more transactions than this, the first sentence gives their number instead of their names. */
 const NAMED = 6;
 
 const MEANINGS: Readonly<Record<CycleName, string>> = {
@@ -16,7 +16,8 @@ const MEANINGS: Readonly<Record<CycleName, string>> = {
     'depend on each other: a transaction saw the effect of another that must come after it',
   'cyclic versions': 'each wrote before the next, so the versions of a key cannot be ordered',
   'fractured read': 'cannot be ordered: a transaction saw some writes of another, but missed the rest',
-  'causality violation': 'cannot be ordered: a transaction saw an effect of a write, but missed the write itself',
+  'causality violation':
+    'cannot be ordered: a transaction saw an effect of a write, but missed the write itself',
   'stale read': 'cannot be ordered: a transaction began after a write had completed, but missed that write',
   'lost update': 'cannot be ordered: a transaction updated a key without seeing the previous update',
   'read skew': 'cannot be ordered: a transaction depends on another, but missed one of its writes',
@@ -64,5 +65,7 @@ function explainUnknownOutcomes({ table, writes }: Analysis, collector: Evidence
     return [`The outcome of ${nameOf(transaction)} was unknown, but it must have committed: ${proof}.`];
   });
   if (sentences.length <= NAMED) return sentences;
-  return [`The outcomes of ${sentences.length} transactions were unknown, but they must have committed: a write of each was read.`];
+  return [
+    `The outcomes of ${sentences.length} transactions were unknown, but they must have committed: a write of each was read.`,
+  ];
 }

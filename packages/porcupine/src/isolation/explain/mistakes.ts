@@ -88,7 +88,10 @@ function keyNotEmpty(analysis: Analysis): TestMistake | undefined {
   };
 }
 
-/** A read of garbage that is older than the writes of the test, or of anything before the first of them began. */
+/**
+ * Finds a read that suggests data from an earlier run: either garbage that is older than the test's own writes, or any
+ * value that was read before the first write to its key began.
+ */
 function readOfEarlierData({ table, findings, lists }: Analysis): number | undefined {
   const [call, end, rows, keys] = [table.call.data, table.return.data, table.row.data, table.key.data];
   const firstCall = new Float64Array(table.keys.length).fill(Infinity);

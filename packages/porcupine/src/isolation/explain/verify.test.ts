@@ -39,7 +39,7 @@ it.each<[string, Evidence, Partial<Evidence>]>([
   expect(isEdge({ ...edge, ...change } as Evidence, STRICT)).toBe(false);
 });
 
-it('refuses an edge at a level that does not give its reason', () => {
+it('refuses an edge at a level at which its reason does not hold', () => {
   const edge = { type: 'ww', from: second, to: first, key: 'x', earlier: 2, later: 1 } as const;
   const evidence = { ...edge, because: inTime(second, stale) };
   expect(isEdge(evidence, STRICT)).toBe(true);

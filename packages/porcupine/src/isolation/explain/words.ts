@@ -1,7 +1,7 @@
 import { describeValue } from '../../values/words.ts';
 import type { Scalar, Transaction, TransactionModel } from '../transaction.ts';
 
-/** Of a longer list a sentence has the start and the end, where reads differ. */
+/** A longer list is shortened to its start and its end, since that is where reads differ. */
 const SHOWN = 10;
 
 /** `T12` */

@@ -24,7 +24,7 @@ export function buildDependencyGraph(analysis: Analysis): Subgraph & { readonly 
 class DependencyGraphBuilder {
   readonly #analysis: Analysis;
   readonly #edges: GraphBuilder;
-  /** By version: the facts that name a later one. */
+  /** For each version, the facts that name a later version. */
   readonly #successors: Groups;
   #size: number;
   #dependencies = 0;
@@ -122,7 +122,7 @@ class DependencyGraphBuilder {
     for (let at = start[version]!; at < start[version + 1]!; at++) {
       const fact = items[at]!;
       const writer = this.#writerAfter(fact);
-      // A list tells by itself what its reader missed.
+      // For a list, the read itself shows which appends its reader missed.
       if (writer === reader || (lists !== undefined && order.reason.data[fact] === Reason.commitOrder))
         continue;
       if (isUpdate && order.reason.data[fact] !== Reason.listed && this.#hasRead(writer, version)) continue;

@@ -11,8 +11,9 @@ import type { EdgeFilter } from './labels.ts';
 const WAITS_PER_TRANSACTION = 32;
 
 /**
- * Tries to execute the committed transactions at a level from snapshot isolation up so that every read shows what it
- * showed. Success proves the level. Failure proves nothing, since no choice between two writers is taken back.
+ * Tries to execute the committed transactions, at snapshot isolation or a stronger level, so that every read returns
+ * what it returned in the history. Success proves the level. Failure proves nothing, because the scheduler never
+ * backtracks on a choice between two writers.
  */
 export function hasSchedule(analysis: Analysis, graph: Graph, level: Level): boolean {
   return new Scheduler(analysis, graph, level).run();

@@ -18,7 +18,7 @@ export class EventPairing<Open extends { readonly call: number }> {
   readonly #anonymous = new Set<Open>();
   #index = -1;
 
-  /** Gives the next event its index, which is greater than all before it. Answers nothing for one of the nemesis. */
+  /** Gives the next event an index that is greater than all earlier ones. Returns `undefined` for a nemesis event. */
   number(fields: Fields, raw: RawEvent): number | undefined {
     const index = Math.max(readIndex(fields, raw, 0), this.#index + 1);
     this.#index = index;
@@ -68,7 +68,7 @@ export class EventPairing<Open extends { readonly call: number }> {
     return open.filter((each) => each !== undefined).sort((a, b) => a.call - b.call);
   }
 
-  /** What the events tell besides transactions. */
+  /** The parts of the history other than its transactions. */
   background(): Pick<History<unknown, unknown>, 'nemesis' | 'time'> {
     return { nemesis: this.#nemesis, ...this.#times.asField() };
   }

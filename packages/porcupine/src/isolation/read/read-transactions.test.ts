@@ -19,7 +19,7 @@ function stepsOf(text: string, options: typeof LISTS | typeof REGISTERS = LISTS)
 }
 
 describe('reading transactions', () => {
-  it('takes the steps of ok from the completion, and all others from the invocation', () => {
+  it('takes the steps of an ok transaction from its completion, and those of any other from its invocation', () => {
     const history = parseTransactions(
       `{:process 0 :type :invoke :value [[:r :a [9]] [:append :a 1]]}
        {:process 1 :type :invoke :value [[:append :a 2]]}
@@ -54,7 +54,9 @@ describe('reading transactions', () => {
       {:type :invoke :value [[:r 1 nil]]} {:type :ok :value [[:r 1 1]]} {:type :ok :value [[:r 1 nil]]}`;
     expect(rowsOf(parseTransactions(text, REGISTERS)).map(({ call }) => call)).toEqual([1, 0, undefined]);
     const unclear = text.replace(':ok :value [[:w 1 1]]', ':fail');
-    expect(() => parseTransactions(unclear, REGISTERS)).toThrow('to identify the invocation that this event completes');
+    expect(() => parseTransactions(unclear, REGISTERS)).toThrow(
+      'to identify the invocation that this event completes',
+    );
   });
 
   it('keeps keys apart that look alike', () => {
@@ -77,7 +79,7 @@ describe('reading transactions', () => {
     expect(stepsOf('{:type :ok :f :read :value [1 2]}')).toBe('[["r","value",[1,2]]]');
   });
 
-  it("reads Jepsen's history.txt, also packed", async () => {
+  it("reads Jepsen's history.txt, also when it is compressed", async () => {
     const text = '3\t:invoke\t:txn\t[[:append 9 1]]\n3\t:fail\t:txn\t[[:append 9 1]]\t:timeout\n';
     expect(rowsOf(await readTransactionStream([gzipSync(text)], LISTS))).toMatchObject([
       { process: 3, outcome: 'fail', steps: [['append', 9, 1]], error: ':timeout' },

@@ -40,10 +40,10 @@ export class StepReader {
   }
 
   /**
-   * Answers the same array if there is nothing to change.
+   * Returns the same array if no step needs to change.
    *
    * @param scope the key of an independent workload, which becomes a part of each key; or `null`.
-   * @param isOk whether the reads are facts. Otherwise they are not looked at.
+   * @param isOk whether the transaction is `ok`. The results of reads are ignored otherwise.
    */
   read(steps: readonly unknown[], scope: unknown, isOk: boolean, raw: RawEvent): readonly Step[] {
     let at = 0;
@@ -117,7 +117,7 @@ export class StepReader {
   }
 }
 
-/** Whether it is one of the common scalars, which stand for themselves. */
+/** Whether the value is an ordinary scalar, which needs no conversion. */
 function isPlain(value: unknown): value is Scalar {
   if (typeof value === 'number') return Number.isSafeInteger(value);
   return typeof value === 'string' && value.charCodeAt(0) !== OPENING_BRACKET;
@@ -128,7 +128,7 @@ function arePlain(values: readonly unknown[]): values is readonly Scalar[] {
   return true;
 }
 
-/** Whether JSON writes it, and nothing else the same way. */
+/** Whether the value has a JSON form that no other value shares. */
 function isExact(value: unknown, depth: number, raw: RawEvent): boolean {
   if (Array.isArray(value)) return depth < MAX_DEPTH && value.every((item) => isExact(item, depth + 1, raw));
   refuseRounded(raw, 'value', value);

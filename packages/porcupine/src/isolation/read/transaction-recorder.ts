@@ -40,7 +40,7 @@ const NO_STEPS: readonly Step[] = [];
 /** The key of single operations that name none. */
 const ONLY_KEY = 'value';
 
-/** Makes a history of transactions of events that come one by one, in the order in which they happened. */
+/** Builds a history of transactions from events that are added one by one, in the order in which they happened. */
 export class TransactionRecorder {
   readonly #table: TransactionTable;
   readonly #steps: StepReader;
@@ -115,7 +115,7 @@ export class TransactionRecorder {
     return this.#history;
   }
 
-  /** In a history without invocations, the completions tell whether values are `[key, value]`. */
+  /** In a history without invocations, the completions determine whether values have the form `[key, value]`. */
   #separateKey(fields: Fields, raw: RawEvent): Fields {
     const { type, f, value } = fields;
     this.#hasInvocations ||= type === 'invoke' && fields['process'] !== 'nemesis';
@@ -155,8 +155,8 @@ export class TransactionRecorder {
   }
 
   /**
-   * Which of several open invocations without a process a completion belongs to: the oldest with its steps. A later
-   * invocation than the true one would make up a real-time order, and with it an anomaly.
+   * Finds the invocation of a completion that has no process: the oldest open one with the same steps. Choosing a later
+   * invocation than the true one would invent a real-time order, and could report a false anomaly.
    */
   #identify(fields: Fields, raw: RawEvent): Invocation {
     const steps = Array.isArray(fields['value'])

@@ -4,13 +4,15 @@ import type { TransactionTable } from '../transaction-table.ts';
 /** A transaction with more keys than this gets a map to find them. */
 const SCANNED = 16;
 
-/** What other transactions can tell of each one: for every key that it uses, the version it read and the one it wrote. */
+/**
+ * What each transaction looks like from outside: for every key that it uses, the version it read and the one it wrote.
+ */
 export class Accesses {
   /** By row: its accesses end where those of the next begin. */
   readonly first: Int32Array;
   readonly row: Int32Array;
   readonly key: Int32Array;
-  /** The version that it read of others, if that has a place in the version order. */
+  /** The version that it read from another transaction, if that version has a place in the version order. */
   readonly read: Int32Array;
   /** Its last write. */
   readonly write: Int32Array;

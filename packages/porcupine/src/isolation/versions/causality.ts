@@ -16,7 +16,7 @@ const BUDGET_PER_STEP = 500;
 const COST_OF_FACT = 100;
 
 /**
- * Causal consistency: a transaction must see every write that reads and sessions lead from to it.
+ * Checks causal consistency: a transaction must see every write from which a path of reads and sessions leads to it.
  *
  * @param isMember by row: the transactions that can be on such a path.
  */
@@ -40,7 +40,7 @@ class CausalCheck {
   readonly #placeOf: Int32Array;
   /** By key: the last place that reads it. */
   readonly #lastRead: Int32Array;
-  /** By row: the last place of the session at hand that precedes it or is it. */
+  /** By row: the last place in the current session that is this transaction or precedes it. */
   readonly #clock: Int32Array;
   /** By key: the latest write of a session so far, as an access. By access: the write before. */
   readonly #latest: Int32Array;
@@ -128,7 +128,7 @@ class CausalCheck {
     }
   }
 
-  /** Outside the places that the session at hand has visited, the clocks are those of another session. */
+  /** At places that the current session has not visited, the clocks are left over from another session. */
   #clockOf(row: number, start: number, end: number): number {
     const place = this.#placeOf[row]!;
     return place >= start && place < end ? this.#clock[row]! : NONE;

@@ -6,9 +6,9 @@ import { Reason } from './version-order.ts';
 const MAX_TIED = 16;
 
 /**
- * Orders the versions of each key as the database numbered their transactions. Equal numbers say nothing.
+ * Orders the versions of each key by the commit numbers of their transactions. Equal numbers imply no order.
  *
- * @returns whether all that the numbers say was used.
+ * @returns whether every order that the numbers imply was recorded.
  */
 export function orderByCommit({ table, accesses, order }: Analysis): boolean {
   const rows = [...table.commit].sort(([, a], [, b]) => (a < b ? -1 : a > b ? 1 : 0));

@@ -3,7 +3,7 @@ import type { Analysis } from './analysis.ts';
 import type { Lists } from './lists.ts';
 import { Reason } from './version-order.ts';
 
-/** Orders the appends of each key: as its longest read has them, then those that nobody read. */
+/** Orders the appends of each key as they appear in its longest read, followed by the appends that nobody read. */
 export function orderLists({ table, writes, order }: Analysis, lists: Lists): void {
   // At read uncommitted a transaction of unknown outcome may have been rolled back although it was seen, so the
   // appends of `ok` transactions are ordered among themselves too.

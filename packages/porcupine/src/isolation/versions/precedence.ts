@@ -28,7 +28,7 @@ export class Precedence {
   }
 }
 
-/** Searches from the end, where the answer mostly is. */
+/** Searches from the end, because the answer is usually near it. */
 function countBelow(ascending: Float64Array, length: number, limit: number): number {
   let distance = 1;
   while (distance < length && ascending[length - distance]! >= limit) distance *= 2;

@@ -96,7 +96,7 @@ class ReadResolver {
         return this.#findings.add('own-write', step, own);
     if (length === 0) return this.#addVersion(step, key, writes.initialOf(key), true);
     const version = lists.appendAt(list, length - 1);
-    // Garbage, aborted, future and duplicate elements are reported wherever they stand in a list.
+    // Garbage, aborted, future and duplicate elements are reported at any position in a list.
     if (version === NONE || writes.hasFailed(version) || writes.writerOf(version) === writes.writerOf(step))
       return;
     this.#addVersion(

@@ -6,7 +6,10 @@ import { Reason } from './version-order.ts';
 /** At most this many concurrent versions of a key are ordered before what follows them; more would take quadratic time. */
 const MAX_FRONTIER = 64;
 
-/** Orders the versions of each register as far as reads before writes, sessions and real time tell. */
+/**
+ * Orders the versions of each register, as far as read-then-write transactions, sessions and real time determine the
+ * order.
+ */
 export function orderRegisters(analysis: Analysis): void {
   const { accesses, writes, order, readers } = analysis;
   for (let access = 0; access < accesses.length; access++) {

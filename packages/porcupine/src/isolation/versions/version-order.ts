@@ -45,12 +45,12 @@ export const LEVEL_OF_REASON: Readonly<Record<Reason, Level>> = {
   [Reason.readLater]: { base: Base.snapshotIsolation, order: Order.realtime },
 };
 
-/** That one version of a key precedes another, directly or not. */
+/** The fact that one version of a key precedes another, directly or not. */
 export interface Fact {
   readonly earlier: number;
   readonly later: number;
   readonly reason: Reason;
-  /** The rows that the reason speaks of. */
+  /** The rows of the transactions that the reason refers to. */
   readonly first: number;
   readonly second: number;
 }

@@ -3,15 +3,15 @@ import type { Analysis } from './analysis.ts';
 import { Reason } from './version-order.ts';
 import type { Fact } from './version-order.ts';
 
-/** That the transaction `second` read the version `earlier`, although it had to see `later`, which `first` wrote. */
+/** The transaction `second` read the version `earlier`, although it had to see `later`, which `first` wrote. */
 export type MissedWrite = Fact;
 
 /** How many missed writes are kept, to choose the shortest example from. */
 export const MAX_MISSED = 16;
 
 /**
- * Holds a read to a write that its transaction must see: the read shows that write or a later one (Biswas and Enea
- * 2019). The order of a list tells whether it does. For a register this is a further fact about its order.
+ * Requires that a read shows a write that its transaction must see, or a later write (Biswas and Enea 2019). For a
+ * list, the known order shows whether it does. For a register, the requirement adds a fact about the version order.
  */
 export function requireVisible(
   { accesses, writes, lists, order }: Analysis,

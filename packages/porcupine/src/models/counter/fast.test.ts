@@ -25,7 +25,7 @@ function subject(amount: number, adds: number): Subject<number, CounterInput, Co
 
 const shape: Shape = { processes: 4, operations: 8, crashes: 0.1, lies: 0.15, shifts: 0.15 };
 
-describe('counters of one amount', () => {
+describe('the fast path for counters whose additions are all equal', () => {
   it.each<[string, number, number, Partial<Shape>, number]>([
     ['as many reads as additions', 1, 0.5, {}, 0],
     ['mostly additions', 3, 0.7, { operations: 9, shifts: 0.3 }, 1],
@@ -33,7 +33,7 @@ describe('counters of one amount', () => {
     ['downwards', -2, 0.5, {}, 3],
     ['many lost outcomes', 1, 0.6, { crashes: 0.4, processes: 5, lies: 0.4 }, 4],
     ['one at a time', 1, 0.6, { crashes: 0, processes: 2, lies: 0.05, shifts: 0.2 }, 5],
-  ])('agree with every order there is: %s', (_name, amount, adds, change, number) => {
+  ])('agrees with a brute-force check: %s', (_name, amount, adds, change, number) => {
     const seeds = { from: number * 1_000_000, count: share(4_000) };
     const tested = subject(amount, adds);
     const { decided, valid } = expectAgreement(uniformCounter, tested, { ...shape, ...change }, seeds);
@@ -58,7 +58,7 @@ describe('counters of one amount', () => {
       'a completed read of which the answer is unknown',
       [{ ...one, id: 1, input: { f: 'read', key: null }, output: undefined }],
     ],
-  ])('leave to the search: %s', (_name, operations) => {
+  ])('leaves the history to the search: %s', (_name, operations) => {
     expect(finish(uniformCounter.decide(operations))).toBeUndefined();
   });
 });

@@ -11,9 +11,9 @@ type CounterOperation = Operation<CounterInput, CounterOutput>;
 type Outcome = FastOutcome<CounterInput, CounterOutput>;
 
 /**
- * Counters to which always the same number is added. What is read tells how many additions came before, so that
- * they are jobs to be done between reads, each with a release and a deadline, for which the earliest deadline
- * first is best (Jackson 1955). See packages/porcupine/proofs/fast-paths.md.
+ * Counters whose additions all have the same amount. Each read then shows how many additions came before it. The
+ * additions are like jobs to be scheduled between the reads, each with a release time and a deadline, and earliest
+ * deadline first is optimal for that (Jackson 1955). See packages/porcupine/proofs/fast-paths.md.
  */
 export const uniformCounter: FastPath<CounterInput, CounterOutput> = {
   method: 'counter',
@@ -36,14 +36,14 @@ export const uniformCounter: FastPath<CounterInput, CounterOutput> = {
       }
     }
     amount ??= 1;
-    // Fractions do not add up to a multiple, and neither do numbers that are too large.
+    // Sums of fractions or of very large numbers are rounded, and so are not exact multiples of the amount.
     if (amount === 0 || !Number.isInteger(amount) || !Number.isSafeInteger(amount * adds.length))
       return undefined;
     return (yield* decide(adds, reads, amount)) ?? { verdict: 'invalid', witness: operations };
   },
 };
 
-/** `undefined` if the history is invalid, and few operations do not show it. */
+/** Returns `undefined` if the history is invalid but no small set of operations proves it. */
 function* decide(
   adds: readonly CounterOperation[],
   reads: readonly CounterOperation[],
@@ -63,7 +63,7 @@ function isCount(count: number, most: number): boolean {
   return Number.isInteger(count) && count >= 0 && count <= most;
 }
 
-/** The reads of one number. */
+/** The reads that returned the same number. */
 interface Group {
   /** How many additions come before. */
   readonly count: number;
@@ -118,7 +118,7 @@ function* place(
   return { verdict: 'valid', order: steps.flat().map(({ id }) => id) };
 }
 
-/** An addition between two reads of the same number. */
+/** Finds an addition that must lie between two reads that returned the same number. */
 function findTorn(
   adds: readonly CounterOperation[],
   groups: readonly Group[],
@@ -132,7 +132,7 @@ function findTorn(
     }
     if (latest === undefined || add.return >= latest.call) continue;
     const { count } = groups[passed - 1]!;
-    // One of the reads does alone if it tells of no addition at all, or of all there are.
+    // One read is enough if it counts no addition at all, or counts all of them.
     if (count === 0) return [add, latest];
     if (count === adds.length) return [bounds[passed - 1]!, add];
     return [bounds[passed - 1]!, add, latest];
@@ -141,8 +141,8 @@ function findTorn(
 }
 
 /**
- * For each group, the read of it or a later one that returns first: an addition comes after the group if it is
- * called after that.
+ * For each group, the read that returns first in that group or a later one. An addition that is called after this
+ * return must come after the group.
  */
 function firstReturns(groups: readonly Group[]): CounterOperation[] {
   const first = groups.map(({ reads }) => reads.reduce((a, b) => (b.return < a.return ? b : a)));
@@ -152,7 +152,7 @@ function firstReturns(groups: readonly Group[]): CounterOperation[] {
   return first;
 }
 
-/** More additions than a read tells of, all of which had returned before it was called. */
+/** Finds more additions than a read counts, all of which had returned before the read was called. */
 function findCrowd(
   adds: readonly CounterOperation[],
   count: number,

@@ -4,5 +4,5 @@ export type CounterInput =
   | { readonly f: 'add'; readonly key: CellKey; readonly value: number }
   | { readonly f: 'read'; readonly key: CellKey };
 
-/** The number of a read; `null` of an add. */
+/** The number that a read returned, or `null` for an add. */
 export type CounterOutput = number | null;

@@ -21,7 +21,7 @@ export function explainCounter(violation: CounterViolation): Reason | undefined 
   return undefined;
 }
 
-/** Less than what had been added for sure, or more than what can have been. */
+/** Finds a read that returned less than the lowest possible value of the counter, or more than the highest. */
 function outOfRange({ key, operations }: CounterViolation, read: CounterOperation): Reason | undefined {
   const seen = read.output!;
   const { least, most } = range(operations, read);
@@ -52,7 +52,7 @@ function range(
   return { least, most };
 }
 
-/** Two reads, one after the other, of a counter that only grew meanwhile. */
+/** Finds a read that returned less than an earlier read, although the counter can only have grown in between. */
 function backwards(
   { key, operations }: CounterViolation,
   earlier: CounterOperation,

@@ -28,12 +28,12 @@ const subject: Subject<Chain | null, ListInput, ListOutput> = {
 
 const shape: Shape = { processes: 4, operations: 8, crashes: 0.1, lies: 0.15, shifts: 0.1 };
 
-describe('lists of unique values', () => {
+describe('the fast path for lists of unique values', () => {
   it.each<[string, Partial<Shape>, number]>([
     ['a few mistakes', {}, 0],
     ['many lost outcomes', { crashes: 0.4, processes: 6, lies: 0.35 }, 1],
     ['one at a time', { processes: 2, operations: 7 }, 2],
-  ])('agree with every order there is: %s', (_name, change, number) => {
+  ])('agrees with a brute-force check: %s', (_name, change, number) => {
     const seeds = { from: number * 1_000_000, count: share(5_000) };
     const { decided, valid } = expectAgreement(listAppends, subject, { ...shape, ...change }, seeds);
     expect(decided).toBeGreaterThan(share(4_000));
@@ -51,7 +51,7 @@ describe('lists of unique values', () => {
       'a completed read of which the answer is unknown',
       [{ ...one, id: 1, input: { f: 'read', key: null }, output: undefined }],
     ],
-  ])('leave to the search: %s', (_name, operations) => {
+  ])('leaves the history to the search: %s', (_name, operations) => {
     expect(finish(listAppends.decide(operations))).toBeUndefined();
   });
 });

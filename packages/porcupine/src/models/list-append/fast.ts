@@ -11,8 +11,9 @@ type ListOperation = Operation<ListInput, ListOutput>;
 type Outcome = FastOutcome<ListInput, ListOutput>;
 
 /**
- * Lists to which every value is appended at most once: the longest value read tells the order of the appends
- * (Kingsbury and Alvaro 2020, *Elle*), and the length of any other where it belongs. See packages/porcupine/proofs/fast-paths.md.
+ * Lists to which every value is appended at most once. The longest read gives the order of the appends (Kingsbury and
+ * Alvaro 2020, *Elle*), and the length of any other read gives its place in that order. See
+ * packages/porcupine/proofs/fast-paths.md.
  */
 export const listAppends: FastPath<ListInput, ListOutput> = {
   method: 'list-append',
@@ -65,13 +66,16 @@ function* decide(
   if (overtaking === undefined) return { verdict: 'valid', order };
   const [early, late] = overtaking;
   if (early.input.f === 'read' || late.input.f === 'read') return invalid(overtaking);
-  // Only a read tells in which order two appends took effect; it may do without the one that was called last.
+  // Only a read shows the order of two appends, so the witness needs one. The append that was called last may be
+  // unnecessary.
   return invalid(
     late.return < longest!.call && !inList.has(valueOf(late)) ? [late, longest!] : [early, late, longest!],
   );
 }
 
-/** What is wrong with a read on its own: a value that was never appended, or once only, or later. */
+/**
+ * Finds an error that a single read proves: a value that was never appended, appears twice, or was appended only later.
+ */
 function findFlaw(
   read: ListOperation,
   appends: ReadonlyMap<Value, ListOperation>,

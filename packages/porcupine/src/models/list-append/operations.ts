@@ -4,5 +4,5 @@ export type ListInput =
   | { readonly f: 'append'; readonly key: CellKey; readonly value: Value }
   | { readonly f: 'read'; readonly key: CellKey };
 
-/** All values in their order, of a read; `null` of an append. */
+/** The values that a read returned, in order, or `null` for an append. */
 export type ListOutput = readonly Value[] | null;

@@ -9,7 +9,7 @@ type ListViolation = Violation<ListInput, ListOutput>;
 type ListOperation = Operation<ListInput, ListOutput>;
 type Appends = ReadonlyMap<Value, readonly ListOperation[]>;
 
-/** The violation, with the appends of each value at hand. */
+/** The violation, with an index of the appends of each value. */
 interface Case extends ListViolation {
   readonly appends: Appends;
   readonly failedAppends: Appends;
@@ -78,7 +78,7 @@ function missing({ key, appends }: Case, read: ListOperation): Reason | undefine
   return undefined;
 }
 
-/** A value before one whose append was over before its own began. */
+/** Finds a read that lists two values in the opposite order to their non-overlapping appends. */
 function outOfOrder({ key, appends }: Case, read: ListOperation): Reason | undefined {
   const sources = valuesOf(read).map((value) => appends.get(value) ?? []);
   // The append with the earliest return, of those whose values come later in the list.
@@ -97,7 +97,7 @@ function outOfOrder({ key, appends }: Case, read: ListOperation): Reason | undef
   return undefined;
 }
 
-/** Two reads of which neither can grow into the other. */
+/** Finds two reads of which neither is a prefix of the other. */
 function diverging({ key, core }: Case, read: ListOperation): Reason | undefined {
   const mine = valuesOf(read);
   for (const other of core.filter(isRead)) {

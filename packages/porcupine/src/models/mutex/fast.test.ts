@@ -19,7 +19,7 @@ interface Habits {
 
 type MutexOperation = Operation<MutexInput, MutexOutput>;
 
-/** Three owners, each of which takes a lock and gives it back; whether they could is left to chance. */
+/** Three owners that each acquire and release a lock at random times, so the history may or may not be valid. */
 function randomOwners(rng: Rng, { pause, swaps, crashes }: Habits): MutexOperation[] {
   const operations: MutexOperation[] = [];
   for (let owner = 0; owner < 3; owner++) {
@@ -43,13 +43,13 @@ function randomOwners(rng: Rng, { pause, swaps, crashes }: Habits): MutexOperati
   return operations;
 }
 
-describe('locks whose owners do one thing after the other', () => {
+describe('the fast path for locks whose owners have one operation at a time', () => {
   it.each<[string, Habits, number]>([
     ['in haste', { pause: 5, swaps: 0, crashes: 0 }, 0],
     ['in doubt', { pause: 5, swaps: 0, crashes: 0.5 }, 1],
     ['in error', { pause: 5, swaps: 0.03, crashes: 0.2 }, 2],
     ['at leisure', { pause: 10, swaps: 0, crashes: 0.2 }, 3],
-  ])('agree with every order there is: %s', (_name, habits, number) => {
+  ])('agrees with a brute-force check: %s', (_name, habits, number) => {
     const seeds = { from: number * 1_000_000, count: share(6_000) };
     const make = (rng: Rng) => randomOwners(rng, habits);
     const { decided, valid } = expectAgreementOn(sequentialOwners, mutex, make, seeds);
@@ -77,7 +77,7 @@ describe('locks whose owners do one thing after the other', () => {
         { ...one, id: 2, input: acquire, call: 3, return: 4 },
       ],
     ],
-  ])('leave to the search: %s', (_name, operations) => {
+  ])('leaves the history to the search: %s', (_name, operations) => {
     expect(finish(sequentialOwners.decide(operations))).toBeUndefined();
   });
 });

@@ -10,8 +10,9 @@ type MutexOperation = Operation<MutexInput, MutexOutput>;
 type Outcome = FastOutcome<MutexInput, MutexOutput>;
 
 /**
- * Locks whose owners do one thing after the other: each time that one is held is a zone in which no other may
- * be, as the values of a register are (Gibbons and Korach 1997). Not for refusals. See packages/porcupine/proofs/fast-paths.md.
+ * Locks whose owners have one operation at a time. Each period for which the lock is held is a zone that no other may
+ * overlap, like the values of a register (Gibbons and Korach 1997). It does not apply to histories with refusals. See
+ * packages/porcupine/proofs/fast-paths.md.
  */
 export const sequentialOwners: FastPath<MutexInput, MutexOutput> = {
   method: 'mutex',
@@ -37,7 +38,7 @@ interface Hold {
   release: MutexOperation | undefined;
 }
 
-/** Whether one ends before the next begins; then only the last may be of unknown outcome. */
+/** Whether each operation ends before the next begins. Only the last one can then have an unknown outcome. */
 function isSequential(own: readonly MutexOperation[]): boolean {
   return own.every((operation, i) => i === 0 || own[i - 1]!.return < operation.call);
 }
@@ -49,7 +50,7 @@ function collectHolds(own: readonly MutexOperation[], holds: Hold[]): readonly M
     const isHeld = last !== undefined && last.release === undefined;
     if (isHeld === (operation.input.f === 'release')) {
       if (last !== undefined && isHeld) last.release = operation;
-      // What is not known to have taken the lock need not have.
+      // An acquire of unknown outcome can be assumed not to have taken the lock.
       else if (!isOptional(operation)) holds.push((last = { acquire: operation, release: undefined }));
     } else if (!isOptional(operation)) return own.slice(Math.max(0, i - (isHeld ? 1 : 2)), i + 1);
   }

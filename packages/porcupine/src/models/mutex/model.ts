@@ -13,8 +13,8 @@ import { describeValue } from '../../values/words.ts';
 import type { MutexInput, MutexOutput } from './operations.ts';
 
 /**
- * Locks that know their owner: `acquire` of one that is held, also by the same owner, and `release` by anyone
- * else are refused. The state is the owner, `null` for none.
+ * Locks with an owner. `acquire` is refused if the lock is held, even by the same owner. `release` is refused for
+ * anyone but the owner. The state is the owner, or `null` if the lock is free.
  */
 export const mutex: Model<Value | null, MutexInput, MutexOutput> & HistoryCodec<MutexInput, MutexOutput> = {
   name: 'mutex',
@@ -49,7 +49,7 @@ export const mutex: Model<Value | null, MutexInput, MutexOutput> & HistoryCodec<
   separatesKeys: true,
 };
 
-/** Who asks is in the field `owner`, or `value`; otherwise it is the process. */
+/** The owner is taken from the field `owner`, or else from `value`, or else it is the process. */
 function readInput(invocation: HistoryEvent): MutexInput {
   const functions = { acquire: 'acquire', lock: 'acquire', release: 'release', unlock: 'release' } as const;
   const f = readFunction<MutexInput['f']>(functions, invocation);

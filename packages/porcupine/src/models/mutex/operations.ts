@@ -6,5 +6,7 @@ export interface MutexInput {
   readonly owner: Value;
 }
 
-/** Whether the lock was taken or given back; `false` when another held it, or it was not held by the owner. */
+/**
+ * Whether the operation succeeded. `false` for an acquire of a held lock, or a release by someone who does not hold it.
+ */
 export type MutexOutput = boolean;

@@ -18,7 +18,7 @@ export function explainMutex(violation: MutexViolation): Reason | undefined {
   return undefined;
 }
 
-/** Taken twice, and in neither order can it have been given back in between. */
+/** Finds two successful acquires with no possible release between them, in either order. */
 function heldTwice({ key, operations }: MutexViolation, taking: MutexOperation): Reason | undefined {
   const isTaken = ({ input, output }: MutexOperation) => input.f === 'acquire' && output === true;
   if (!isTaken(taking)) return undefined;
@@ -36,7 +36,7 @@ function heldTwice({ key, operations }: MutexViolation, taking: MutexOperation):
   return { kind: 'double-acquire', sentence };
 }
 
-/** Whether the second one can have taken the lock after the first one, and after it was given back. */
+/** Whether `second` can have acquired the lock after `first` acquired and released it. */
 function mayFollow(
   operations: readonly MutexOperation[],
   first: MutexOperation,
@@ -48,7 +48,7 @@ function mayFollow(
   );
 }
 
-/** Given back by one that cannot have had it. */
+/** Finds a successful release by an owner that cannot have held the lock. */
 function releasedByNobody({ key, operations }: MutexViolation, release: MutexOperation): Reason | undefined {
   const { f, owner } = release.input;
   if (f !== 'release' || release.output !== true) return undefined;
@@ -63,7 +63,7 @@ function releasedByNobody({ key, operations }: MutexViolation, release: MutexOpe
   return { kind: 'wrong-release', sentence: `${name(release)}${onKey(key)} succeeded, but ${why}` };
 }
 
-/** Refused, although no other process can have had it. */
+/** Finds an acquire that was refused although nobody can have held the lock, or a release refused to the holder. */
 function refusedForNothing({ key, operations }: MutexViolation, refused: MutexOperation): Reason | undefined {
   if (refused.output !== false) return undefined;
   if (refused.input.f === 'release') return refusedRelease(operations, refused, key);

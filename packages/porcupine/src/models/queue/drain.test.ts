@@ -26,14 +26,14 @@ const enqueue = (process: number, value: number): Event[] => [
 describe('a drain of a queue', () => {
   const both = [...enqueue(0, 1), ...enqueue(0, 2), [1, 'invoke', 'drain'] as const];
 
-  it('takes all there is, in order', () => {
+  it('must return all elements, in order', () => {
     expect(verdictOf(...both, [1, 'ok', 'drain', [1, 2]])).toBe('valid');
     expect(verdictOf(...both, [1, 'ok', 'drain', [2, 1]])).toBe('invalid');
     expect(verdictOf(...both, [1, 'ok', 'drain', [1]])).toBe('invalid');
     expect(verdictOf(...both, [1, 'ok', 'drain', [1, 2, 3]])).toBe('invalid');
   });
 
-  it('leaves room for others between its dequeues', () => {
+  it('allows other operations between its dequeues', () => {
     const two = [...both, ...enqueue(0, 3), [2, 'invoke', 'drain'] as const];
     const end = (one: readonly number[], other: readonly number[]) =>
       verdictOf(...two, [1, 'ok', 'drain', one], [2, 'ok', 'drain', other]);
@@ -43,7 +43,7 @@ describe('a drain of a queue', () => {
     expect(end([1], [2])).toBe('invalid');
   });
 
-  it('may have taken anything if nobody knows how it ended, and nothing if it failed', () => {
+  it('may have taken any elements if its outcome is unknown, and none if it failed', () => {
     const later: Event[] = [
       [2, 'invoke', 'dequeue'],
       [2, 'ok', 'dequeue', 2],
@@ -53,13 +53,15 @@ describe('a drain of a queue', () => {
     expect(verdictOf(...both, [1, 'fail', 'drain'], ...later)).toBe('invalid');
   });
 
-  it('is found valid wherever a queue did it', () => {
+  it('is valid in every history of a correct queue', () => {
     for (let seed = 1; seed <= 60; seed++) expect(verdictOf(...simulate(seed))).toBe('valid');
   });
 
-  it('is refused by a checker that has to tell at once', () => {
+  it('is refused by the online checker', () => {
     const checker = createChecker(queue);
-    expect(() => checker.add({ process: 0, type: 'invoke', f: 'drain' })).toThrow(/take effect at a single point/);
+    expect(() => checker.add({ process: 0, type: 'invoke', f: 'drain' })).toThrow(
+      /take effect at a single point/,
+    );
   });
 });
 

@@ -6,8 +6,8 @@ import type { QueueInput, QueueOutput } from './operations.ts';
 type QueueOperation = Operation<QueueInput, QueueOutput>;
 
 /**
- * Takes drains apart: a drain dequeues until it finds nothing. Others may do something meanwhile, so it does not take
- * effect at one point, but each of its dequeues does, one after the other.
+ * Splits each drain into dequeues. A drain dequeues until the queue is empty, and other operations may run in between.
+ * So the drain does not take effect at a single point, but each of its dequeues does, one after another.
  *
  * @param freeId is greater than all ids.
  */
@@ -28,7 +28,7 @@ export function isDrain({ input }: QueueOperation): boolean {
   return input.f === 'dequeue' && input.drain?.step === -1;
 }
 
-/** It is unknown how many it took: at most all there are. */
+/** A drain of unknown outcome may have taken any number of elements, up to all of them. */
 function lost(operations: readonly QueueOperation[], drain: QueueOperation): QueueOperation[] {
   const { key } = drain.input;
   const enqueues = operations.filter(({ input }) => input.f === 'enqueue' && input.key === key);
@@ -47,7 +47,7 @@ function stepsOf(operations: readonly QueueOperation[], drain: QueueOperation): 
       output,
     }));
   }
-  // Nothing happens meanwhile: each dequeue gets a time of its own.
+  // No other event falls within the drain, so each dequeue can get its own point in time.
   const pointOf = (i: number) =>
     i === 2 * outputs.length - 1 ? end : call + ((end - call) * i) / (2 * outputs.length - 1);
   return outputs.map((output, step) => ({

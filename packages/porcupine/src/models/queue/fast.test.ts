@@ -23,14 +23,14 @@ function subject(dequeues: number): Subject<readonly Value[], QueueInput, QueueO
 
 const shape: Shape = { processes: 4, operations: 8, crashes: 0.05, lies: 0.1, shifts: 0.1 };
 
-describe('queues of unique values', () => {
+describe('the fast path for queues of unique values', () => {
   it.each<[string, number, Partial<Shape>, number]>([
     ['as many enqueues as dequeues', 0.5, {}, 0],
     ['more dequeues than there is to take', 0.65, {}, 1],
     ['few dequeues', 0.35, { shifts: 0.2 }, 2],
     ['many lost outcomes', 0.5, { crashes: 0.25, processes: 5 }, 3],
     ['no lost outcomes, much at once', 0.55, { crashes: 0, processes: 6, operations: 9, lies: 0.05 }, 4],
-  ])('agree with every order there is: %s', (_name, dequeues, change, number) => {
+  ])('agrees with a brute-force check: %s', (_name, dequeues, change, number) => {
     const seeds = { from: number * 1_000_000, count: share(4_000) };
     const { decided, valid } = expectAgreement(
       uniqueQueue,
@@ -61,7 +61,7 @@ describe('queues of unique values', () => {
         { ...one, id: 3, input: { f: 'dequeue', key: null }, output: null, call: 4, return: 5 },
       ],
     ],
-  ])('leave to the search: %s', (_name, operations) => {
+  ])('leaves the history to the search: %s', (_name, operations) => {
     expect(finish(uniqueQueue.decide(operations))).toBeUndefined();
   });
 });

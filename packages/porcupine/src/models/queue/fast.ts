@@ -31,10 +31,10 @@ export const uniqueQueue: FastPath<QueueInput, QueueOutput> = {
       if (i % STRIDE === 0) yield;
       const { input, output } = operation;
       if (input.f === 'enqueue') continue;
-      // The steps of a drain keep an order that times do not tell.
+      // The dequeues of a drain have an order that their times do not express.
       if (input.drain !== undefined) return undefined;
       if (isOptional(operation)) {
-        // It may have taken what would otherwise still be there.
+        // A dequeue of unknown outcome may have taken an item that would otherwise still be in the queue.
         isSomeLost = true;
       } else if (output === undefined) return undefined;
       else if (output === null) empties.push(operation);
@@ -49,12 +49,15 @@ export const uniqueQueue: FastPath<QueueInput, QueueOutput> = {
     if (outcome.verdict === 'valid' || !isSomeLost) return outcome;
     assignLostDequeues([...items.values()], operations);
     const guessed = yield* decide([...items.values()].filter(isThere), empties);
-    // An order that works is a proof. That one assignment fails is none.
+    // A legal order proves the history valid. A failure proves nothing, since another assignment might work.
     return guessed.verdict === 'valid' ? guessed : undefined;
   },
 };
 
-/** Lets the dequeues without an answer take the items that no other took: the earliest one the oldest item, and so on. */
+/**
+ * Assigns the items that were never dequeued to the dequeues of unknown outcome. The earliest dequeue gets the oldest
+ * item.
+ */
 function assignLostDequeues(items: readonly Item[], operations: readonly QueueOperation[]): void {
   const lost = operations
     .filter((operation) => operation.input.f === 'dequeue' && isOptional(operation))
@@ -71,7 +74,7 @@ interface Item {
   dequeue: QueueOperation | undefined;
 }
 
-/** An item of unknown fate that no dequeue took can as well be left out: nothing that was taken came after it. */
+/** An item whose enqueue has an unknown outcome can be left out if no dequeue returned it. */
 function isThere({ enqueue, dequeue }: Item): boolean {
   return !isOptional(enqueue) || dequeue !== undefined;
 }
@@ -105,7 +108,10 @@ function operationsOf({ enqueue, dequeue }: Item): QueueOperation[] {
   return dequeue === undefined ? [enqueue] : [enqueue, dequeue];
 }
 
-/** When items may come and go; neither can go before it came, so each end bounds the other. */
+/**
+ * When each item may enter and leave the queue. An item cannot leave before it has entered, so each interval limits the
+ * other.
+ */
 function passagesOf(items: readonly Item[]): Passages {
   const passages: Passages = {
     enterFrom: new Float64Array(items.length),
@@ -124,7 +130,7 @@ function passagesOf(items: readonly Item[]): Passages {
   return passages;
 }
 
-/** A dequeue that found nothing, as something that comes and goes at one point. */
+/** Represents each dequeue that found the queue empty as an item that enters and leaves at one point. */
 function withPoints(passages: Passages, points: readonly number[]): Passages {
   const extend = (bounds: Float64Array) => Float64Array.from([...bounds, ...points]);
   return {

@@ -17,8 +17,8 @@ import type { QueueInput, QueueOutput } from './operations.ts';
 type QueueState = readonly Value[] & { readonly drains?: ReadonlyMap<number, number> };
 
 /**
- * First in, first out: `enqueue`, and `dequeue`, which answers `null` when there is nothing. Histories may hold `drain`,
- * which dequeues until there is nothing, and answers all that it got.
+ * A first-in, first-out queue with `enqueue` and `dequeue`, which returns `null` if the queue is empty. A history may
+ * also contain `drain`, which dequeues until the queue is empty and returns all the elements.
  */
 export const queue: Model<readonly Value[], QueueInput, QueueOutput> & HistoryCodec<QueueInput, QueueOutput> =
   {
@@ -62,7 +62,7 @@ export const queue: Model<readonly Value[], QueueInput, QueueOutput> & HistoryCo
     },
     readOutput(input, completion) {
       if (input.f === 'enqueue') return null;
-      // Only until the drain is taken apart.
+      // This form is used only until the drain is split into dequeues.
       return input.drain === undefined
         ? readFound(completion)
         : (readList(completion) as unknown as QueueOutput);

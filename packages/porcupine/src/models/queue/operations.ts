@@ -1,10 +1,10 @@
 import type { CellKey, Value } from '../../values/cell.ts';
 
-/** Which one of the dequeues of a drain it is. */
+/** Identifies one of the dequeues of a drain. */
 export interface DrainStep {
   /** The id of the drain. */
   readonly of: number;
-  /** From 0; of the drain itself, before it is taken apart, -1. */
+  /** Counts from 0. It is -1 for the drain itself, before it is split. */
   readonly step: number;
 }
 
@@ -12,5 +12,5 @@ export type QueueInput =
   | { readonly f: 'enqueue'; readonly key: CellKey; readonly value: Value }
   | { readonly f: 'dequeue'; readonly key: CellKey; readonly drain?: DrainStep };
 
-/** What was dequeued, `null` if the queue was empty; `null` of an enqueue. */
+/** The element that a dequeue returned, or `null` if the queue was empty. Always `null` for an enqueue. */
 export type QueueOutput = Value | null;

@@ -17,7 +17,7 @@ export function explainQueue(violation: Violation<QueueInput, QueueOutput>): Rea
   return explainElements(fifo, violation) ?? overtaken(violation);
 }
 
-/** Taken out before one that was put in earlier. */
+/** Finds a dequeue that returned an element while an older element was still in the queue. */
 function overtaken(violation: Violation<QueueInput, QueueOutput>): Reason | undefined {
   const pair = findPair(
     fifo,

@@ -61,7 +61,7 @@ function readOutput(input: CellInput, event: HistoryEvent): CellOutput {
       return readFound(event);
     case 'write':
     case 'append':
-      // Recorders repeat the value here, or leave it out; it says nothing.
+      // Recorders either repeat the written value here or omit it, so it carries no information.
       return null;
     case 'delete':
       if (value === undefined || value === null || typeof value === 'boolean') return value ?? null;
@@ -77,7 +77,9 @@ function readOutput(input: CellInput, event: HistoryEvent): CellOutput {
   }
 }
 
-/** Some recorders repeat what was asked in place of an answer: a compare-and-set that is `ok` has won then. */
+/**
+ * Some recorders repeat the arguments instead of giving a result. A compare-and-set that is `ok` has then succeeded.
+ */
 function isRepeated({ expected, value }: CellInput & { readonly f: 'cas' }, answer: unknown): boolean {
   return Array.isArray(answer) && answer.length === 2 && answer[0] === expected && answer[1] === value;
 }

@@ -4,7 +4,7 @@ import { isRefused, neededState, OTHER } from '../../values/cell.ts';
 import type { CellInput, CellOutput, CellState, Value } from '../../values/cell.ts';
 import { effectOf } from '../effect.ts';
 
-/** What is known about one key of a store. */
+/** The hints that registers and the keys of a store share. */
 export const cellHints: ModelHints<CellState, CellInput, CellOutput> = {
   readOnly,
   landsOn,
@@ -56,13 +56,15 @@ function effect(input: CellInput, output: CellOutput | undefined): string | unde
   }
 }
 
-/** Appends only lengthen a string: they lead to a value from its prefixes alone. */
+/** Appends only lengthen a string, so they can produce a value only from one of its prefixes. */
 function mayLead(state: CellState, input: CellInput, output: CellOutput | undefined): boolean {
   const needed = neededState(input, output);
   return needed === undefined || mayGrowInto(state, needed);
 }
 
-/** What is appended must stand in the value just there: no need to make the string. */
+/**
+ * It is enough to check that the appended text appears at the right offset in the value, without building the string.
+ */
 function mayLeadThrough(
   state: CellState,
   input: CellInput,
@@ -104,7 +106,7 @@ function abstraction(
   };
 }
 
-/** Values seen, and what must be there just before an append for it to lead towards one of them. */
+/** The values that were seen, and the values that an append must start from to produce a prefix of one of them. */
 function findMilestones(
   operations: readonly Operation<CellInput, CellOutput>[],
   seen: ReadonlySet<Value | null>,

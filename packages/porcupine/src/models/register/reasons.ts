@@ -17,7 +17,7 @@ const RULES: readonly Rule[] = [
   staleRead,
 ];
 
-/** Names the violations that tests of stores know, from the smallest set of operations that shows them. */
+/** Recognizes the well-known kinds of violation in the minimal set of operations that proves one. */
 export function explainCell(violation: CellViolation): Reason | undefined {
   const others = violation.core.filter(({ id }) => id !== violation.culprit.id);
   for (const rule of RULES) {
@@ -27,12 +27,13 @@ export function explainCell(violation: CellViolation): Reason | undefined {
   return undefined;
 }
 
-/** Values that nothing can have written by then. */
+/** Finds an operation that saw a value which no operation can have written by then. */
 function neverWritten({ key, culprit, failed, operations }: CellViolation, others: readonly CellOperation[]) {
   const seen = neededState(culprit.input, culprit.output);
   if (others.length > 0 || seen === undefined) return undefined;
   const claim = `${nameOperation(culprit)}${onKey(key)} ${sight(culprit)}`;
-  if (isOverruled(culprit)) return { kind: 'contradiction', sentence: `${claim}, although that is the value that it expected` };
+  if (isOverruled(culprit))
+    return { kind: 'contradiction', sentence: `${claim}, although that is the value that it expected` };
   const later = operations.find((operation) => operation.call > culprit.return && writes(operation, seen));
   if (later !== undefined) return notYetWritten({ key, culprit }, [later]);
   const source = failed.find((operation) => writes(operation, seen));
@@ -40,7 +41,10 @@ function neverWritten({ key, culprit, failed, operations }: CellViolation, other
     const sentence = `${claim}, but that value can only come from ${nameOperation(source)}, which was reported as failed`;
     return { kind: 'dirty-read', sentence };
   }
-  return { kind: 'phantom-value', sentence: `${claim}, but no writes up to that point can produce that value` };
+  return {
+    kind: 'phantom-value',
+    sentence: `${claim}, but no writes up to that point can produce that value`,
+  };
 }
 
 function notYetWritten(
@@ -54,7 +58,7 @@ function notYetWritten(
   return { kind: 'future-read', sentence };
 }
 
-/** Several compare-and-sets won from the same value. */
+/** Finds several compare-and-sets that all succeeded in replacing the same value. */
 function lostUpdate({ key, core }: CellViolation): Reason | undefined {
   const winners = core.filter(({ input, output }) => input.f === 'cas' && output === true);
   const expected = new Set(winners.map(({ input }) => (input.f === 'cas' ? input.expected : null)));
@@ -96,7 +100,7 @@ function lostAppend({ key, culprit }: CellViolation, others: readonly CellOperat
   return { kind: 'lost-append', sentence };
 }
 
-/** Two histories of appends: neither value is a beginning of the other. */
+/** Finds two reads that show different sequences of appends: neither value is a prefix of the other. */
 function divergingReads({ key, core }: CellViolation): Reason | undefined {
   const [first, second] = core;
   if (core.length !== 2 || first === undefined || second === undefined) return undefined;
@@ -150,7 +154,7 @@ function mutates({ input, output }: CellOperation): boolean {
   return input.f !== 'read' && output !== false && !isRefused(output);
 }
 
-/** A refusal that tells of the very value that was expected. */
+/** Whether a compare-and-set was refused although it reports the very value that it expected. */
 function isOverruled({ input, output }: CellOperation): boolean {
   return input.f === 'cas' && isRefused(output) && output !== false && output.current === input.expected;
 }

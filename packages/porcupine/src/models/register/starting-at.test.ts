@@ -11,8 +11,8 @@ import { expectSameKind, mayStartAnywhere, parseValue, startingAt, typeValue } f
 
 const fromZero = startingAt(register, 0);
 
-describe('registers that hold a value at first', () => {
-  it('are decided quickly as every order decides', () => {
+describe('registers with an initial value', () => {
+  it('get the same verdict from the fast path as from a brute-force check', () => {
     const subject: Subject<CellState, CellInput, CellOutput> = {
       model: fromZero,
       ask: (rng, fresh) =>
@@ -29,7 +29,7 @@ describe('registers that hold a value at first', () => {
     expect(found.valid / found.decided).toBeLessThan(0.9);
   });
 
-  it('lose that value for good, and never hold nothing', () => {
+  it('never return to the initial value, and never read as empty', () => {
     const verdictOf = (...reads: readonly (Value | null)[]) => {
       const events = reads.flatMap((value) => [
         { process: 0, type: 'invoke', f: 'read' },
@@ -44,7 +44,7 @@ describe('registers that hold a value at first', () => {
     expect(verdictOf(null, 5)).toBe('invalid');
   });
 
-  it('know text from numbers', () => {
+  it('distinguish the string "0" from the number 0', () => {
     const typed = ['0', '-1.5', '"0"', 'zero', '"a b"', '01', '12345678901234567890', '"'];
     expect(typed.map(parseValue)).toEqual([0, -1.5, '0', 'zero', 'a b', '01', '12345678901234567890', '"']);
     expect([0, '0', 'zero', 'a b'].map(typeValue)).toEqual(['0', `'"0"'`, 'zero', `'"a b"'`]);
@@ -58,7 +58,7 @@ describe('registers that hold a value at first', () => {
     expect(() => expectSameKind(0, [...read('0'), ...read(0)])).not.toThrow();
   });
 
-  it('are those of some models alone', () => {
+  it('exist only for the models of registers and keys', () => {
     expect([register, queue].map(mayStartAnywhere)).toEqual([true, false]);
   });
 });

@@ -6,7 +6,7 @@ import type { CellInput, CellOutput, Value } from '../../values/cell.ts';
 import type { CellModel } from './register.ts';
 import { nameOperation } from '../../explain/reasons/words.ts';
 
-/** The same model of registers or keys, all of which hold a value at first. */
+/** Returns a variant of a model of registers or keys in which every register starts at `initial`. */
 export function startingAt(model: CellModel, initial: Value): CellModel {
   return { ...model, init: () => initial, fastPaths: [uniqueWritesAfter(initial)] };
 }
@@ -36,7 +36,7 @@ export function parseValue(text: string): Value {
   return isNumber(text) ? Number(text) : text;
 }
 
-/** How a value is to be typed for {@link parseValue}. */
+/** Formats a value so that {@link parseValue} reads it back. */
 export function typeValue(value: Value): string {
   if (typeof value === 'number') return String(value);
   return isNumber(value) || !/^[\w:./-]+$/.test(value) ? `'${JSON.stringify(value)}'` : value;
@@ -51,7 +51,7 @@ function isRounded(number: number): boolean {
 }
 
 /**
- * Refuses to start registers at a number where the history has the same as text, or the other way round.
+ * Refuses an initial number if the history has the same value as a string, and the reverse.
  *
  * @param operations on registers or keys.
  * @throws {ArgumentError} naming the operation.

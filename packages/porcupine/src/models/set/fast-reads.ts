@@ -11,8 +11,8 @@ type SetOperation = Operation<SetInput, SetOutput>;
 type Outcome = FastOutcome<SetInput, SetOutput>;
 
 /**
- * Sets to which values are added, each once, and that are read as a whole: each read holds all that the smaller
- * ones do, and tells which values were added in between. See packages/porcupine/proofs/fast-paths.md.
+ * Sets to which each value is added once, and that are read as a whole. Each read must contain every smaller read, and
+ * the difference shows which values were added in between. See packages/porcupine/proofs/fast-paths.md.
  */
 export const growingSet: FastPath<SetInput, SetOutput> = {
   method: 'set',
@@ -53,7 +53,7 @@ function* decide(
   if (early.input.f === 'read' || late.input.f === 'read') {
     return { verdict: 'invalid', witness: overtaking, isCore: true };
   }
-  // Only a read that holds the one and not the other tells in which order two additions took effect.
+  // Only a read that contains one value but not the other shows the order of two additions.
   const read = stages.firstReadWith(early);
   const witness = late.return < read.call ? [late, read] : [early, late, read];
   return { verdict: 'invalid', witness, isCore: true };
@@ -69,7 +69,7 @@ interface Item {
 
 const UNREAD = -1;
 
-/** What was added, and then read, in turns. */
+/** Alternating stages of additions and of the reads that first saw them. */
 class Stages {
   readonly #items = new Map<Value, Item>();
   readonly #stages: { readonly added: SetOperation[]; readonly reads: SetOperation[] }[] = [];

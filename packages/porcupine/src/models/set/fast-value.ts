@@ -9,8 +9,9 @@ type SetOperation = Operation<SetInput, SetOutput>;
 type Outcome = FastOutcome<SetInput, SetOutput>;
 
 /**
- * One value that is added to a set once, and removed once at most: all that matters is when it may have come and
- * gone, which is from the latest point to the earliest that those allow who saw it. See packages/porcupine/proofs/fast-paths.md.
+ * A single value that is added to a set once, and removed at most once. Only the times of the addition and the removal
+ * matter. It is enough to try the latest addition and the earliest removal that the operations which saw the value
+ * allow. See packages/porcupine/proofs/fast-paths.md.
  */
 export const valueOnce: FastPath<SetInput, SetOutput> = {
   method: 'set',
@@ -24,16 +25,16 @@ export const valueOnce: FastPath<SetInput, SetOutput> = {
 
 interface ValueHistory {
   readonly add: SetOperation | undefined;
-  /** Completed ones that took it out. */
+  /** The completed operations that removed the value. */
   readonly removes: readonly SetOperation[];
-  /** Of unknown outcome; the one that was called first, as it can do what all others can. */
+  /** The earliest removal of unknown outcome. It can take effect whenever any later one can. */
   readonly perhapsRemoved: SetOperation | undefined;
-  /** Those that saw that it was there, and that it was not. */
+  /** The operations that found the value present, and those that found it absent. */
   readonly present: readonly SetOperation[];
   readonly absent: readonly SetOperation[];
 }
 
-/** In order of calls; `undefined` if the history is not of the kind. */
+/** Groups the operations, each group in the order of the calls. Returns `undefined` if the fast path does not apply. */
 function sortOut(operations: readonly SetOperation[]): ValueHistory | undefined {
   const [adds, removes, lost, present, absent]: SetOperation[][] = [[], [], [], [], []];
   for (const position of sortByCall(operations)) {
@@ -43,7 +44,7 @@ function sortOut(operations: readonly SetOperation[]): ValueHistory | undefined 
     if (input.f === 'read' || first!.input.f === 'read' || input.value !== first!.input.value)
       return undefined;
     if (isOptional(operation)) {
-      // What changes nothing need not have happened.
+      // An operation that changes nothing can be assumed not to have happened.
       if (output === false || input.f === 'contains') continue;
       (input.f === 'add' ? adds! : lost!).push(operation);
     } else if (output === false) (input.f === 'add' ? present! : absent!).push(operation);
@@ -77,13 +78,13 @@ function decide({ add, removes, perhapsRemoved, present, absent }: ValueHistory)
 
 interface Stay {
   readonly add: SetOperation;
-  /** By whose return the value must have come. */
+  /** The operation by whose return the value must have been added. */
   readonly come: SetOperation;
   readonly present: readonly SetOperation[];
   readonly absent: readonly SetOperation[];
 }
 
-/** Lets the value come as late as can be, and go as early as can be. */
+/** Places the addition as late as possible, and the removal as early as possible. */
 function leave({ add, come, present, absent }: Stay, remove: SetOperation | undefined): Outcome {
   const comes = come.return;
   const last = lastCalled([add, ...present, ...(remove === undefined ? [] : [remove])]);

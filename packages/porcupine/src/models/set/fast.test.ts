@@ -46,12 +46,12 @@ const reads: SetSubject = {
 
 const shape: Shape = { processes: 4, operations: 8, crashes: 0.1, lies: 0.1, shifts: 0.1 };
 
-describe('a value that is added once', () => {
+describe('the fast path for a value that is added once', () => {
   it.each<[string, Partial<Shape>, number]>([
     ['a few mistakes', {}, 0],
     ['many lost outcomes', { crashes: 0.3, processes: 5 }, 1],
     ['no lost outcomes, moved in time', { crashes: 0, lies: 0.05, shifts: 0.3, processes: 5 }, 2],
-  ])('agrees with every order there is: %s', (_name, change, number) => {
+  ])('agrees with a brute-force check: %s', (_name, change, number) => {
     const seeds = { from: number * 1_000_000, count: share(8_000) };
     const { decided, valid } = expectAgreement(valueOnce, oneValue, { ...shape, ...change }, seeds);
     expect(decided).toBeGreaterThan(share(2_500));
@@ -60,12 +60,12 @@ describe('a value that is added once', () => {
   });
 });
 
-describe('a set that grows', () => {
+describe('the fast path for a set that only grows', () => {
   it.each<[string, Partial<Shape>, number]>([
     ['a few mistakes', {}, 0],
     ['many lost outcomes', { crashes: 0.4, processes: 5, lies: 0.2 }, 1],
     ['one at a time', { processes: 2, operations: 7 }, 2],
-  ])('agrees with every order there is: %s', (_name, change, number) => {
+  ])('agrees with a brute-force check: %s', (_name, change, number) => {
     const seeds = { from: number * 1_000_000, count: share(4_000) };
     const { decided, valid } = expectAgreement(growingSet, reads, { ...shape, ...change }, seeds);
     expect(decided).toBeGreaterThan(share(3_000));
@@ -74,7 +74,7 @@ describe('a set that grows', () => {
   });
 });
 
-describe('sets of other kinds', () => {
+describe('sets to which no fast path applies', () => {
   const asked = (id: number, input: SetInput, output?: SetOutput): Operation<SetInput, SetOutput> => ({
     id,
     process: 0,

@@ -61,9 +61,7 @@ function holdsAll(values: ReadonlySet<Value>, others: readonly Value[]): boolean
   return others.every((value) => values.has(value));
 }
 
-/**
- * Values know nothing of one another: where no operation reads a whole set, each value of it is checked on its own.
- */
+/** The values of a set are independent, so each is checked separately unless an operation reads the whole set. */
 function partition(
   operations: readonly Operation<SetInput, SetOutput>[],
 ): readonly Partition<SetInput, SetOutput>[] {

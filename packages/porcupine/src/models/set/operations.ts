@@ -5,7 +5,9 @@ export type SetInput =
   | { readonly f: 'read'; readonly key: CellKey };
 
 /**
- * Of `contains`: whether the value was there. Of `add` and `remove`: whether they changed anything; `null` where
- * that was not recorded. Of `read`: all values, in any order.
+ * The result of an operation on a set:
+ * - `contains`: whether the value was present
+ * - `add` and `remove`: whether the set changed, or `null` if that was not recorded
+ * - `read`: all values, in any order
  */
 export type SetOutput = boolean | null | readonly Value[];

@@ -12,13 +12,13 @@ type SetOperation = Operation<SetInput, SetOutput>;
 interface Sight {
   readonly value: Value;
   readonly present: boolean;
-  /** `found 7`. */
+  /** The observation as a verb phrase, such as `found 7`. */
   readonly words: string;
 }
 
 type Changes = Readonly<Record<'add' | 'remove', readonly SetOperation[]>>;
 
-/** What changed each value. */
+/** The adds and removes of each value. */
 class Index {
   readonly #changes = new Map<Value, Record<'add' | 'remove', SetOperation[]>>();
 
@@ -60,7 +60,7 @@ export function explainSet(violation: SetViolation): Reason | undefined {
   return undefined;
 }
 
-/** A read with a value in it more than once. */
+/** Finds a read that returned a value more than once. */
 function twice({ key }: SetViolation, read: SetOperation): Reason | undefined {
   if (!Array.isArray(read.output)) return undefined;
   const values = read.output as readonly Value[];
@@ -72,7 +72,7 @@ function twice({ key }: SetViolation, read: SetOperation): Reason | undefined {
   };
 }
 
-/** Found, although it had not been added, or had been removed. */
+/** Explains an operation that found a value which had not been added, or had been removed. */
 function notThere({ index, failed }: Case, witness: SetOperation, { value, words }: Sight) {
   const adds = index.of(value).add.filter((add) => add !== witness);
   const claim = `${name(witness)} ${words}`;
@@ -92,7 +92,7 @@ function notThere({ index, failed }: Case, witness: SetOperation, { value, words
   return { kind: 'stale-read', sentence };
 }
 
-/** Not found, although it had been added and not removed. */
+/** Explains an operation that missed a value which had been added and not removed. */
 function wasThere({ index }: Case, witness: SetOperation, { value, words }: Sight) {
   const add = lastThatStands(index.of(value), 'add', witness);
   if (add === undefined) return undefined;
@@ -100,7 +100,7 @@ function wasThere({ index }: Case, witness: SetOperation, { value, words }: Sigh
   return { kind: 'lost-update', sentence };
 }
 
-/** A change that was over before the witness began, and that no change to the contrary can have undone. */
+/** Finds an add or remove that finished before the witness began, and that no opposite operation can have undone. */
 function lastThatStands(
   changes: Changes,
   f: 'add' | 'remove',

@@ -4,5 +4,5 @@ export type StackInput =
   | { readonly f: 'push'; readonly key: CellKey; readonly value: Value }
   | { readonly f: 'pop'; readonly key: CellKey };
 
-/** What was popped, `null` if the stack was empty; `null` of a push. */
+/** The element that a pop returned, or `null` if the stack was empty. Always `null` for a push. */
 export type StackOutput = Value | null;

@@ -31,8 +31,8 @@ export function place(annotations: readonly AnnotationData[], axis: Axis): Place
 }
 
 /**
- * Lanes in the order in which they are first mentioned. Those that overlap in one lie in rows under one another,
- * whether or not the axis has room for the difference.
+ * Creates the lanes in the order in which they are first mentioned. Annotations that overlap in a lane get separate
+ * rows, even if the overlap is too small to see on the axis.
  */
 export function packLanes(annotations: readonly Placed[]): AnnotationLane[] {
   const lanes = new Map<string, Placed[][]>();

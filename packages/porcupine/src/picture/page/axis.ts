@@ -11,7 +11,7 @@ export class Axis {
   readonly scale: Scale;
   /** Where the axis ends. */
   readonly end: number;
-  /** No span is shown that is shorter. */
+  /** The length of the shortest span that can be shown. */
   readonly closest: number;
   readonly #model: Model;
   /** By position in `model.points`. */

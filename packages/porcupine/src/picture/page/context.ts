@@ -16,7 +16,7 @@ import type { Theme } from './theme.ts';
 
 type Change = 'theme' | 'filter';
 
-/** What the parts of the page share, and how they hear of changes. */
+/** The state that the parts of the page share, and the events that announce its changes. */
 export class Context {
   readonly model: Model;
   readonly view = new View();
@@ -93,7 +93,7 @@ export class Context {
     return { row, from: this.axis.begin(number), to };
   }
 
-  /** The span around operations, with air on both sides. */
+  /** The span that covers these operations, with a margin on both sides. */
   around(numbers: readonly number[]): Span {
     const spots = numbers.map((number) => this.spotOf(number)).filter((spot) => spot !== undefined);
     if (spots.length === 0) return this.view;

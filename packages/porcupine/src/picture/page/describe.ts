@@ -80,7 +80,7 @@ function took({ data: { times, operations }, call, return: end }: Model, number:
   return format.duration(times[end[number]!]! - times[call[number]!]!);
 }
 
-/** Where it stands in an order, and the states there. */
+/** The position of an operation in an order, and the states before and after it. */
 function stateFacts(model: Model, number: number): (readonly [string, string | undefined])[] {
   const { states, partitions } = model.data;
   const place = placeOf(model, number);

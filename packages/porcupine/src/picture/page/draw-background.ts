@@ -6,7 +6,7 @@ import { axisHeight, gutter, padRight } from './layout.ts';
 import { info, laneName } from './model.ts';
 import { colourOf } from './annotations.ts';
 
-/** What lasts, as a shade over all lanes, so that what happened under it is seen to. */
+/** Shades all lanes for the duration of each fault, to show which operations ran during it. */
 export function drawShades(frame: Frame): void {
   const { ctx, context, layout } = frame;
   for (const annotation of context.annotations) {
@@ -30,7 +30,7 @@ export function drawViolationBands(frame: Frame): void {
   }
 }
 
-/** A flag on the axis for each violation; where flags would cover each other, the first one stands. */
+/** Draws a flag on the axis for each violation. If flags would overlap, only the first is drawn. */
 export function drawViolationFlags(frame: Frame): void {
   const { ctx, context } = frame;
   const { theme } = context;
@@ -53,7 +53,7 @@ export function drawViolationFlags(frame: Frame): void {
   }
 }
 
-/** The violations that are looked at, on the axis. */
+/** The positions on the axis of the violations that the filter selects. */
 function marksShown(frame: Frame): { kind: string; from: number; to: number }[] {
   const { model, filter, axis } = frame.context;
   const examples = model.examples.filter(({ isForbidden }, i) =>
@@ -74,7 +74,7 @@ function marksShown(frame: Frame): { kind: string; from: number; to: number }[] 
   ];
 }
 
-/** Those of partitions that are looked at. */
+/** The violations in the partitions that the filter selects. */
 function violationsShown({ context: { model, filter } }: Frame): readonly number[] {
   const { partition } = filter;
   return partition === undefined ? model.violations : model.violations.filter((each) => each === partition);

@@ -6,14 +6,14 @@ import { fail, info, ok, textOf } from './model.ts';
 import { drawnEnd, firstReaching } from './rows.ts';
 import type { Row } from './rows.ts';
 
-/** Narrower than this, in CSS pixels, an operation is not drawn for itself but joins the cells of its pixels. */
+/** An operation narrower than this, in CSS pixels, is merged into the cells of its pixels instead of getting a bar. */
 const narrow = 2;
 /** Bars narrower than this hold no words. */
 const readable = 36;
-/** How far an operation whose end is unknown is drawn on, at most. */
+/** The maximum length over which an operation with an unknown end fades out. */
 const tail = 90;
 
-/** Says what operations are, in their bars; upon everything else, so that it can be read. */
+/** Draws the label in each bar. Labels go on top of everything else, so that they stay readable. */
 export function drawLabels(frame: Frame): void {
   forWide(frame, readable, (number, box) => drawLabel(frame, number, box));
 }
@@ -99,7 +99,7 @@ function drawRow(frame: Frame, row: Row, cells: Cells, y: number, height: number
   cells.paint(y, height);
 }
 
-/** What wins where operations meet in one pixel: last of all, one that could not be placed. */
+/** Decides which operation's colour a shared pixel gets. An operation that could not be placed has the highest rank. */
 function rankOf({ context: { model } }: Frame, number: number): number {
   return model.blocked[number] === 1 ? 4 : model.outcome[number]! + 1;
 }
@@ -131,7 +131,9 @@ export function colourOf({ context: { model, selection, theme } }: Frame, number
   return theme.outcomes[model.outcome[number]!]![readOnly ? 0 : 1]!;
 }
 
-/** What failed, or is in no order: it came after the violation, or was not checked. */
+/**
+ * A bar is hollow if its operation failed or is in no order, because it came after the violation or was not checked.
+ */
 function isHollow({ context: { model, selection } }: Frame, number: number): boolean {
   if (selection.mask[number] === 0) return false;
   if (model.outcome[number] === fail) return true;

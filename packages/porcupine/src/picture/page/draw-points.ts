@@ -8,7 +8,7 @@ import { info } from './model.ts';
 
 /** Bars narrower than this, in CSS pixels, show no point. */
 const narrow = 5;
-/** A path with more points in view than this says nothing any more. */
+/** A path with more visible points than this is unreadable, and is not drawn. */
 const mostPoints = 3_000;
 
 /** Where each operation takes effect in the order that was found, as a tick in its bar. */
@@ -27,7 +27,7 @@ export function drawPoints(frame: Frame): void {
   });
 }
 
-/** An operation of unknown outcome that takes effect when its process had long gone on. */
+/** Marks an operation of unknown outcome that takes effect after its process has moved on to other operations. */
 function drawLate({ ctx, context: { theme } }: Frame, x: number, { y, height }: Box): void {
   const middle = y + height / 2;
   ctx.fillStyle = theme.outcomes[info]![1]!;
@@ -39,7 +39,7 @@ function drawLate({ ctx, context: { theme } }: Frame, x: number, { y, height }: 
   ctx.fill();
 }
 
-/** The operation that cannot come next, where it should have. */
+/** Marks the operation that had to come next in the order, but is illegal there. */
 function drawBlocked(frame: Frame, box: Box): void {
   const { ctx, context } = frame;
   const x = Math.min(box.x + box.width, frame.right) - 9;
@@ -104,7 +104,7 @@ function dotsOf(frame: Frame, order: OrderData): Dot[] {
   return dots;
 }
 
-/** Upon whatever bar lies under it. */
+/** Draws a number so that it is readable on any bar. */
 function drawNumber({ ctx, context: { theme } }: Frame, text: string, x: number, y: number): void {
   ctx.lineWidth = 3;
   ctx.strokeStyle = theme.surface;

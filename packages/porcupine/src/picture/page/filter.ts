@@ -13,7 +13,7 @@ export interface Filter {
   readonly outcomes: ReadonlySet<string>;
   /** Found anywhere in the words for an operation or its key. */
   readonly search: string;
-  /** Whether nothing else is shown, and what is shown has all the room. */
+  /** Whether the other operations are hidden, so that the matching ones get all the room. */
   readonly alone: boolean;
 }
 

@@ -38,7 +38,10 @@ function annotationNear(frame: Frame, placed: readonly Placed[], place: number):
   return annotation === undefined ? undefined : { kind: 'annotation', annotation };
 }
 
-/** The operation of a row nearest to a place, if it is within reach; what the filter admits comes first. */
+/**
+ * The operation in a row that is nearest to a place, if it is close enough. Operations that match the filter are
+ * preferred.
+ */
 function operationNear(frame: Frame, row: Row, place: number): number | undefined {
   const { axis, model, selection } = frame.context;
   const air = slack / frame.scale;

@@ -6,7 +6,8 @@ import type { Model } from './model.ts';
 
 const unknownReasons: Readonly<Record<string, string>> = {
   'nothing-committed': 'no transaction committed',
-  'no-processes': 'this level depends on sessions, but the history does not name the process of every transaction',
+  'no-processes':
+    'this level depends on sessions, but the history does not name the process of every transaction',
   'no-invocations': 'this level depends on real-time order, but the history lacks invocations',
 };
 

@@ -15,7 +15,7 @@ const keys: KeyHelp = [
   ['/', 'search'],
 ];
 
-/** Transactions have no order to walk along. */
+/** A history of transactions has no linearization, so it lacks the keys that step through one. */
 export function keysOf({ noun }: Model): KeyHelp {
   if (noun === 'operation') return keys;
   return keys

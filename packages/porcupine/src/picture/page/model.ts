@@ -11,7 +11,7 @@ export interface Model {
   readonly points: Float64Array;
   /** Positions of calls in {@link Model.points}. */
   readonly call: Int32Array;
-  /** Positions of returns in {@link Model.points}; their number for those that never returned. */
+  /** Positions of returns in {@link Model.points}, or the length of that array for operations that never returned. */
   readonly return: Int32Array;
   readonly process: Int32Array;
   readonly type: Int32Array;
@@ -19,7 +19,7 @@ export interface Model {
   readonly outcome: Uint8Array;
   /** Operations in the main order of their partition; all, if they are transactions. */
   readonly placed: Uint8Array;
-  /** Operations that the search of their partition could not place, though time allows. */
+  /** Operations that the search could not place next, although real time allowed it. */
   readonly blocked: Uint8Array;
   /** Numbers of partitions that were found invalid and are explained, in the order of their violations. */
   readonly violations: readonly number[];
@@ -34,7 +34,10 @@ interface PlacedExample {
   readonly name: string;
   readonly isForbidden: boolean;
   readonly operations: readonly number[];
-  /** Those that place it on the axis: not the ones beside a cycle, such as a final read. */
+  /**
+   * The transactions that determine its position on the axis. Those outside the cycle, such as a final read, are left
+   * out.
+   */
   readonly core: readonly number[];
   /** The operations of an edge are its beginning and its end, as far as the picture has them. */
   readonly edges: readonly { readonly type: EdgeType; readonly operations: readonly number[] }[];
@@ -103,7 +106,7 @@ export function laneName(model: Model, process: number): string {
   return name === null ? 'no process' : `process ${visible(name)}`;
 }
 
-/** First comes what was complete first. */
+/** Sorts the violations by the time at which their culprits returned. */
 function sortViolations({ partitions, operations }: PictureData): number[] {
   const endOf = (partition: number): number => {
     const { culprit } = partitions[partition]!.violation!;

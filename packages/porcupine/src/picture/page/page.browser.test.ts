@@ -138,7 +138,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('tells what cannot be ordered, and leads from there into the picture', async () => {
+    it('lists the operations that cannot be ordered, and links them to the timeline', async () => {
       await open(renderPicture(staleRead, check(staleRead, kv), { model: kv }));
       expect(await page.locator('#violations .sentence').textContent()).toMatch(
         /^process 1's read .* returned 1/,
@@ -180,7 +180,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('is walked with the keyboard, by call, by order and by process', async () => {
+    it('can be navigated with the keyboard, by call, by order and by process', async () => {
       await openSample({ operations: 300 });
       await page.locator('.timeline-picture').focus();
       const numberAfter = async (key: string): Promise<number> => {
@@ -216,7 +216,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('tells the states under the pointer, and keeps what is clicked', async () => {
+    it('shows the states of the operation under the pointer, and pins it on a click', async () => {
       await open(renderPicture(staleRead, check(staleRead, kv), { model: kv }));
       const at = await page.evaluate(() => {
         const { context, timeline } = window.porcupinePicture;
@@ -263,7 +263,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('filters by outcome, type, key, process and words, and can show what is left alone', async () => {
+    it('filters by outcome, type, key, process and text, and can hide everything else', async () => {
       const operations = await openSample({ operations: 3_000, keys: 5 });
       const count = (admits: (operation: CellOperation) => boolean): string =>
         `${operations.filter(admits).length.toLocaleString('en-US')} of 3,000 operations`;
@@ -330,7 +330,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('takes hostile values for text', async () => {
+    it('shows hostile values as plain text', async () => {
       const hostile = [
         write(1, 1, attack, 1, 2),
         write(2, 1, `${attack}2`, 3, 4),

@@ -1,10 +1,10 @@
 /**
- * Points at which operations can have taken effect, one after the other, each between its begin and its end: what
- * begins latest of all so far sets the time, and those that share a time are spread over the room that is left
- * before the next one must be, or one of them or of those to come ends.
+ * Chooses a point for each operation at which it takes effect, in order and within its own interval. An operation is
+ * placed no earlier than the latest begin so far. Operations that would share a point are spread out, up to the point
+ * of the next operation or the earliest end among them and the later operations.
  *
  * @param begins of the operations, in the order in which they take effect
- * @param ends of the same, in the same order
+ * @param ends of the same operations, in the same order
  */
 export function placePoints(begins: Float64Array, ends: Float64Array): Float64Array {
   const { length } = begins;

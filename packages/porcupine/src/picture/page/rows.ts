@@ -9,7 +9,7 @@ export interface Row {
   readonly process: number;
   /** Numbers of operations, in the order of their calls. */
   readonly operations: Int32Array;
-  /** For each of them, how far to the right any up to it reaches: a position in `model.points`. */
+  /** For each operation, the furthest end of it and all operations before it, as a position in `model.points`. */
   readonly reach: Int32Array;
 }
 

@@ -1,9 +1,9 @@
 import { readBaseTheme, styleReader } from '../../page/index.ts';
 import type { BaseTheme } from '../../page/index.ts';
 
-/** Colours of the picture; those of operations by outcome, then by what they do: look, act. */
+/** The colours of the picture. Those of operations are indexed by outcome, and then by read-only or writing. */
 export interface Theme extends BaseTheme {
-  /** Of orders. */
+  /** The colour of the line that shows an order. */
   readonly path: string;
 }
 

@@ -187,7 +187,7 @@ export class Timeline extends OperationPane<Target> {
     return format.clip(text, 40);
   }
 
-  /** The order that is shown without being asked for: that of the only partition there is, or is looked at. */
+  /** The order that is shown by default: that of the only partition, or of the partition that the filter selects. */
   #loneOrder(): OrderData | undefined {
     const { model, filter } = this.context;
     const { partitions } = model.data;
@@ -216,7 +216,7 @@ export class Timeline extends OperationPane<Target> {
     });
   }
 
-  /** Where several partitions are mixed, that of an operation stands out. */
+  /** If several partitions are shown, dims all except the partition of this operation. */
   #veilOthers(frame: Frame, number: number): void {
     const { model, filter } = this.context;
     if (model.data.partitions.length < 2 || filter.partition !== undefined) return;

@@ -28,7 +28,7 @@ export class Tour {
     if (partition !== undefined) this.show(partition);
   }
 
-  /** Shows one operation and tells about it. */
+  /** Brings one operation into view and opens its tooltip. */
   visit(number: number): void {
     this.#isolate(this.#context.model.partition[number]!);
     this.#context.view.show(this.#context.around([number]));

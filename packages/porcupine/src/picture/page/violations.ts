@@ -10,7 +10,7 @@ const mostShown = 50;
 /** The maximum number of operations that are drawn and listed for a violation that could not be made small. */
 const mostOperations = 40;
 
-/** What went wrong, before everything else; undefined when nothing did. */
+/** The section that lists the violations, or undefined if there are none. */
 export function makeViolations(model: Model, tour: Tour): HTMLElement | undefined {
   const [first, ...others] = model.violations;
   if (first === undefined) return undefined;
