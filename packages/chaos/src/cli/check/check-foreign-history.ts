@@ -28,8 +28,8 @@ const WITH_FINALS = ['set', 'log', 'counter', 'queue'];
 const BYTES_PER_OPERATION = 500;
 
 /**
- * Judges a history that does not describe its run by the checkers of a built-in workload, all but that of
- * linearizability. Undefined if it is interrupted before the history is read. `keep`: the history will be read again.
+ * Checks a history that has no record of its run, using the checkers of a built-in workload except for linearizability.
+ * Returns undefined if it is interrupted before the history is read. Set `keep` if the history will be read again.
  */
 export async function checkForeignHistory(
   source: HistorySource,
@@ -88,7 +88,10 @@ function refuseFlags(options: CheckCommandOptions, isDrawnLater: boolean): void 
       `--initial is for registers and keys, not for the model "${model}"`,
     );
   if (html !== undefined && !isDrawnLater)
-    throw new ChaosError('bad_arguments', '--html: only checks of linearizability and isolation can be drawn');
+    throw new ChaosError(
+      'bad_arguments',
+      '--html: only checks of linearizability and isolation can be drawn',
+    );
 }
 
 function withFinals(

@@ -89,7 +89,7 @@ describe('the history of a run', () => {
     expect(await check(having(4), '--model set')).toMatchObject({ code: 2 });
   });
 
-  it('is not valid if it is truncated, also with a picture', async () => {
+  it('is not valid if it is truncated, even with --html', async () => {
     const lines = recorded('kv', {}, [
       ['put', 'a', 'a'],
       ['get', null, 'a', true],
@@ -103,7 +103,7 @@ describe('the history of a run', () => {
     expect(await readFile(html, 'utf8')).toMatch(/^<!doctype html>/i);
   });
 
-  it('has the reasons of the run beside the result for its transactions', async () => {
+  it('is reported with the reasons of the run as well as the result for its transactions', async () => {
     const lines = recorded('list-append', { isolation: 'read-committed' }, SKEW, [CRASH]);
     const { code, out } = await check(lines, '--model list-append --json');
     expect([code, JSON.parse(out)]).toMatchObject([
@@ -116,7 +116,7 @@ describe('the history of a run', () => {
     ]);
   });
 
-  it('says so where the verdict is not that of the run', async () => {
+  it('gets a note if the verdict is not the verdict of the run', async () => {
     const { code, out } = await check(recorded('set', undefined, STALE), '--model set');
     expect([code, out]).toEqual([
       1,

@@ -20,7 +20,7 @@ const OF_TRANSACTIONS = ['list-append', 'rw-register', 'bank'];
 /** What the checkers hold besides the events. */
 const BYTES_PER_EVENT = 200;
 
-/** What the first event says of its run, if the runner recorded the history. */
+/** The description of the run in the first event, if the runner recorded the history. */
 export async function findRun(
   source: HistorySource,
   options: CheckCommandOptions,
@@ -109,7 +109,7 @@ function readEvents(
   return readOrStop(source.io(options, { keep }), read, () => lines.length * BYTES_PER_EVENT);
 }
 
-/** Gives each line up as it is validated, so that the history is not held twice. */
+/** Releases each line once it is validated, so that the history is not in memory twice. */
 function* drain(lines: Numbered[]): Generator<Numbered> {
   lines.reverse();
   for (let line = lines.pop(); line !== undefined; line = lines.pop()) yield line;

@@ -6,7 +6,7 @@ export type JudgedOperation = ForeignOperation & { readonly final?: true };
 
 const WRITES = ['add', 'append', 'enqueue'];
 
-/** Of the operations on one key of a set, log or counter: marks the read that shows what is there in the end. */
+/** Takes the operations on one key of a set, log or counter, and marks the read that shows the final state. */
 export function withFinalRead(
   operations: readonly ForeignOperation[],
   readsDuringWrites: boolean,
@@ -28,8 +28,8 @@ export function countUnread(operations: readonly JudgedOperation[]): number {
 }
 
 /**
- * Of the operations on one queue: takes its drains apart, and ends it with a final dequeue that finds nothing, if the
- * history shows that no acknowledged element is left.
+ * Takes the operations on one queue and splits its drains into dequeues. If the history shows that no acknowledged
+ * element is left, it also adds a final dequeue that finds the queue empty.
  */
 export function withFinalDequeue(operations: readonly ForeignOperation[]): readonly JudgedOperation[] {
   const enqueues = operations.filter(({ f }) => f === 'enqueue');
@@ -74,7 +74,7 @@ function findFinalRead(
   return readsDuringWrites && last === reads.at(-1) ? last : undefined;
 }
 
-/** Each process may have asked another node, and may have asked again until that had caught up. */
+/** Each process may have read from a different node, and may have repeated its read until that node caught up. */
 function findWorst(
   marked: readonly ForeignOperation[],
   operations: readonly ForeignOperation[],

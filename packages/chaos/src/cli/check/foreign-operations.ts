@@ -19,7 +19,7 @@ export interface ForeignOperation extends Asked {
   /** Its place in the order of events. An unknown outcome never ends. */
   readonly start: number;
   readonly end: number;
-  /** What anomalies call it: the index of its invocation. */
+  /** The index of its invocation, by which anomalies refer to it. */
   readonly id: number;
 }
 
@@ -31,7 +31,7 @@ export interface Asked {
   readonly isMarked: boolean;
 }
 
-/** By workload: its function for each name that histories use. */
+/** For each workload, maps the function names that histories use to the workload's own. */
 const FUNCTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   set: { add: 'add', broadcast: 'add', read: 'read', get: 'read' },
   log: { append: 'append', read: 'read', get: 'read' },

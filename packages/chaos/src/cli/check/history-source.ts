@@ -22,7 +22,10 @@ export class HistorySource {
     this.#signal = signal;
   }
 
-  /** What the checker's commands need. Each reading starts at the beginning; only the last may be without `keep`. */
+  /**
+   * The input and output for the checker's commands. Each read starts at the beginning, and all but the last must set
+   * `keep`.
+   */
   io(options: CheckCommandOptions, { keep = false } = {}): CommandIo {
     const { html, signal } = options;
     return {

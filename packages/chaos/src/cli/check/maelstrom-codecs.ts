@@ -9,7 +9,7 @@ import { showValue } from '../../util/show-value.ts';
 import type { JudgedOperation } from './final-operations.ts';
 import type { Asked, ForeignOperation } from './foreign-operations.ts';
 
-/** Both conversions throw what they expected. */
+/** Each conversion throws an error that says what it expected. */
 interface Reading {
   readonly input?: (value: Json) => Partial<Asked>;
   readonly output?: (value: Json) => Json;
@@ -110,7 +110,7 @@ export function withMaelstromFinals(operations: readonly ForeignOperation[]): Ju
     const { f, type, isMarked, start, process } = operation;
     const isLastRead = !hasMarks && start > lastAdd && lastOfProcess.get(process) === operation;
     const isFinal = f === 'read' ? isMarked || isLastRead : isMarked && hasPolls && f !== 'crash';
-    // The process may go on after an unknown outcome, whose end none of these checkers looks at.
+    // A process may continue after an unknown outcome. None of these checkers looks at the end of such an operation.
     return { ...operation, ...(type === 'info' && { end: start }), ...(isFinal && { final: true }) };
   });
 }

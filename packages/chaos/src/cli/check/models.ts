@@ -9,7 +9,7 @@ export interface ChosenModel {
   /** A model of the checker, or a built-in workload. */
   readonly name: string;
   readonly options: { readonly consistency?: string; readonly delivery?: string };
-  /** Whether the last read counts as the final one even if writes went on, as in Jepsen's `set-full`. */
+  /** Whether the last read counts as final even if writes continued after it, as in Jepsen's `set-full`. */
   readonly readsDuringWrites?: boolean;
 }
 
@@ -34,7 +34,7 @@ const ALIASES = new Map<string, ChosenModel>([
   ['wr', { name: 'rw-register', options: {} }],
 ]);
 
-/** Their names for which no checker here would give the same verdict, and why. */
+/** The names from Jepsen and Maelstrom for which no checker here would give the same verdict, each with the reason. */
 const REFUSED = new Map([
   ['causal', 'causal consistency is checked for transactions only: --model rw-register --isolation causal'],
   ['causal-reverse', 'record the operations as transactions, and use --model rw-register'],

@@ -10,16 +10,16 @@ export interface CheckCommandOptions
   readonly model: string;
   readonly consistency?: string;
   readonly delivery?: string;
-  /** What registers and keys hold at first; `"0"` in quotes is text. Default: nothing. */
+  /** The initial value of registers and keys. `"0"` in quotes is a string. Default: empty. */
   readonly initial?: string;
   /** Where to write a picture of the history. */
   readonly html?: string;
   readonly json: boolean;
-  /** Of a search for a linearization. Default: 2 minutes. */
+  /** The time limit of the search for a linearization. Default: 2 minutes. */
   readonly timeLimitMs: number | undefined;
   /** Aborts the check, which then reports its partial result. */
   readonly signal: AbortSignal;
-  /** From then on, Ctrl-C ends the process. */
+  /** After this call, Ctrl-C ends the process immediately. */
   readonly releaseInterrupt?: () => void;
   readonly print: (text: string) => void;
 }

@@ -4,7 +4,7 @@ import { describeCounts } from '../../runner/verdict/all-checks.ts';
 import type { CheckReport } from '../../runner/verdict/results.ts';
 import { formatDuration } from '../../util/temporal.ts';
 
-/** The result of `check`, ready to be printed either way. */
+/** The result of `check`, ready to be printed as text or as JSON. */
 export interface Outcome {
   readonly verdict: Verdict;
   readonly text: string;
@@ -28,7 +28,7 @@ export interface Summary {
   readonly milliseconds: number;
 }
 
-/** `lines`: what stands between the verdict and the advice. */
+/** `lines` are printed between the verdict and the advice. */
 export function outcomeOf(summary: Summary, lines = describeAnomalies(summary)): Outcome {
   const { verdict, model, operations, reason, advice = [], milliseconds } = summary;
   const why = reason === undefined ? '' : `: ${reason}`;

@@ -3,7 +3,10 @@ import type { Json } from '../../runner/history/operation.ts';
 /** No count or index in a sentence is that large. */
 const FIRST = 8e15;
 
-/** Numbers that stand for other values: the runner's checkers know elements as numbers, and other tools also use strings and vectors. */
+/**
+ * Replaces other values with placeholder numbers. The runner's checkers require elements to be numbers, but other tools
+ * also use strings and vectors.
+ */
 export class StandIns {
   readonly #numbers = new Map<string, number>();
   readonly #texts: string[] = [];

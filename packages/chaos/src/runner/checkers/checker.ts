@@ -18,7 +18,7 @@ export interface CheckerViolation {
   readonly period?: { readonly from: number; readonly to: number };
   /** Set if no smaller set of `operations` shows it. */
   readonly minimal?: boolean;
-  /** Of an anomaly of transactions: its kind by Elle's name, and its common name, such as `write skew`. */
+  /** For an anomaly of transactions: Elle's name for its kind, and its common name, such as `write skew`. */
   readonly type?: AnomalyType;
   readonly name?: string;
   /** The weakest isolation levels that forbid it. */
@@ -38,7 +38,7 @@ export interface IsolationFindings extends Pick<
 
 export interface CheckerResult {
   readonly verdict: 'valid' | 'invalid' | 'unknown';
-  /** The first few; `counts` says how many there are. */
+  /** The first few violations. `counts` has the total numbers. */
   readonly violations: readonly CheckerViolation[];
   /** Why the verdict is `unknown`. */
   readonly reason?: string;
@@ -47,7 +47,7 @@ export interface CheckerResult {
   /** Anomalies that the isolation level allows: one example of each kind. */
   readonly allowed?: readonly CheckerViolation[];
   readonly isolation?: IsolationFindings;
-  /** Of a set, by quantile: the milliseconds from an element's acknowledgement to the last read without it. */
+  /** For a set, by quantile: the milliseconds from an element's acknowledgement to the last read that lacked it. */
   readonly stableLatencies?: Readonly<Record<string, number>>;
 }
 

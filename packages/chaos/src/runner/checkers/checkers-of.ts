@@ -27,7 +27,7 @@ export function checkersOf({ name, checker, final }: Checked): Checker<ReportedR
   return all.map((one, position) => {
     if (typeof one !== 'function') return one;
     const fallback = all.length === 1 ? name : `${name} ${position + 1}`;
-    // A function that is written in place is named after the field.
+    // An inline function takes the name of its field, `checker`, which says nothing about it.
     return fromFunction(['', 'checker'].includes(one.name) ? fallback : one.name, one, final !== undefined);
   });
 }
@@ -51,7 +51,8 @@ function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): 
         },
         async finish() {
           const operations = [...completed, ...pairing.unfinished()].sort((a, b) => a.index - b.index);
-          // Without its final reads, a checker would take everything for lost. A run that ends in their phase was interrupted.
+          // Without the final reads, a checker would report everything as lost. A run that ends during the final reads
+          // was interrupted.
           if (hasFinal && (isInFinalPhase || !haveFinalsSucceeded(operations)))
             return { verdict: 'unknown', violations: [], reason: 'the final operations did not succeed' };
           return resultOf(await judge(operations));
@@ -61,7 +62,7 @@ function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): 
   };
 }
 
-/** A process repeats a final operation until it succeeds, so its last one tells. */
+/** A process repeats a final operation until it succeeds, so only its last attempt counts. */
 function haveFinalsSucceeded(operations: readonly CompletedOperation[]): boolean {
   const last = new Map(operations.filter(({ final }) => final).map(({ process, type }) => [process, type]));
   return last.size > 0 && [...last.values()].every((type) => type === 'ok');

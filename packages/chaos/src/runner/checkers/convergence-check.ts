@@ -9,8 +9,10 @@ import { KeyStates } from './key-states.ts';
 import { OperationCheck } from './operation-check.ts';
 
 /**
- * What the final reads have shown of a key. `open`: nothing yet, or the latest one lacked something. `caught up`: the latest one
- * was right, after one that was not. `settled`: the first one was right, or a loss is proved.
+ * What the final reads of a key have shown so far:
+ * - `open`: there was no final read yet, or a write was missing from the latest one.
+ * - `caught up`: the latest read was complete, but an earlier one was not.
+ * - `settled`: the first read was complete, or a loss is proved.
  */
 export type Standing = 'open' | 'caught up' | 'settled';
 
@@ -19,14 +21,15 @@ export interface Lack {
   /** The key as the check holds it, and as a violation names it. */
   readonly key: string;
   readonly label: string;
-  /** The index of its invocation, if a read tells which writes it lacks. */
+  /** The index of the write's invocation, if reads of this workload identify the missing writes. */
   readonly write: number | undefined;
 }
 
 /**
- * A check that nothing acknowledged or observed is lost in the end. A replica may lag, so a final read that lacks something
- * proves a loss only if it began `convergenceMs` after the first final read; until then its key stays open. That also
- * holds for a key that has caught up, since its reads may go to several replicas. How often it is read is left to the workload.
+ * Checks that no write which was acknowledged or observed is lost in the end. A replica may lag, so a write that is
+ * missing from a final read counts as lost only if that read began `convergenceMs` after the first final read. Until
+ * then the key stays open. A key that has caught up can become open again, since its reads may go to several replicas.
+ * The workload decides how often a key is read.
  */
 export abstract class ConvergenceCheck<State> extends OperationCheck {
   /** The time in which the runner stood still is not part of `convergenceMs`. A replay sees no notes, so its caller sets this. */
@@ -34,15 +37,18 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
   protected readonly states: KeyStates<State>;
   /** Set if the test waives durability: losses are then counted, and allowed. */
   protected mayLose = false;
-  /** Set if it knows only completed operations. It must then settle no key earlier than a check of all events would. */
+  /**
+   * Set if the check sees only completed operations. It must then settle no key earlier than a check of all events
+   * would.
+   */
   protected isReplay = false;
-  /** False if a read tells only how many writes it lacks. */
+  /** False if a read shows only how many writes are missing, and not which. */
   protected readonly namesWrites: boolean = true;
   /** Set while {@link lacksOf} collects them. */
   #lacks: Lack[] | undefined;
   readonly #convergenceMs: number;
   readonly #standings = new Map<string, Standing>();
-  /** The keys that have had a right final read, or a proved loss. */
+  /** The keys that have had a complete final read, or a proved loss. */
   readonly #judged = new Set<string>();
   #firstFinalAt: number | undefined;
 
@@ -65,7 +71,7 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
     this.completed(operation);
   }
 
-  /** Replays a read, and returns what it would lack as a final one. It settles no key. */
+  /** Replays a read, and returns the writes that would be missing if it were a final read. It settles no key. */
   lacksOf(read: CompletedOperation): Lack[] {
     assert(read.type === 'ok', 'only a successful read can lack something');
     const lacks: Lack[] = (this.#lacks = []);

@@ -37,7 +37,7 @@ function judge(check: Check, lines: readonly (Line | 'kill')[]): CheckerResult {
   return check.finish() as CheckerResult;
 }
 
-describe('what a read has seen', () => {
+describe('a value that a read has seen', () => {
   it('must stay in a set, although its add was never acknowledged', () => {
     const read = (value: Json, final?: 'final'): Line => [
       'read',
@@ -82,7 +82,7 @@ describe('a queue', () => {
     expect(result).toMatchObject({ verdict: 'valid', counts: { lost: 0, excused: 1 } });
   });
 
-  it('is inconclusive if every loss would have had an excuse', () => {
+  it('is inconclusive if dequeues of unknown outcome could excuse every loss', () => {
     const result = judge(new QueueCheck(0), missing(['dequeue', 'q', null, UNKNOWN]));
     expect(result.verdict).toBe('unknown');
     expect(result.reason).toContain('answer fail for a dequeue');
@@ -103,7 +103,7 @@ describe('a queue', () => {
     expect(judge(new QueueCheck(0), [...missing(...dequeues), ...backlog]).verdict).toBe(verdict);
   });
 
-  it('may repeat an element only if it delivers at least once, and then not for ever', () => {
+  it('may repeat an element only with at-least-once delivery, and even then not endlessly', () => {
     const repeating = (count: number): Line[] => [
       ['enqueue', 'q', 1],
       ...Array<Line>(count).fill(dequeue('q', 1)),

@@ -7,7 +7,7 @@ import type { InvokedOperation } from './operation-check.ts';
 /** The write of one element. Operations are named by the indices of their invocations. */
 export interface Write {
   readonly index: number;
-  /** `info` while it is pending, too. */
+  /** Also `info` while the write is pending. */
   type: 'ok' | 'fail' | 'info';
   /** The index of its acknowledgement. */
   endIndex?: number;

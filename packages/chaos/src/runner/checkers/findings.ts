@@ -1,6 +1,6 @@
 import type { CheckerResult, CheckerViolation } from './checker.ts';
 
-/** The violations of one kind that are kept; the others are only counted. */
+/** The maximum number of violations of one kind that are kept. Further ones are only counted. */
 const KEPT = 10;
 
 /** Collects the counts and the first violations of a check. */

@@ -29,7 +29,10 @@ export interface IsolationOptions {
 
 /** A history is also checked while it grows, up to this many events; beyond, a check would stall the clients. */
 const EARLY_EVENTS = 200_000;
-/** Each early check reads the history from its start, so the next waits until that has grown by this factor, or this long for each event. */
+/**
+ * Each early check starts from the beginning of the history. The next one therefore waits until the history has grown
+ * by this factor, or for this long per event.
+ */
 const EARLY_GROWTH = 1.25;
 const EARLY_NS_PER_EVENT = 150_000;
 
@@ -92,7 +95,7 @@ class IsolationCheck implements Check {
       this.#recorder.add(own);
     } catch (cause) {
       if (!(cause instanceof HistoryError)) throw cause;
-      // Its lines count only the events of this checker.
+      // The line numbers in the error count only this checker's events, so they would mislead.
       const what = cause.message.replace(/^line \d+: /, '').replace(/ in line \d+ too$/, ' before');
       throw new Error(`the event with index ${index}: ${what}`, { cause });
     }
@@ -118,7 +121,7 @@ class IsolationCheck implements Check {
   finish(): CheckerResult {
     const result = toCheckerResult(checkIsolation(this.#recorder.end(), this.#level));
     const { write, read, value } = this.#seen;
-    // A client that hands back its operation would show a system that loses every write.
+    // If a client returns its operation without filling in the reads, the system would appear to lose every write.
     if (write && read && !value)
       return { verdict: 'unknown', violations: [], reason: NO_VALUE_READ, counts: result.counts ?? {} };
     return result.verdict === 'invalid' ? result : (this.#earlyViolation ?? result);

@@ -51,7 +51,7 @@ describe('linearizable', () => {
     expect(check.finish()).toMatchObject({ violations: [{ key: 'b' }, { key: 'a' }] });
   });
 
-  it('takes a model that does not know histories', () => {
+  it('accepts a model without readInput and readOutput', () => {
     const maximum = defineModel({
       name: 'maximum',
       init: () => 0,
@@ -82,7 +82,7 @@ describe('linearizable', () => {
     expect(check.finish()).toMatchObject({ verdict });
   });
 
-  it('refuses what is no model', () => {
+  it('refuses an argument that is not a model', () => {
     expect(() => linearizable({} as never)).toThrow(/expected a model/);
   });
 });

@@ -152,7 +152,8 @@ class LinearizabilityCheck implements Check {
       try {
         this.#stream.add(this.#window[this.#taken++]);
       } catch (error) {
-        // The search takes what a stream does not, such as the drain of a queue; otherwise it fails in the same way.
+        // The search accepts operations that the streaming checker refuses, such as the drain of a queue. On any other
+        // error it fails in the same way.
         if (this.#hasDroppedStart || !(error instanceof HistoryError || error instanceof ArgumentError))
           throw error;
         this.#stream = undefined;
@@ -197,7 +198,7 @@ function toViolation(key: PartitionKey, { sentence, operations, minimal }: Expla
   return { ...(key === null ? {} : { key: String(key) }), sentence: `${sentence}.`, operations, minimal };
 }
 
-/** The verdict and the report tell the first violation of the list, so that must be the earliest. */
+/** The verdict and the report show the first violation in the list, so it must be the earliest. */
 function lastIndexOf({ operations = [] }: CheckerViolation): number {
   return operations.reduce((a, b) => Math.max(a, b), 0);
 }

@@ -13,7 +13,10 @@ const dependency = z.object({
   sentence: z.string(),
 });
 
-/** A test's checker may have a field of the same name for its own use, which is dropped like any other. */
+/**
+ * A test's checker may use a field of the same name for its own purposes. Such a field is dropped like any unknown
+ * field.
+ */
 function ifValid<Schema extends z.ZodType>(schema: Schema): z.ZodCatch<z.ZodOptional<Schema>> {
   return schema.optional().catch(undefined);
 }

@@ -6,9 +6,11 @@ import type { KeysAnswer, KeysRequest } from '../history/keys.ts';
 import type { Completion, Invocation } from '../history/recorder.ts';
 
 /**
- * Which node a client talks to. `follow`: the leader. `stay`: one node, until it redirects to another; so a
- * partitioned leader that does not know it keeps getting requests. `roam`: one node, until an operation there
- * does not succeed; so a new leader is found soon.
+ * Which node a client talks to:
+ * - `follow`: the leader.
+ * - `stay`: one node, until it redirects to another. A partitioned leader that has not noticed the partition therefore
+ * keeps getting requests.
+ * - `roam`: one node, until an operation there does not succeed. The client therefore finds a new leader soon.
  */
 export type Routing = 'follow' | 'stay' | 'roam';
 
@@ -73,7 +75,7 @@ export interface StoreCompletion {
   readonly error?: string;
 }
 
-/** How an operation on ordered keys ended; `answer` where it is `ok`. */
+/** The outcome of an operation on ordered keys. It has an `answer` if it is `ok`. */
 export interface KeysCompletion {
   readonly type: 'ok' | 'fail' | 'info';
   readonly answer?: KeysAnswer;

@@ -7,7 +7,7 @@ import type { Client, Connection } from './connection.ts';
 
 /** The deadline of a client's lifecycle calls, such as `teardown`. */
 export const LIFECYCLE_MS = 30_000;
-/** The least deadline for opening a connection, which may start a program, and for closing one. */
+/** The minimum deadline for opening a connection, which may start a program, and for closing one. */
 export const CONNECT_MS = 5_000;
 
 /** What a client needs to know of the workload that it performs. */

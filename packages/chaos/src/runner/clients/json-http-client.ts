@@ -28,7 +28,7 @@ export interface HttpRequest {
 
 export interface HttpAnswer {
   readonly status: number;
-  /** JSON; undefined where it is none. */
+  /** The parsed JSON, or undefined if the body is not JSON. */
   readonly body: unknown;
 }
 
@@ -148,7 +148,7 @@ export class JsonHttpClient implements TestClient {
     return { type: refused || isRead ? 'fail' : 'info', node: node.id, error: reasonOf(error) };
   }
 
-  /** A node that is not the leader may name it, also one that joined after the client was opened. */
+  /** A follower may name the leader, which may be a node that joined after the client was opened. */
   #follow(answer: HttpAnswer): void {
     const redirect = this.#readRedirect?.(answer);
     if (redirect === undefined) return;

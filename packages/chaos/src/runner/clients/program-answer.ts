@@ -21,13 +21,15 @@ const schema = z.strictObject({
   key: z.unknown().optional(),
 });
 
-/** Reads the answer to `request`. If the line is none, the error's message continues "the client …". */
+/** Parses the answer to `request`. If the line is not a valid answer, the error's message continues "the client …". */
 export function parseAnswer(line: string, request: ProgramRequest): Outcome {
   const parsed = schema.safeParse(parseJson(line));
   if (!parsed.success) {
     const [{ path, message }] = parsed.error.issues as [z.core.$ZodIssue];
     const problem = [...path.map(String), message].join(': ');
-    throw new Error(`answered ${quote(line)}, which does not have the form {"type":"ok","value":1} (${problem})`);
+    throw new Error(
+      `answered ${quote(line)}, which does not have the form {"type":"ok","value":1} (${problem})`,
+    );
   }
   const { type, value, error, node, commit = null } = parsed.data;
   for (const field of ['id', 'f', 'key'] as const) {

@@ -61,23 +61,23 @@ describe.skipIf(process.platform !== 'linux')('a client program', () => {
     ]);
   });
 
-  it('is broken by garbage', async () => {
+  it('counts as broken if it prints garbage', async () => {
     const { add } = await start('read -r op; echo hello; cat');
     await expect(add()).rejects.toMatchObject(badClient(/printed `hello`/));
   });
 
-  it('is broken by a line without end', async () => {
+  it('counts as broken if it prints an endless line', async () => {
     const { add } = await start('cat /dev/zero');
     await expect(add()).rejects.toMatchObject(badClient(/more than 64 MiB/));
   });
 
-  it('is broken by a second answer, even one that comes after the last operation', async () => {
+  it('counts as broken if it answers twice, even after the last operation', async () => {
     const { add, connection } = await start(`read -r op; ${OK}; read -r end; ${OK}`);
     await add();
     await expect(connection.close?.()).rejects.toMatchObject(badClient(/while no operation was open/));
   });
 
-  it('may crash, but not without ever answering', async () => {
+  it('may crash, but counts as broken if it never answers', async () => {
     const { add, connection } = await start('echo no driver >&2; exit 3');
     await expect(add()).rejects.toThrow(new Error('the client program exited with code 3'));
     expect(() => connection.teardown?.(AbortSignal.abort())).toThrow(/exited with code 3.*\n.*\nno driver$/);

@@ -42,7 +42,7 @@ export function serviceClient(service: string, command: string | readonly string
     assert(environment?.serviceShell !== undefined, 'a client in a service needs a compose file');
     const inside = (endpoint: Endpoint): Endpoint => {
       const ports = peerPortsOf(endpoint, environment.routes);
-      // Unlike an address, the name holds on whichever network the two services share.
+      // Unlike an address, the name works on whichever network the two services share.
       return { ...endpoint, host: endpoint.id, ports, port: Object.values(ports)[0] as number };
     };
     const variables = variablesOf(inside(node), { ...context, nodes: context.nodes.map(inside) });

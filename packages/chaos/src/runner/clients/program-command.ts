@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 
 import { ChaosError } from '../../errors.ts';
 
-/** For a script that cannot be started by itself, by its extension. */
+/** The interpreter for each file extension, for scripts that cannot be executed directly. */
 const INTERPRETERS: Readonly<Record<string, string>> = {
   '.py': 'python3',
   '.rb': 'ruby',
@@ -74,7 +74,7 @@ function isExecutable(path: string): boolean {
   }
 }
 
-/** The first line of a file; empty if it may only be executed. */
+/** The first line of a file, or an empty string if the file is executable but not readable. */
 function readHead(path: string): string {
   let file: number | undefined;
   try {

@@ -45,7 +45,7 @@ export class ProgramConnection implements Connection {
 
   async invoke(operation: Operation, signal: AbortSignal): Promise<Outcome> {
     const { health, log } = this.#options;
-    // A program may exit between two operations; then this one has not been sent, and loses nothing.
+    // A program may exit between two operations. This operation has not been sent yet, so a new program can take it.
     if (this.#program.hasExited && this.#requests > 0) {
       await this.#program.ended;
       health.throwIfBroken();

@@ -1,9 +1,11 @@
 import { ChaosError } from '../../errors.ts';
 import { MixedUpAnswers } from './mixed-up-answers.ts';
 
-/** A cluster that is slow to start has this long, as it has to elect a leader. */
+/**
+ * How long a program may go without any answer. A cluster that is slow to start gets the same time to elect a leader.
+ */
 const FIRST_ANSWER_MS = 30_000;
-/** This many crashes on one function, without one answer to it, are no accident. */
+/** A program is broken if it crashes this many times on one function without ever answering it. */
 const CRASHES = 3;
 
 /** An operation that a program did not answer. */
@@ -16,8 +18,9 @@ export interface Silence {
 }
 
 /**
- * Tells a broken client from one that suffers under faults, over all programs of a run. A crash or a timeout is normal by itself.
- * The client is broken if it breaks the protocol, never answers at all, or crashes on every operation of one function.
+ * Distinguishes a broken client from one that is only affected by faults, across all programs of a run. A single crash
+ * or timeout is normal. The client is broken if it violates the protocol, never answers at all, or crashes on every
+ * operation of one function.
  */
 export class ProgramHealth {
   readonly #name: string;

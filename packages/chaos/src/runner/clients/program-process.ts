@@ -77,7 +77,8 @@ export class ProgramProcess {
   async started(): Promise<void> {
     let idleLooks = 0;
     const isWaiting = (attempt: number): boolean => {
-      // The first look comes before it has run at all, and one look may fall between two steps of the start.
+      // The first check happens before the program has run at all, and a single check may fall between two steps of its
+      // start-up.
       idleLooks = attempt === 1 || isBusy(this.#child.pid ?? 0) ? 0 : idleLooks + 1;
       return idleLooks === 2 || this.hasExited;
     };

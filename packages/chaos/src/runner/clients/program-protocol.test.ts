@@ -11,7 +11,7 @@ import { ProgramHealth, type Silence } from './program-health.ts';
 describe('the answer of a client program', () => {
   const request = { id: 7, f: 'read', key: 'k' };
 
-  it('may repeat the operation, and have null for what it does not say', () => {
+  it('may repeat the operation, and may have null in optional fields', () => {
     const line = '{"id":7,"f":"read","key":"k","type":"ok","value":null,"error":null,"node":null}';
     expect(parseAnswer(line, request)).toEqual({ type: 'ok', value: null });
     expect(parseAnswer('{"type":"info","error":"lost"}', request)).toEqual({ type: 'info', error: 'lost' });
@@ -48,7 +48,7 @@ describe('the command of a client program', () => {
     expect(programCommand(windows)).toEqual([expect.stringMatching(/\/sh$/), windows]);
   });
 
-  it('names what is missing', () => {
+  it('is refused with an error that names what is missing', () => {
     expect(() => programCommand('./none.py')).toThrow(/none.py is neither a file nor a program/);
     expect(() => programCommand(script('a', 'text'))).toThrow(/chmod \+x/);
     expect(() => programCommand(script('a', '#!/usr/bin/env no-such'))).toThrow(/needs no-such/);

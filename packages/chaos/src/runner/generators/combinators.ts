@@ -52,7 +52,7 @@ export function mixOf(
   };
 }
 
-/** Leaves a random gap of `meanMs` on average between operations, of all its processes together. */
+/** Leaves random gaps between operations, `meanMs` on average, counted over all its processes together. */
 export function stagger(meanMs: number, generator: OperationGenerator): StatefulGenerator {
   expectAmount('stagger', meanMs);
   expectGenerators('stagger', generator);
@@ -75,7 +75,7 @@ export function stagger(meanMs: number, generator: OperationGenerator): Stateful
   };
 }
 
-/** Ends after `count` operations, of all its processes together. */
+/** Ends after `count` operations, counted over all its processes together. */
 export function limit(count: number, generator: OperationGenerator): StatefulGenerator {
   expectCount('limit', count, 0);
   expectGenerators('limit', generator);

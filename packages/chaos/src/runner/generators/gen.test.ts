@@ -67,7 +67,7 @@ describe('gen', () => {
     expect(new Set(operations.map(({ process }) => process)).size).toBe(3);
   });
 
-  it('begins a phase when the one before has completed', () => {
+  it('begins a phase only when the previous phase has completed', () => {
     const operations = drive(gen.phases(gen.limit(4, A), [B], gen.sleep(500), [A]));
     expect(text(operations)).toBe('aaaaba');
     expect(operations[4]?.time).toBeGreaterThanOrEqual(operations[3]?.endTime ?? NaN);

@@ -60,7 +60,7 @@ export interface OperationSource {
   observe?(operation: CompletedOperation): void;
 }
 
-/** A generator with state. Each run starts it anew, so that a workload can be run many times. */
+/** A generator with state. Each run starts it afresh, so that a workload can be run many times. */
 export interface StatefulGenerator {
   start(setting: GeneratorSetting): OperationSource;
 }
@@ -115,7 +115,7 @@ function sourceOf(generator: OperationGenerator, setting: GeneratorSetting): Ope
   return { next: () => generator[position++] ?? null };
 }
 
-/** Undefined is refused: a forgotten `return` must not pass for the end of the generator. */
+/** Undefined is refused, so that a forgotten `return` is not mistaken for the end of the generator. */
 function checkNext(next: unknown): Operation | Wait | null {
   if (next === null || isOperation(next)) return next;
   if (Number.isFinite((next as Partial<Wait> | undefined)?.waitMs)) return next as Wait;

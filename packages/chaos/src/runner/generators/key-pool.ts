@@ -6,9 +6,9 @@ export interface KeyPoolOptions {
   readonly operationsPerKey: number;
   /** A key is also retired after this many calls of {@link KeyPool.noteIndeterminate}. Default: no limit. */
   readonly indeterminatePerKey?: number | undefined;
-  /** The chance that an operation gets the key of the one before, with which it may then race. Default 0. */
+  /** The chance that an operation gets the same key as the previous one, so that the two may race. Default 0. */
   readonly repeatChance?: number | undefined;
-  /** Stands between the numbers of slot and generation. Default: a dot. */
+  /** The text between the slot number and the generation number in a key. Default: a dot. */
   readonly separator?: string;
 }
 
@@ -19,8 +19,8 @@ interface Slot {
 }
 
 /**
- * The keys in use. Each is left for a fresh generation after a number of operations: keys are checked on their own,
- * and the cost of checking one grows much faster than its history (Jepsen's independent keys).
+ * The keys in use. Each key is replaced by a new generation after a number of operations, like Jepsen's independent
+ * keys. Keys are checked separately, and the cost of checking one grows much faster than the length of its history.
  */
 export class KeyPool {
   readonly #options: KeyPoolOptions;

@@ -5,7 +5,7 @@ export interface Choice<T> {
   readonly choice: T;
 }
 
-/** One of the choices, each as likely as its weight says. */
+/** Picks one of the choices at random, in proportion to its weight. */
 export function mix<T>(choices: readonly Choice<T>[], random: Random): T {
   let rest = random.fraction() * choices.reduce((sum, { weight }) => sum + weight, 0);
   for (const { weight, choice } of choices) {

@@ -1,6 +1,6 @@
 import type { Workload } from './workload.ts';
 
-/** Registered, since a test file may have its own copy of this package. */
+/** A symbol from the global registry, since a test file may have its own copy of this package. */
 const MARK = Symbol.for('@seaworthy/chaos.builtInChecks');
 
 interface Mark extends Pick<Workload, 'name' | 'options' | 'final' | 'generator'> {
@@ -39,7 +39,7 @@ export function hasOwnGenerator(workload: Workload): boolean {
   return markOf(workload)?.generator !== workload.generator;
 }
 
-/** Whether the test has given the workload `done`. That of a built-in workload is meant for applications alone. */
+/** Whether the test itself has set `done`. The `done` of a built-in workload is meant only for applications. */
 export function declaresDone({ done }: Workload): boolean {
   return done === 'acknowledged' || (done !== undefined && !(MARK in done));
 }

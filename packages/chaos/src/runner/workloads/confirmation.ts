@@ -1,4 +1,7 @@
-/** If one of five reads goes to a replica that lacks something, this many in a row miss it once in 70,000 times. */
+/**
+ * If one read in five goes to a replica that lacks a write, this many reads in a row all miss that replica once in
+ * 70,000 times.
+ */
 const ENOUGH = 50;
 /** Slow reads are repeated less often: for this long, and at least this many times. */
 const SLOW = { ms: 15_000, enough: 15 };

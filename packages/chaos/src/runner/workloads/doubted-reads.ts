@@ -1,8 +1,9 @@
 import { Confirmation } from './confirmation.ts';
 
 /**
- * Some systems answer every first read wrongly, and then repair it. Once confirmations have gone on for this long without a
- * relapse, this many right answers are enough, so that the final reads of many keys still end.
+ * Some systems answer the first read of every key wrongly, and then repair the key. Once confirmations have taken
+ * `afterMs` without another wrong answer, `enough` right answers suffice, so that the final reads of many keys still
+ * finish.
  */
 const TRUSTED = { afterMs: 30_000, enough: 5 };
 
@@ -12,7 +13,7 @@ interface Streak {
   latestMs?: number;
 }
 
-/** The reads that have had a wrong answer, each by a name, until they have been right many times in a row. */
+/** Tracks, by name, the reads that have had a wrong answer, until they have been right many times in a row. */
 export class DoubtedReads {
   readonly #streaks = new Map<string, Streak>();
   /** The time that went into confirmations since the last relapse. Those that run together count once. */

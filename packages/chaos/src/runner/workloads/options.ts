@@ -21,7 +21,10 @@ export interface ConvergenceOptions extends KeyOptions {
 }
 
 export interface ConsistencyOptions extends ConvergenceOptions {
-  /** `eventual`, the default: nothing acknowledged is lost in the end, nothing appears twice or from nowhere. */
+  /**
+   * With `eventual`, the default, no acknowledged write is lost in the end, and no element appears twice or without
+   * being written.
+   */
   readonly consistency?: 'linearizable' | 'eventual';
 }
 

@@ -1,4 +1,5 @@
-// Conversions for `Workload.results`. They accept what drivers return, and throw what they expected otherwise.
+// Conversions for `Workload.results`. They accept what drivers return, and otherwise throw an error that says what they
+// expected.
 import type { Json, Operation } from '../history/operation.ts';
 
 const YES: readonly Json[] = [true, 1, '1', 'true', 't', 'OK'];

@@ -81,7 +81,7 @@ export class RunningWorkload {
     this.#isFinalAbandoned = true;
   }
 
-  /** Gives listed final operations again from the first one. A generator goes on where it was. */
+  /** Restarts a list of final operations from the first one. A generator continues where it was. */
   rewindFinal(): void {
     const list = this.listedFinals();
     if (list.length === 0) return;
@@ -143,11 +143,13 @@ export class RunningWorkload {
   }
 }
 
-/** A further field is refused: the history would lack it, and so would the checker. */
+/** Refuses any other field, because the history would not record it and the checker would never see it. */
 function recordable({ f, key, value, ...others }: Operation): Operation {
   const [other] = Object.keys(others);
   if (other !== undefined)
-    throw new TypeError(`an operation has only f, key and value; move the field ${other} of ${f} into its value`);
+    throw new TypeError(
+      `an operation has only f, key and value; move the field ${other} of ${f} into its value`,
+    );
   return {
     f,
     ...(key === undefined ? {} : { key }),

@@ -1,16 +1,20 @@
 import { SeededRandom } from '@seaworthy/core';
 
-/** A process with shorter gaps than this makes up for such delays, or late timers alone would lower its rate. */
+/**
+ * A process whose gaps are shorter than this catches up after delays of up to this length. Otherwise late timers would
+ * lower its rate.
+ */
 const SLACK_MS = 20;
 
 /** For `ms` of every period, all processes begin their operations at the same moments. */
 const BURSTS = { ms: 1000, periodMs: 4000 };
 
 /**
- * Schedules the operations of one process: open loop, with gaps from zero to twice the mean (Jepsen's
- * `stagger`). Operations that fall due while one is pending are skipped, not queued: a burst after every
- * stall would test the burst. Operations of a quick system seldom overlap that way, so with `burstsFrom`, a time that all
- * processes share, they begin together in a part of each period, at the same rate.
+ * Schedules the operations of one process in an open loop, with gaps from zero to twice the mean (Jepsen's `stagger`).
+ * Operations that fall due while another is pending are skipped rather than queued, since otherwise every stall would
+ * be followed by a burst. On a fast system, operations scheduled in this way seldom overlap. So if `burstsFrom` is
+ * given, which is a time that all processes share, the processes start their operations together during a part of each
+ * period. The rate stays the same.
  */
 export class Stagger {
   readonly #random: SeededRandom;

@@ -6,7 +6,7 @@ import { DoubtedReads } from './doubted-reads.ts';
 /** The pause before a key that still lacks something is read again. */
 const REREAD_MS = 250;
 
-/** What one process reads. It stays with its keys, so one node must catch up. */
+/** The keys that one process reads. A process keeps its keys, so the same node has to catch up. */
 interface Reader {
   /** The keys of its latest read. */
   keys: readonly string[];
@@ -43,8 +43,9 @@ export function untilSettledWithRechecks(
 }
 
 /**
- * Reads each key until a check of its own is content, `keysPerRead` keys at a time. A key that has lacked something is then read
- * until it has been right many times in a row. That comes last, so that it takes none of the time that other keys have to catch up.
+ * Reads each key, `keysPerRead` keys at a time, until a separate instance of the check finds nothing missing. A key
+ * that once lacked a write is then read until it has been right many times in a row. These confirmations come last, so
+ * that they do not use up the time that other keys have to catch up.
  */
 export function untilSettled(
   start: () => ConvergenceCheck<unknown>,

@@ -26,7 +26,7 @@ describe.each(SINGLE_KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
     );
   });
 
-  it('leaves a key for a fresh one after a while, and reads all of them in the end', () => {
+  it('replaces a key after a while, and reads all keys at the end', () => {
     const workload = makeStoreGenerator(name, { seed: 3, keys: 2, operationsPerKey: 10 });
     const used = new Map<string, number>();
     for (let i = 0; i < 200; i++) {
@@ -42,7 +42,7 @@ describe.each(SINGLE_KEY_WORKLOAD_NAMES)('the workload %s', (name) => {
 });
 
 describe('kv', () => {
-  it('leaves a key after a few writes of unknown outcome, so that its check stays feasible', () => {
+  it('retires a key after a few writes of unknown outcome, so that its check stays feasible', () => {
     const workload = makeStoreGenerator('kv', { seed: 1, keys: 1, indeterminatePerKey: 3 });
     const keys = Array.from({ length: 7 }, () => {
       const invocation = workload.next(0);
@@ -75,8 +75,8 @@ describe('kv', () => {
   });
 });
 
-describe('between the workload and the store', () => {
-  it('numbers travel as text and come back as numbers', () => {
+describe('a value on its way between the workload and the store', () => {
+  it('is sent as text if it is a number, and comes back as a number', () => {
     const decode = (stored: string | null) => decodeStored('register', stored);
     expect(toStoreOperation({ f: 'write', key: 'r', value: 3 })).toEqual({ f: 'put', key: 'r', value: '3' });
     expect(toStoreOperation({ f: 'cas', key: 'r', value: [null, 0] })).toEqual({
@@ -99,7 +99,7 @@ describe('between the workload and the store', () => {
 });
 
 describe('Stagger', () => {
-  it('keeps the rate on average, and makes nothing up after a stall', () => {
+  it('keeps the rate on average, and does not catch up after a stall', () => {
     const pace = new Stagger(1, 50, 0);
     let now = 0;
     let operations = 0;

@@ -71,13 +71,13 @@ export interface Workload {
   readonly isolation?: IsolationLevel;
   /** The label of an operation in the report. */
   readonly describe?: (operation: CompletedOperation) => string;
-  /** Of a built-in workload: the options from which `analyze` makes it again. */
+  /** For a built-in workload: the options from which `analyze` recreates it. */
   readonly options?: Readonly<Record<string, Json>>;
-  /** Of a built-in workload: its part in the rules of a run, each checker with the name of its rule. */
+  /** For a built-in workload: its checkers for the rules of a run, each named after its rule. */
   readonly rules?: readonly Checker[];
   /** @internal Set if the final operations and `rules` compare the nodes, so that the runner does not. */
   readonly readsEveryNode?: boolean;
-  /** Of `kv` and `register`, whose operations a `TestClient` can perform too. */
+  /** Set for `kv` and `register`, whose operations a `TestClient` can perform too. */
   readonly storeModel?: SingleKeyWorkloadName;
 }
 

@@ -22,7 +22,9 @@ const OPERATIONS = 80;
 type Bug = 'loses' | 'repeats' | 'denies' | 'invents' | 'prepends' | 'stale' | 'overdraws';
 type Transfer = Record<'from' | 'to' | 'amount', number>;
 
-/** All built-in workloads in memory. Numbers come back as text. A bug strikes at every third chance. */
+/**
+ * An in-memory system for all built-in workloads. It returns numbers as text. A bug strikes at every third opportunity.
+ */
 class MemorySystem {
   readonly #name: string;
   readonly #bug: Bug | undefined;

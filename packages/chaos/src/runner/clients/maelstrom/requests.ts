@@ -89,7 +89,7 @@ export const REQUESTS: Readonly<Record<string, Readonly<Record<string, Perform>>
   },
 };
 
-/** Takes these errors as an answer. */
+/** Treats errors with these codes as a successful operation with the given result. */
 function resultOf(codes: readonly number[], result: Json): (error: unknown) => Json {
   return (error) => {
     if (error instanceof ErrorReply && codes.includes(error.code)) return result;

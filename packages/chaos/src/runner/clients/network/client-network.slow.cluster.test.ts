@@ -36,7 +36,7 @@ describe.runIf(hasNamespaces() && HAS_PYTHON)('clients that follow advertised ad
     expect((await runShop({ client, timeLimit: 4 })).results.verdict).toBe('valid');
   });
 
-  it('get no verdict if an address leads nowhere', async () => {
+  it('end the run without a verdict if an address is unreachable', async () => {
     const run = (client: Client | string[]): Promise<unknown> =>
       runShop({ system: shop('redirect', '127.0.0.1:4'), client, timeLimit: 60 });
     await Promise.all([

@@ -17,14 +17,14 @@ import { ProgramNetwork } from './program-network.ts';
 import { LOOPBACK, routeHook } from './route-hook.ts';
 import { ADDRESS_REMEDY, UnreachableAddresses } from './unreachable-addresses.ts';
 
-/** A call of a client, with the addresses without a route that it has tried. */
+/** A call of a client, with the addresses that it tried and that have no route. */
 interface Call {
   readonly network: ClientNetwork;
   readonly tried: Set<string>;
 }
 
 const calls = new AsyncLocalStorage<Call>();
-/** Those that are open and have routes. */
+/** The networks that are open and have routes. */
 const networks = new Set<ClientNetwork>();
 /** Set once the hook is installed. */
 let tellThreads: ((hasRoutes: boolean) => void) | undefined;
@@ -48,7 +48,7 @@ export class ClientNetwork {
     if (hasLinks) EnvironmentWrapper.of(environment).extend({ clientLinks: this.links });
   }
 
-  /** That of the run whose client is being called. */
+  /** The network of the run whose client is being called. */
   static get current(): ClientNetwork | undefined {
     const network = calls.getStore()?.network;
     return network !== undefined && networks.has(network) ? network : undefined;
@@ -58,7 +58,7 @@ export class ClientNetwork {
   static installHook(): void {
     tellThreads ??= routeHook().install(
       (host, isForThread = false) => {
-        // Nothing tells for which client a worker thread connects.
+        // There is no way to tell which client a worker thread is connecting for.
         const owner = isForThread && networks.size === 1 ? [...networks][0] : ClientNetwork.#ownerOf(host);
         for (const network of networks) network.links.hiddenNames.check(host);
         return owner === undefined ? [] : owner.#routesTo(host);
@@ -77,7 +77,10 @@ export class ClientNetwork {
     tellThreads(networks.size > 0);
   }
 
-  /** A node's own address leads to it from the whole process, as from `status`. One of the loopback does so only for clients. */
+  /**
+   * A node's own address is routed for the whole process, including calls from `status`. A loopback address is routed
+   * only for clients.
+   */
   static #ownerOf(host: string): ClientNetwork | undefined {
     const owners = [...networks].filter((network) =>
       network.#routesTo(host).some(({ address }) => address !== LOOPBACK),
@@ -129,7 +132,7 @@ export class ClientNetwork {
     await Promise.all([this.links.close(), this.programs?.close()]);
   }
 
-  /** The same connector, whose clients are in this network. */
+  /** Wraps a connector so that its clients use this network. */
   attach(connector: Connector): Connector {
     // Such a client is given all nodes, and chooses among those.
     if (connector.isClusterAware) return connector;

@@ -14,7 +14,10 @@ async function listen(server: Server, port: number): Promise<Server> {
   return server;
 }
 
-/** A forwarder to a target that serves so, and a function that tells how a connection through it ends. */
+/**
+ * Starts a forwarder to a target with the given behaviour, and returns a function that reports how a connection through
+ * it ends.
+ */
 async function forward(
   serve: (socket: Socket) => unknown,
   isRelay: boolean,
@@ -48,7 +51,7 @@ it.each([undefined, 'request'])('resets a connection that a relay closes unread:
   expect([await ending(request), await ending(request)]).toEqual(['ECONNRESET', 'ECONNRESET']);
 });
 
-it('resets it also if the link has delayed the dial', async () => {
+it('also resets a connection that a relay closes unread if the link has delayed the dial', async () => {
   const { ending } = await forward(
     (socket) => socket.destroy(),
     true,

@@ -27,8 +27,8 @@ const carryUnimpaired: Carry = (client, node, dial) => {
 };
 
 /**
- * Leads the connections of a listening socket to a target. While the target refuses connections it does not listen
- * either, since only a refusal tells a client that its operation did not happen.
+ * Forwards the connections of a listening socket to a target. While the target refuses connections, the forwarder stops
+ * listening too, because only a refusal tells a client that its operation did not happen.
  */
 export class Forwarder {
   readonly #listen: () => Promise<Server>;
@@ -59,7 +59,9 @@ export class Forwarder {
     if (this.#closed.signal.aborted) this.close();
   }
 
-  /** Asks the target now if its node has stopped or has been refusing, and listens exactly if the node does. */
+  /**
+   * Probes the target now if its node has stopped or has been refusing connections, and listens only if the node does.
+   */
   async follow(change?: NodeChange): Promise<void> {
     if (change === 'stopped' && this.#target.isRelay === true) this.#outage ??= new AbortController();
     if (change === 'restarted') {
@@ -72,7 +74,7 @@ export class Forwarder {
     await (this.isOpen ? this.#probe() : this.#reopen()).catch(() => undefined);
   }
 
-  /** No refusal crosses a cut, so the forwarder listens during one whatever the target does. */
+  /** A refusal cannot cross a cut link, so during a cut the forwarder listens whatever the target does. */
   async setCut(isCut: boolean): Promise<void> {
     const before = this.#cut;
     if (isCut === (before !== undefined)) return;
@@ -152,7 +154,7 @@ export class Forwarder {
  */
 function failIfClosedUnread(socket: Socket): void {
   const dialledAt = performance.now();
-  // Before the listener of the pipe, which would pass on an orderly close.
+  // This must run before the pipe's listener, which would pass on an orderly close.
   socket.prependOnceListener('end', () => {
     if (socket.bytesRead > 0 || !socket.writable || performance.now() - dialledAt > RELAY_MS) return;
     if (socket.bytesWritten === 0) socket.destroy(new Error('the relay has closed the connection'));

@@ -1,4 +1,4 @@
-/** The names of nodes that do not resolve in this process, by the fault that hides them. */
+/** The node names that must not resolve in this process, grouped by the fault that hides them. */
 export class HiddenNames {
   readonly #entries = new Map<string, { readonly names: readonly string[]; lookups: number }>();
 

@@ -65,7 +65,7 @@ it('keeps the bandwidth of a slow link that another connection hardly uses', asy
   expect(download.client.received).toBe(100_000);
 });
 
-it('delays what a cut has held by the latencies that remain', async () => {
+it('delays the bytes that a cut held back by the latencies that are still in force', async () => {
   for (const delayMs of [100, 200, 400]) links.shape(String(delayMs), [DOWN], { delayMs });
   links.addRule('cut', { action: 'drop', links: [DOWN] });
   const { client, node } = open();

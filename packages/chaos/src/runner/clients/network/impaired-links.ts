@@ -1,5 +1,5 @@
-// Applies rules and shapes to the connections between the test and the nodes. A proxy sees streams and no packets, so it does
-// to a stream what TCP would make of the fault: the bytes keep their order, and a lost packet arrives late.
+// Applies rules and shapes to the connections between the test and the nodes. A proxy sees streams rather than packets,
+// so it imitates the effect of each fault on a TCP stream: the bytes keep their order, and a lost packet arrives late.
 import type { Socket } from 'node:net';
 
 import type { ClientBytes } from '../../environment/controls/network/client-link.ts';
@@ -30,7 +30,7 @@ interface ShapeEntry {
   readonly links: readonly PortLink[];
   readonly shape: LinkShape;
   readonly counts: Record<'packets' | 'bytes' | 'dropped' | 'delayed' | 'delayedMs' | 'throttled', number>;
-  /** When each link has sent what it was given, if the shape limits its rate. */
+  /** For each link, when it will have finished sending its queued bytes, if the shape limits its rate. */
   readonly freeAt: Map<string, number>;
 }
 

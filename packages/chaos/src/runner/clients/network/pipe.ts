@@ -20,7 +20,7 @@ export interface Packet {
 export interface Conditions {
   /** Cuts what was read into packets. */
   split(chunk: Buffer): readonly Buffer[];
-  /** When the link has taken the next packet from its sender. */
+  /** The time at which the link finishes taking the next packet from its sender. */
   leavesAt(packet: Packet): number;
   /** When the next packet arrives, if it left at that time. */
   arrivesAt(leftAt: number): number;

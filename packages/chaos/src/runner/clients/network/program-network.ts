@@ -20,7 +20,7 @@ export class ProgramNetwork {
     this.#routes = routes;
   }
 
-  /** `open` starts a program, and is called again if the programs change places. */
+  /** `open` starts a program. It is called again if the programs move into or out of the namespace. */
   async connect(
     launch: ProgramLaunch,
     open: (launch: ProgramLaunch) => Promise<Connection>,

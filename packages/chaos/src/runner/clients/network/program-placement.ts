@@ -29,19 +29,19 @@ export interface PlacementOptions {
 }
 
 /**
- * Decides where client programs run. In the namespace they reach the nodes' own addresses, but nothing beyond this computer;
- * a program that downloads its packages or uses `sudo` works only outside. So programs begin inside, and change places while
- * they fail for lack of an address.
+ * Decides where client programs run. Inside the namespace they can reach the nodes' own addresses, but nothing beyond
+ * this computer. A program that downloads its packages or uses `sudo` works only outside. Programs therefore start
+ * inside, and move between the two places for as long as they fail to reach an address.
  */
 export class ProgramPlacement {
   place: Place;
   readonly #options: PlacementOptions;
   #hasSucceeded = false;
-  /** Set if a program logs a missing address and succeeds all the same. */
+  /** Set if a program logs a missing address but succeeds anyway. */
   #logsInVain = false;
   #trials = 0;
   #movedAtMs = -Infinity;
-  /** The last line that told of a missing address. */
+  /** The last line that reported a missing address. */
   #cause: string | undefined;
   #failsSince: number | undefined;
 
@@ -62,14 +62,18 @@ export class ProgramPlacement {
     this.#hasSucceeded = true;
   }
 
-  /** Of a program in the present place. Throws `bad_client` once an address was missed wherever programs can run. */
+  /**
+   * Records a failure of a program in the current place. Throws `bad_client` once an address has been unreachable in
+   * every place.
+   */
   noteFailure(failure: ProgramFailure, nowMs: number): void {
     const { namespace, obstacle } = this.#options;
     const cause = this.#findCause(failure);
     if (cause === undefined && !this.#mayBeDueToPlace(failure, nowMs)) return;
     // Outside the namespace the nodes' own addresses are missing too, and would hide the one that matters.
     if (this.place === 'namespace' || namespace === undefined) this.#cause = cause ?? this.#cause;
-    // A short run has no time to lose, but a program may time out only because it starts slowly.
+    // Move at once, since a short run has no time to lose. A timeout is the exception, as the program may just be slow
+    // to start.
     const movesAtOnce = this.#trials === 0 && (failure.kind !== 'timeout' || cause !== undefined);
     if (!movesAtOnce && nowMs - (this.#failsSince ??= nowMs) < TRIAL_MS) return;
     this.#failsSince = nowMs;
@@ -88,7 +92,7 @@ export class ProgramPlacement {
     this.#movedAtMs = nowMs;
   }
 
-  /** A program may also pass on such an error of a server, so the kernel or the name must confirm it. */
+  /** A program may only be relaying such an error from a server, so the namespace or the host name must confirm it. */
   #findCause({ error, stderr }: ProgramFailure): string | undefined {
     const { namespace, hosts } = this.#options;
     const isCause = (line: string): boolean => {

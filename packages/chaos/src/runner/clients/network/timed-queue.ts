@@ -1,4 +1,4 @@
-/** Passes items on in their order, each when it is due. */
+/** Delivers items in order, each when it is due. */
 export class TimedQueue<Item> {
   readonly #items: Item[] = [];
   readonly #schedule: (item: Item) => number;

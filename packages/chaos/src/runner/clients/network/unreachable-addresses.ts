@@ -2,7 +2,7 @@ import { ChaosError } from '../../../errors.ts';
 
 /** A server outside the run may need a moment to come up. */
 const PATIENCE_MS = 3000;
-/** Where nothing but its time ties a failure to the address, the cluster may just be slow to start. */
+/** The longer wait when no error names the address, since the cluster may just be slow to start. */
 const START_MS = 10_000;
 const LEAST_FAILURES = 3;
 

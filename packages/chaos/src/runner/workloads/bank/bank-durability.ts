@@ -6,19 +6,22 @@ import { Unreached } from '../../checkers/unreached.ts';
 
 type Transfer = Readonly<Record<'from' | 'to' | 'amount', number>>;
 
-/** The number of accounts, from the first on, to which the generator confines transfers whose outcome may stay unknown. */
+/** The generator confines transfers whose outcome may stay unknown to the first this many accounts. */
 export const PROBE_ACCOUNTS = 2;
 /** The count of the transfers of unknown outcome that touch the other accounts, or of all if there are no others. */
 const UNKNOWN_TRANSFERS = 'possible excuses';
-/** More of them than this for each of these accounts can explain a small loss. */
+/** If there are more such transfers than this per account, they could hide a small loss. */
 const EXCUSES_PER_ACCOUNT = 4;
 
-/** Beyond this many sums of transfers of unknown outcome, each account is only held to its own bounds. */
+/**
+ * If the transfers of unknown outcome have more possible sums than this, each account is only checked against its own
+ * bounds.
+ */
 const MAX_SUMS = 20_000;
 
 /**
- * The final balances are those that the acknowledged transfers lead to, together with some of the transfers of unknown
- * outcome. A bank that forgets whole transfers keeps its total, so that alone shows no loss.
+ * Checks that the final balances result from the acknowledged transfers plus some of the transfers of unknown outcome.
+ * Checking the total is not enough, because a bank that forgets whole transfers keeps its total.
  */
 export class BankDurabilityCheck extends ConvergenceCheck<null> {
   readonly #unreached = new Unreached();

@@ -24,7 +24,10 @@ export interface BankOptions extends Pick<ConvergenceOptions, 'convergenceMs'> {
   readonly balance?: number;
   /** Whether a balance may be negative. Default false. */
   readonly overdraft?: boolean;
-  /** The level that the system promises. What it allows is reported, but no violation. Default: nothing is allowed. */
+  /**
+   * The level that the system promises. Anomalies that it allows are reported, but are not violations. Default: none
+   * are allowed.
+   */
   readonly isolation?: IsolationLevelName;
   /** Whether the client transfers by atomic increments, which keep the total from `read-atomic` up. Default false. */
   readonly increments?: boolean;

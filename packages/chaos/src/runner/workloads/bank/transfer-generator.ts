@@ -8,8 +8,9 @@ const MAX_AMOUNT = 5;
 const OVERDUE_FACTOR = 4;
 
 /**
- * The transfers of the bank. Each one of unknown outcome can explain a loss in its two accounts. So while an answer is
- * doubtful, a process transfers only between the first two accounts, and the other balances still show what was lost.
+ * Generates the transfers of the bank. Each transfer of unknown outcome can hide a loss in its two accounts. So while
+ * answers are unreliable, a process transfers only between the first two accounts, and the other balances still reveal
+ * any loss.
  */
 export class TransferGenerator implements OperationSource {
   readonly #accounts: number;

@@ -44,7 +44,7 @@ export function counterWorkload(given?: ConsistencyOptions): Workload {
   };
 }
 
-/** Such an add explains a value that is one too high, so its counter gets no further adds. */
+/** An add of unknown outcome could explain a value that is one too high, so its counter gets no further adds. */
 function isUnknownAdd({ f, type }: CompletedOperation): boolean {
   return f === 'add' && type === 'info';
 }

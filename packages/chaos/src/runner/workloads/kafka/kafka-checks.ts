@@ -120,7 +120,7 @@ function judgeCommitted(
   }
 }
 
-/** A process repeats a final poll until it succeeds, so its last one tells. */
+/** A process repeats a final poll until it succeeds, so only its last attempt counts. */
 function hasPolledEverything({ operations, finals }: WholeHistory): boolean {
   const last = new Map(operations.filter(({ final }) => final).map(({ process, type }) => [process, type]));
   return finals.length > 0 && [...last.values()].every((type) => type === 'ok');

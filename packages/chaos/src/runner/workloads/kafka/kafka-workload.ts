@@ -10,7 +10,7 @@ import { judgeFinalPolls, judgeLogs, judgeStarts } from './kafka-checks.ts';
 import { advance, readOffset, readOffsets, readRecords, recordsOf, type Offset } from './offsets.ts';
 
 export interface KafkaOptions extends Pick<TransactionShape, 'keys' | 'writesPerKey'> {
-  /** How long the final polls go on without a new message before the missing ones count as lost. Default 20,000. */
+  /** How long the final polls continue without a new message before the missing ones count as lost. Default 20,000. */
   readonly convergenceMs?: number;
 }
 

@@ -28,12 +28,15 @@ export class KnownLog {
     return [...this.#byOffset.values()];
   }
 
-  /** A known message from `from` on and before `to`. Offsets may have gaps, so only such a message proves a skip. */
+  /**
+   * A known message with an offset of at least `from` and below `to`. Offsets may have gaps, so only such a message
+   * proves a skip.
+   */
   between(from: bigint, to: bigint): Entry | undefined {
     return from < to ? this.entries.find(({ offset }) => offset >= from && offset < to) : undefined;
   }
 
-  /** Reports it if the record contradicts another one, or its send. */
+  /** Adds a record, and reports a violation if it contradicts another record or its send. */
   add([place, value]: LogRecord, operation: CompletedOperation, findings: Findings): void {
     const [offset, message] = [BigInt(place), JSON.stringify(value)];
     const entry = { offset, message, shownBy: operation, isPolled: false };

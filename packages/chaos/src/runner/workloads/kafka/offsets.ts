@@ -1,7 +1,7 @@
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json } from '../../history/operation.ts';
 
-/** As a history has it: a string of digits beyond 2^53. */
+/** An offset as a history stores it: a number, or a string of digits if it exceeds 2^53. */
 export type Offset = number | string;
 
 /** A message with its place in the log of its key. */

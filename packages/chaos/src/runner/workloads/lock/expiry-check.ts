@@ -14,8 +14,8 @@ interface Taken {
 }
 
 /**
- * Every lease ends. A restart or an election may renew all leases, so only the time counts in which no fault was in force, the leader
- * stayed, and every operation succeeded.
+ * Checks that every lease ends. A restart or an election may renew all leases, so time counts only while no fault is in
+ * force, the leader stays the same, and every operation succeeds.
  */
 export class ExpiryCheck extends OperationCheck {
   readonly #maxLeaseMs: number;

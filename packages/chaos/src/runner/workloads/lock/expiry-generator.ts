@@ -16,12 +16,13 @@ const ABANDONED = Array.from({ length: 6 }, (_, at) => `abandoned_${at}`);
 const REUSED = 'reused';
 const POLL_MS = 5;
 const HOLD_MS = 400;
-/** How long the clients go on after the last lease has ended, and after it should have. */
+/** How long the clients continue after the last lease has ended, and after it should have ended. */
 const MARGIN_MS = { ended: 2000, due: 4000 };
 
 /**
- * The final operations of locks whose leases must end. Restarts renew leases, so a long one never ends between faults. Here the
- * processes abandon some locks, and ask for these and for all that the faults have left in doubt, until each has had a new owner.
+ * The final operations for locks whose leases must end. Restarts renew leases, so a long lease never ends between
+ * faults. After the faults, the processes therefore abandon some locks. They then try to acquire those locks, and all
+ * locks whose holder is in doubt, until each has had a new owner.
  */
 export class ExpiryGenerator implements OperationSource {
   readonly #holdMs: number;

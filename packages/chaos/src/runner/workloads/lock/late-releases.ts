@@ -2,10 +2,10 @@ import type { GeneratorContext } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json, Operation } from '../../history/operation.ts';
 
-/** A lock that its first owner has lost, and will release all the same. */
+/** A lock that its first owner has lost, but will still release. */
 interface Lost {
   readonly owner: Json;
-  /** From when on other processes ask for it, and when they give up, in the generator's time. */
+  /** When other processes start asking for the lock, and when they give up, in the generator's time. */
   readonly freeMs: number;
   readonly endMs: number;
   readonly expires: boolean;

@@ -12,7 +12,10 @@ interface Hold {
   readonly expiresAt: number;
   /** The kills that began during the hold. */
   readonly kills: string[];
-  /** From when on a request for the lock shows whether it has survived a fault, and a kill. */
+  /**
+   * The times from which a request for the lock shows whether it has survived a fault, and whether it has survived a
+   * kill.
+   */
   readonly testedAt: { fault?: number; kill?: number };
   isCounted?: true;
 }

@@ -7,14 +7,14 @@ import { LateReleases } from './late-releases.ts';
 /** A lock that its process keeps for a while. */
 interface Hold {
   readonly key: string;
-  /** It is released no earlier, and no later, in the generator's time. */
+  /** The earliest and the latest time at which it is released, in the generator's time. */
   readonly dueMs: number;
   readonly expiresMs: number;
   /** When it is released if a sequence of faults is in force, so that the later steps meet a fresh lock too. */
   readonly renewalMs: number;
   /** How many faults had ended when it was acquired. */
   readonly faultsBefore: number;
-  /** How many faults had ended when other processes began to ask for it anew, and how often they have since. */
+  /** How many faults had ended when other processes last started asking for it, and how often they have asked since. */
   faultsAsked: number;
   answers: number;
   askedSinceMs?: number;
@@ -27,15 +27,17 @@ const HOLD_MS = { least: 100, spread: 300 };
 const STEP_MS = 700;
 /** After a fault, a lock is held until this many requests for it were answered, and for this long, but no longer than `mostMs`. */
 const CONTEST = { answers: 3, leastMs: 200, mostMs: 30_000 };
-/** A process holds a lock that it has taken over, and is then missing among those that ask for locks. */
+/** Takeovers are rare, because a process that holds a lock which it has taken over no longer asks for other locks. */
 const TAKEOVER_CHANCE = 0.1;
 
 /**
- * A third of the processes hold locks of their own into the next fault and through it; until there was a kill, the
- * first of them waits for that fault however long it takes. It also holds its lock through a whole sequence,
- * during which the others of that third renew theirs.
- * A third keep what they acquire during a fault, when the system may have two leaders.
- * All others ask for these locks, and in between contend for the locks of `pool`, which they release at once.
+ * Divides the processes into three groups:
+ * - A third acquire their own locks, and hold them into and through the next fault. Until there has been a kill, the
+ * first of them waits for that fault however long it takes. That process also holds its lock through a whole sequence
+ * of faults, while the others in this group renew theirs.
+ * - A third keep the locks that they acquire during a fault, when the system may have two leaders.
+ * - The rest ask for the locks of the first two groups. In between they contend for the locks of `pool`, which they
+ * release immediately.
  */
 export class LockGenerator implements OperationSource {
   readonly #pool: KeyPool;
@@ -55,7 +57,7 @@ export class LockGenerator implements OperationSource {
     this.#pool = pool;
     this.#processes = processes;
     this.#leaseMs = leaseMs;
-    // With fewer processes, the one that takes a lock over would be missing.
+    // With fewer processes, none would be left to take a lock over.
     const last = leaseMs < Infinity && processes.length >= 3 ? processes.at(-1) : undefined;
     this.#late = last === undefined ? undefined : new LateReleases(last, leaseMs);
   }
@@ -97,7 +99,7 @@ export class LockGenerator implements OperationSource {
     const { length } = this.#processes;
     const third = this.#thirdOf(process);
     const isInFault = faults !== undefined && faults.begun > faults.ended;
-    // Without a nemesis that tells of its faults, nothing would end a hold.
+    // If the nemesis does not report its faults, nothing would ever end a hold.
     const keeps = faults !== undefined && (third === 0 || (third === 1 && length > 2 && isInFault));
     this.#keepers.delete(process);
     if (keeps) {
@@ -132,7 +134,7 @@ export class LockGenerator implements OperationSource {
       key,
       dueMs,
       renewalMs: isFirst || this.#thirdOf(process) > 0 ? Infinity : dueMs + STEP_MS,
-      // Only within its lease does a hold show anything.
+      // A hold proves something only while its lease lasts.
       expiresMs: (this.#askedMs.get(process) ?? timeMs) + 0.8 * this.#leaseMs - POLL_MS,
       faultsBefore: ended,
       faultsAsked: ended,

@@ -13,11 +13,14 @@ import type { Workload } from '../workload.ts';
 export interface LockOptions extends KeyOptions {
   /** A lock may expire this long after its `acquire` was invoked. Default: it is held until it is released. */
   readonly leaseMs?: number;
-  /** A lock that is not released must be free after this long without faults. From `leaseMs` to 100,000. Default: it need not. */
+  /**
+   * A lock that is not released must be free after this long without faults. It must be between `leaseMs` and 100,000.
+   * Default: locks need not expire.
+   */
   readonly maxLeaseMs?: number;
 }
 
-/** The final operations wait for this long, and have two minutes. */
+/** The final operations must wait for a whole lease, and have two minutes in total. */
 const MAX_LEASE_MS = 100_000;
 
 const schema = z

@@ -43,7 +43,10 @@ export class LogCheck extends ElementCheck<Log> {
     return at >= 0;
   }
 
-  /** Whether an element is not preceded by one that was acknowledged before its append began. */
+  /**
+   * Whether the list has an element without another element before it, although that other one was acknowledged before
+   * the append began.
+   */
   #skips({ key, index }: CompletedOperation, list: readonly Json[], { writes }: Log): boolean {
     const positions = new Map(list.map((element, position) => [element, position]));
     // For each position, the element before it whose append began last.

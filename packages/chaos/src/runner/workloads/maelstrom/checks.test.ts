@@ -72,7 +72,11 @@ it.each<[string, RegExp, Step[]]>([
   ['kafka', /^kafka: .* has both the offsets 0 and 1/, [send(1, 0), final(poll(0, [0, 1], [1, 1]))]],
   ['kafka', /^kafka: .* whose send had failed/, [{ ...send(1, 0), type: 'fail' }, poll(0, [0, 1])]],
   ['kafka', /^kafka: .* had not been sent/, [poll(0, [0, 1]), send(1, 0)]],
-  ['kafka', /^kafka: .* got the offset 0, although its previous send got the higher offset 1/, [send(1, 1), send(2, 0)]],
+  [
+    'kafka',
+    /^kafka: .* got the offset 0, although its previous send got the higher offset 1/,
+    [send(1, 1), send(2, 0)],
+  ],
   ['kafka', /^kafka: .* offset 6, but no poll returned it\.$/, [...SENDS, final(poll(0, [0, 1], [5, 2]))]],
   ['kafka', /^durability: .* no final poll/, [...SENDS, ALL, final(poll(0))]],
   ['kafka', /^convergence: .* on n1 lack it/, [...SENDS, final(ALL), final(poll(0), 1)]],

@@ -47,7 +47,8 @@ function judgeFinalReads({ operations, finals, run }: WholeHistory): CheckerResu
   const sum = acknowledged.reduce((total, { value }) => total + Number(value), 0);
   const possible = possibleSums(sum, unknown);
   findings.count('acknowledged', acknowledged.length);
-  if (possible === undefined) return findings.result('the adds of unknown outcome allow too many possible totals to check');
+  if (possible === undefined)
+    return findings.result('the adds of unknown outcome allow too many possible totals to check');
   const mayLose = run?.waived.includes('durability') === true;
   const besides =
     unknown.length === 0

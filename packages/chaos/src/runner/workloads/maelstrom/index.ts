@@ -1,5 +1,6 @@
-// The workloads that exist only under Maelstrom's names; it has `unique-ids` and `kafka` too. The checker of each demands what
-// Maelstrom does. Whatever the runner demands beyond that, and beyond the workload's model, is a rule, which a test can waive.
+// The workloads that exist only under Maelstrom's names. Maelstrom also has `unique-ids` and `kafka`. Each checker
+// requires what Maelstrom requires. Anything that the runner requires beyond that and beyond the workload's model is a
+// rule, which a test can waive.
 import type { Workload } from '../workload.ts';
 import { counterOnAllNodes } from './counters.ts';
 import { echoWorkload } from './echo.ts';

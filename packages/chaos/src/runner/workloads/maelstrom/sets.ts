@@ -93,7 +93,7 @@ function judgeLastRead(history: WholeHistory): CheckerResult {
   };
 }
 
-/** What the last read lacks too is a loss, and is reported as that. */
+/** An element that the last read lacks too is reported as a loss instead. */
 function judgeEveryNode(history: WholeHistory): CheckerResult {
   const findings = new Findings();
   const { finals } = history;

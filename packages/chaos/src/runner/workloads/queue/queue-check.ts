@@ -12,9 +12,14 @@ interface Queue extends Elements {
   repeats: number;
 }
 
-/** Excused losses leave a run inconclusive unless this share of its elements lay in queues that had no excuse. */
+/**
+ * If losses were excused, the run is inconclusive unless at least this share of its elements was in queues without any
+ * excuse.
+ */
 const LEAST_SHARE_WITHOUT_EXCUSE = 1 / 4;
-/** An at-least-once queue that repeats its elements this often in the final dequeues is taken never to remove them. */
+/**
+ * An at-least-once queue that repeats its elements this often in the final dequeues is assumed never to remove them.
+ */
 const MAX_REPEATS_PER_ELEMENT = 10;
 
 /** A queue in any order: each acknowledged element is dequeued, once or at least once, by the time that the queue is drained. */

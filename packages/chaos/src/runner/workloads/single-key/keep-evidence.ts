@@ -6,14 +6,14 @@ import type { Operation } from '../../history/operation.ts';
 import type { SingleKeyWorkloadName } from '../workload.ts';
 
 const SHARE = 0.2;
-/** Of that share. Early reads find a loss before the final ones do. */
+/** The share of those operations that are reads. They find a loss earlier than the final reads would. */
 const READ_SHARE = 0.4;
 /** The number of latest keys that get half of the reads. */
 const RECENT_KEYS = 20;
 const APPENDS_PER_KEY = 20;
 /** Beyond this many registers, one that has just been read is written again, so that the number of final reads stops growing. */
 const MAX_REGISTERS = 300;
-/** Of all operations of `kv`. */
+/** The share of all operations of `kv` that go to the ring of deleted keys. */
 const RING_SHARE = 0.1;
 const RING_READ_SHARE = 0.7;
 const RING_KEYS = 40;
@@ -24,7 +24,10 @@ interface Writer {
   observe(operation: CompletedOperation): void;
 }
 
-/** Each key only grows. It is left after an append of unknown outcome, of which each multiplies the states to search. */
+/**
+ * Each key only grows. It is retired after an append of unknown outcome, since each such append multiplies the states
+ * to search.
+ */
 function appender(): Writer {
   let [key, left] = ['', 0];
   const pending = new Set<number>();
@@ -44,7 +47,7 @@ function appender(): Writer {
   };
 }
 
-/** Each register is written once, or else not before a read has checked it. */
+/** Each register is written once, and is not written again until a read has checked it. */
 function onceWriter(): Writer {
   const checking = new Set<number>();
   const checked: Operation[] = [];
@@ -81,7 +84,10 @@ function deleter(prefix: string): (context: GeneratorContext) => Operation {
   };
 }
 
-/** Adds keys to `source` that keep their evidence. They are named like those of its slots from number `slot` on, which it must not have. */
+/**
+ * Adds keys to `source` on which a lost write stays visible. They are named like the keys of the slots from number
+ * `slot` on, so `source` must not use those slots.
+ */
 export function keepEvidence(
   source: OperationSource,
   name: SingleKeyWorkloadName,

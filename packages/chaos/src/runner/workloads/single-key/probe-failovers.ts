@@ -4,9 +4,10 @@ import { isWait, type OperationSource } from '../../generators/generator.ts';
 const MAX_DRAWS = 20;
 
 /**
- * Asks at each failover what a faulty one would answer wrongly. The new leader reads the key that its predecessor wrote last, and
- * then writes. Every other node, the old leader among them, then reads that key. All this may be wrong for only a few
- * milliseconds, in which random operations seldom meet on one key. `others` gives all other operations, and `writes` the write.
+ * After each failover, makes the reads that a faulty failover would answer wrongly. The new leader reads the key that
+ * its predecessor wrote last, and then writes. Every other node, including the old leader, then reads that key. The
+ * answers may be wrong for only a few milliseconds, during which random operations seldom meet on one key. `writes`
+ * supplies the write, and `others` all other operations.
  */
 export function probeFailovers(
   others: OperationSource,

@@ -21,7 +21,7 @@ export function reserveReaders(source: OperationSource, processes: number, read:
       const { process, faults, random } = context;
       pending.delete(process);
       const next = source.next(context);
-      // The source's own reads stay, since they find the writes that other keys have lost.
+      // The source's own reads are kept, since they find lost writes on other keys.
       if (next === null || isWait(next) || next.f === read) return next;
       if (faults !== undefined && faults.begun > faults.ended && isNeeded(process)) {
         const keys = lastWritten !== undefined && random.chance(0.5) ? [lastWritten] : [...pending.values()];

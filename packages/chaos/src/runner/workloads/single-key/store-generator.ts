@@ -10,7 +10,7 @@ export interface StoreGeneratorOptions {
   readonly operationsPerKey?: number;
   /** A key is retired after this many indeterminate writes. Default: no limit. */
   readonly indeterminatePerKey?: number;
-  /** The chance that an operation gets the key of the one before. Default 0. */
+  /** The chance that an operation gets the same key as the previous one. Default 0. */
   readonly repeatChance?: number;
   /** Of `register`: the chance that a compare-and-set expects the value that was written last. Default 0. */
   readonly matchChance?: number;

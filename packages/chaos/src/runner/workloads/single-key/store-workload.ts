@@ -30,7 +30,7 @@ const REPEAT_CHANCE = { kv: 0.5, register: 0.85 };
 const MATCH_CHANCE = 0.8;
 
 type StoreOptions = KeyOptions & {
-  /** False for a store without compare-and-set, which gets a plain write in the place of each. */
+  /** Set to false for a store without compare-and-set. Each compare-and-set is then replaced by a plain write. */
   readonly cas?: boolean;
 };
 

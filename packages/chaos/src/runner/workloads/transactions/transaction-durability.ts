@@ -7,7 +7,7 @@ import { ConvergenceCheck } from '../../checkers/convergence-check.ts';
 
 /** What is known of one value that was written to a key. Operations are named by the indices of their invocations. */
 interface Version {
-  /** Missing while the transaction that wrote it has not completed, and if that has failed. */
+  /** Missing if the transaction that wrote it is still open or has failed. */
   writtenBy?: number;
   isAcknowledged?: boolean;
   node?: string | undefined;

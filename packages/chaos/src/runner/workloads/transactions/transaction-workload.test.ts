@@ -110,7 +110,7 @@ describe('a mistake of the client', () => {
     ]);
   });
 
-  it('is not a number as text, nor a commit beyond 2^53', async () => {
+  it('is not reported for a number returned as a string, or for a commit beyond 2^53', async () => {
     let commit = 2n ** 60n;
     const asText = (value: Json): Json => JSON.parse(JSON.stringify(value).replace(/\d+/g, '"$&"')) as Json;
     const client = database((value) => ({ type: 'ok', value: asText(value), commit: commit++ }));
