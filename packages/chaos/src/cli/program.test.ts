@@ -214,7 +214,9 @@ describe('check', () => {
     const bad = await cli('check', path, '--model', 'register');
     expect(bad.code).toBe(1);
     expect(bad.out).toMatch(/^INVALID \(1 operations, /);
-    expect(bad.out).toMatch(/\nRegisters are assumed to start empty\. If they start at 0, pass --initial 0\.\n$/);
+    expect(bad.out).toMatch(
+      /\nRegisters are assumed to start empty\. If they start at 0, pass --initial 0\.\n$/,
+    );
     const good = await cli('check', path, '--model', 'register', '--initial', '0', '--order', 'lines');
     expect(good.code).toBe(0);
     const text = await cli('check', path, '--model', 'register', '--initial', '"0"');
