@@ -1,3 +1,62 @@
+// Raft is safe only if every voter remembers its votes and its log. Operators break that assumption: they wipe disks,
+// copy data directories, revert virtual machines and restore one backup on several nodes. A node that votes with such a
+// disk can help to elect a leader that lacks acknowledged writes, and a node that starts afresh can form a second
+// cluster. This folder decides which cluster a node belongs to, and stops the node when its data cannot be trusted.
+//
+// A node has a name, which the operator chooses, and a member id, which Raft uses. The founders are the nodes that
+// formed the cluster, and the cluster's identity is a random id that they agreed on. An incarnation is one start of a
+// node, with a random id of its own. Commit marks say which committed entries each voter is known to have stored. The
+// member record, a file beside the log, keeps these ids and marks, and the last incarnation seen of each peer.
+//
+// The guards maintain four invariants:
+// - A cluster is formed only after every founder has been seen without data.
+// - A node that has lost its directory never votes under its old member id. It joins again as a new member.
+// - Nodes of clusters with different identities exchange no Raft messages.
+// - A node stops as soon as it meets a peer that remembers an incarnation or a committed entry that its disk has lost.
+//
+// A node cannot see on its own disk that the disk was rolled back. The evidence is on its peers, and they may be down
+// when it starts. That is why several guards look for a rollback, at different times. A rollback goes unnoticed if the
+// node meets no peer with evidence; docs/concepts/membership.md lists these cases.
+//
+// Read this file first: it connects the parts, and answers the requests of peer-requests.ts. Then read member-record.ts
+// and member-id.ts, and follow the life of a node.
+//
+// A node starts with data:
+// - load-identity.ts refuses a directory whose own record rules out a start, because the member was removed or a
+//   recovery was interrupted. legacy-data.ts adopts data of release 0.1.0, and refuses a `--cluster` list that names
+//   new nodes.
+// - stale-data-check.ts asks the reachable peers before Raft runs. It refuses an old copy of the directory, a copy of a
+//   member that is still running, and a `--join` address in another cluster.
+//
+// A node starts without data:
+// - bootstrap.ts waits for all founders and forms a cluster, or asks an existing cluster for admission. A node that is
+//   configured to run alone first waits in this file for calls from members that miss it.
+// - member-changes.ts runs on the leader. It admits the node as a learner with a new id, and removes the former member
+//   of that name when the learner is promoted. It also carries out the changes that operators ask for, and refuses a
+//   removal that would leave no working majority.
+//
+// Raft runs:
+// - judge-peer.ts checks the other side of every handshake, and so covers the peers that were unreachable at the start.
+//   It rejects a node of another cluster, a release that is too old, and a directory that lacks the last incarnation
+//   seen (incarnation-history.ts) or entries that the node acknowledged to this leader (acknowledged.ts).
+// - rollback-guard.ts stores and exchanges the commit marks (commit-marks.ts). They expose a rollback within one
+//   incarnation, such as a reverted snapshot of a running virtual machine, even after every node has restarted. The
+//   guard also stops a healthy node whose committed entries the others have lost and replaced, which preserves those
+//   writes.
+// - split-brain-guard.ts lets the leader call the address of each unresponsive member. If a wiped node has formed a
+//   cluster of its own there, that node stops.
+// - rival-monitor.ts watches the listed nodes that are not members. It finds the separate clusters that result from
+//   restoring one backup on every node.
+// - restart-guard.ts protects reads. It tells when a restarted member has applied all that it had applied before, so
+//   that reads without a leader never go back in time.
+// - member-reconciler.ts requests the promotion of a learner that has caught up, keeps the members' addresses current,
+//   and stops a node that was removed, even if it was down at the time. unstarted-member-monitor.ts admits a node that
+//   was added before it was started.
+//
+// The folder orchestration/ is for Kubernetes, where no operator steps in. departure.ts delays a stop that would cost
+// the majority, scale-down-monitor.ts removes dead members that were scaled away, and rejoin-monitor.ts with
+// judge-data.ts decides when a pod may set its data aside and join again.
+
 import type { Configuration, LogPosition, LogStore, NodeId, PeerFacts, RaftNode } from '@seaworthy/core';
 
 import { pause } from '../util/pause.ts';
