@@ -26,7 +26,7 @@
 //   switch to a restored cluster.
 // - watch-channels.ts gives watches their own connections, with heartbeats that reveal a dead server. watch-call.ts
 //   resumes a watch after the last revision received.
-// - hedge.ts repeats an idempotent request on a second connection when it is stuck behind other traffic.
+// - hedge.ts repeats a lease renewal on a second connection when it is stuck behind other traffic.
 
 import { SeaworthyError } from '../errors.ts';
 import { backoffDelay } from '../system/backoff.ts';

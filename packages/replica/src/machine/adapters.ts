@@ -8,15 +8,15 @@ import type { UserSnapshots } from './snapshot.ts';
 import { whyNotJson } from './strict-json.ts';
 import type { ApplyContext, BinaryStateMachine, JsonStateMachine } from './types.ts';
 
-/** A command that is to run, with the time and the level that the log gives it. */
+/** A command that has passed deduplication, with the time and the level that the log gives it. */
 export interface UserCommand extends Omit<ApplyContext, 'index'> {
   readonly entry: Entry;
   readonly payload: Uint8Array;
 }
 
-/** A user's state machine of either kind, in terms of bytes. */
+/** Presents a user's state machine, JSON or binary, as one that takes bytes. */
 export interface Adapter extends UserSnapshots {
-  /** A copy of the command as bytes. Throws `invalid_argument`. */
+  /** Encodes the command into new bytes. Throws `invalid_argument` if it cannot be encoded. */
   encode(command: unknown): Uint8Array;
   /** The command as `apply` will get it. */
   decode(payload: Uint8Array): unknown;
@@ -55,7 +55,10 @@ export function jsonAdapter(machine: JsonStateMachine): Adapter {
   };
 }
 
-/** `Buffer.from` would copy into a slab of the pool, all of which a state that keeps the copy would keep alive. */
+/**
+ * Copies into memory of its own. `Buffer.from` would use a slab of Node's buffer pool, and a state that keeps the copy
+ * would keep the whole slab alive.
+ */
 function copyOf(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length);
   copy.set(bytes);
@@ -74,7 +77,8 @@ export function binaryAdapter(machine: BinaryStateMachine): Adapter {
     decode: (payload) => Buffer.from(payload),
     takesBatches: machine.takesBatches === true,
     apply(commands) {
-      // The payload is a view of the log's own bytes, which followers may still have to get.
+      // The machine gets a copy, because the payload is a view of the log's own bytes, which may still have to be sent
+      // to followers.
       const entries = commands.map(({ entry: { index, term, kind }, payload, time, level }) => ({
         index,
         term,
@@ -111,7 +115,7 @@ function describeBatch(commands: readonly UserCommand[]): string {
 function applyFailed(where: string, cause: unknown): ReplicaError {
   return new ReplicaError(
     'apply_failed',
-    `apply() threw ${where}: ${messageOf(cause)}. The command is committed, so every member stops at it, also after a restart. Change apply() to return a refusal for it, and start the members again; validate() keeps such commands out of the log`,
+    `apply() threw ${where}: ${messageOf(cause)}. The command is committed, so every member stops at it, even after a restart. Change apply() to return a refusal for it, and start the members again. Use validate() to keep such commands out of the log`,
     { cause },
   );
 }

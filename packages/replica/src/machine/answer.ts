@@ -6,9 +6,14 @@ import { whyNotJson } from './strict-json.ts';
 /** The encoded result of a command, as its session remembers it. */
 export interface Answer {
   readonly type: 'json' | 'bytes' | 'undefined' | 'invalid';
-  /** JSON, Base64, nothing, or why the result is invalid. */
+  /**
+   * Depending on `type`: the result as JSON, the result in Base64, an empty string, or the reason why the result is
+   * invalid.
+   */
   readonly text: string;
-  /** The checksum of the command, by which a retry is told from another command. */
+  /**
+   * The checksum of the command, which distinguishes a retry from a different command with the same sequence number.
+   */
   readonly command: number;
 }
 
@@ -35,7 +40,7 @@ export function answerOf(result: unknown, command: number): Answer {
   }
 }
 
-/** A fresh copy of the result. Throws `invalid_result` if there is none. */
+/** Decodes a fresh copy of the result. Throws `invalid_result` if the result could not be stored. */
 export function resultOf({ type, text }: Answer): unknown {
   switch (type) {
     case 'json':

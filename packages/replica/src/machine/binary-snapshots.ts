@@ -26,7 +26,7 @@ export function binarySnapshots(machine: BinaryStateMachine): UserSnapshots {
       try {
         await machine.restore(watched());
       } catch (cause) {
-        // An error of the store is not the state machine's mistake.
+        // An error from reading the snapshot is not the state machine's fault, so it is passed on unchanged.
         throw reading.hasFailed ? cause : restoreFailed(cause);
       }
       if (!reading.hasBegun)

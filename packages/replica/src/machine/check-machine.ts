@@ -4,7 +4,10 @@ import { MAX_UINT32 } from './limits.ts';
 import { whyNotJson } from './strict-json.ts';
 import type { AnyStateMachine } from './types.ts';
 
-/** Checks a state machine in its initial state, and tells its kind by its snapshot. Throws `invalid_state_machine`. */
+/**
+ * Checks a state machine in its initial state, and infers from its snapshot whether it is JSON or binary. Throws
+ * `invalid_state_machine`.
+ */
 export function checkMachine(given: unknown): { readonly kind: MachineKind; readonly isStreamed: boolean } {
   if (typeof given !== 'object' || given === null || isPromise(given))
     throw invalidMachine(
@@ -22,7 +25,7 @@ export function checkMachine(given: unknown): { readonly kind: MachineKind; read
   const { level = 1 } = members;
   if (!isUint32(level))
     throw invalidMachine(
-      `level of the state machine must be a whole number from 1; got ${describe(level)}. It names the release for upgrades: if yours is part of the state, rename it`,
+      `level of the state machine must be a whole number from 1; got ${describe(level)}. The replica uses this property for upgrades. If your property is part of the state, rename it`,
     );
 
   const snapshot = snapshotOf(given as AnyStateMachine);
@@ -73,7 +76,9 @@ export function expectSynchronous(method: string, returned: unknown): void {
   throw notSynchronous(method);
 }
 
-/** Keeps a promise that is reported as a mistake from also ending the process as an unhandled rejection. */
+/**
+ * Prevents an unhandled rejection, which would end the process, for a promise whose failure is reported in another way.
+ */
 export function ignoreRejection(promise: PromiseLike<unknown>): void {
   promise.then(undefined, () => undefined);
 }
@@ -82,7 +87,7 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
 }
 
-/** Whether `value` is bytes, at once or in parts. */
+/** Whether `value` is a `Uint8Array` or an async iterable, which is taken to yield bytes. */
 export function isBytes(value: unknown): value is Uint8Array | AsyncIterable<Uint8Array> {
   return (
     value instanceof Uint8Array ||
@@ -90,12 +95,12 @@ export function isBytes(value: unknown): value is Uint8Array | AsyncIterable<Uin
   );
 }
 
-/** Whether `value` is a whole number from 1 that fits 32 bits. */
+/** Whether `value` is a positive integer that fits into 32 bits. */
 export function isUint32(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= MAX_UINT32;
 }
 
-/** A wrong value in a few words. */
+/** Describes an invalid value in a few words, for an error message. */
 export function describe(value: unknown): string {
   if (typeof value === 'string') return `the string ${JSON.stringify(value.slice(0, 40))}`;
   if (typeof value === 'function') return 'a function';
@@ -110,7 +115,7 @@ export function invalidMachine(message: string, cause?: unknown): ReplicaError {
 
 export function restoreFailed(cause: unknown): ReplicaError {
   return invalidMachine(
-    `restore() threw: ${messageOf(cause)}. It must take what snapshot() of this and of earlier releases returned`,
+    `restore() threw: ${messageOf(cause)}. It must accept what snapshot() returns in this release and returned in earlier ones`,
     cause,
   );
 }
@@ -121,6 +126,6 @@ function isAsync(method: unknown): boolean {
 
 function notSynchronous(method: string): ReplicaError {
   return invalidMachine(
-    `${method}() of the state machine returns a promise, but must be synchronous. Do what needs waiting before propose(), and put its outcome into the command`,
+    `${method}() of the state machine returns a promise, but must be synchronous. Do asynchronous work before propose(), and put its result into the command`,
   );
 }

@@ -1,9 +1,11 @@
-/** The checksum of nothing. */
+/** The checksum of empty input, with which every checksum starts. */
 export const EMPTY_CHECKSUM = 0x811c9dc5;
 
 const PRIME = 0x01000193;
 
-/** Continues a 32-bit FNV-1a checksum over bytes, or over the UTF-16 code units of a text, and then over their number. */
+/**
+ * Continues a 32-bit FNV-1a checksum over bytes, or over the UTF-16 code units of a string, and then over their count.
+ */
 export function checksumOf(data: string | Uint8Array, before = EMPTY_CHECKSUM): number {
   const sum = typeof data === 'string' ? withText(before, data, 0, data.length) : withBytes(before, data);
   return Math.imul(sum ^ data.length, PRIME) >>> 0;
@@ -16,7 +18,7 @@ export function withText(before: number, text: string, from: number, to: number)
   return sum;
 }
 
-/** With a signed sum, V8 keeps the loop in integer registers. */
+/** Continues FNV-1a over bytes. The sum is signed, so that V8 keeps the loop in integer registers. */
 function withBytes(before: number, bytes: Uint8Array): number {
   const { length } = bytes;
   let sum = before | 0;
@@ -24,7 +26,10 @@ function withBytes(before: number, bytes: Uint8Array): number {
   return sum;
 }
 
-/** Continues a checksum over 32 bits, with the finalizer of MurmurHash3. A change of either argument alone changes the result. */
+/**
+ * Mixes a 32-bit value into a checksum, with the finalizer of MurmurHash3. Changing exactly one argument always changes
+ * the result.
+ */
 export function mix(before: number, value: number): number {
   let sum = (Math.imul(before, 0x9e3779b1) + value) | 0;
   sum = Math.imul(sum ^ (sum >>> 16), 0x85ebca6b);

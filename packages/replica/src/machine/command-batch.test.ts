@@ -51,7 +51,7 @@ function command(
   return { type: 'command', stamp, session, sequence, floor, after, payload: Uint8Array.of(kilobytes) };
 }
 
-/** Format 2, and the sessions 2, which is a replica's own, and 3. */
+/** Moves the machine to format 2, and opens session 2, which is a replica's own, and session 3. */
 const START: readonly ReplicaEntry[] = [
   { type: 'format', format: 2 },
   { type: 'open-session', isInternal: true, time: 0 },
@@ -59,7 +59,7 @@ const START: readonly ReplicaEntry[] = [
 ];
 
 describe('a binary state machine', () => {
-  it('gets its commands in one batch, each with its time and level, and a retry only once', () => {
+  it('gets its commands in one batch, each with its time and level, and gets a retried command only once', () => {
     const machine = new ReplicatedMachine(new Padder());
     const outcomes = machine.apply(
       logOf([...START, command(2, 1, 5, 0), command(2, 2, 7, 0), command(3, 1, 6, 0), command(2, 2, 9, 0)]),
@@ -74,7 +74,7 @@ describe('a binary state machine', () => {
     expect(outcomes.slice(3)).toMatchObject(['"1"', '"2"', '"3"', '"2"'].map((text) => ({ text })));
   });
 
-  it('may return its own state, unless it has asked for batches', () => {
+  it('may return its live state as a result, unless it has asked for batches', () => {
     const invoice = { number: 0 };
     const machine = new ReplicatedMachine({
       apply: (entries: readonly Entry[]) =>
@@ -86,7 +86,7 @@ describe('a binary state machine', () => {
     expect(outcomes.slice(3)).toMatchObject([{ text: '{"number":1}' }, { text: '{"number":2}' }]);
   });
 
-  it('gets no more than 32 commands between two checks of the time, however quick the last ones were', () => {
+  it('gets at most 32 commands before the node checks the time again, however fast the previous commands were', () => {
     const log = logOf(Array.from({ length: 128 }, (_, at) => command(2, at + 1, 5, 0)));
     expect(new ReplicatedMachine(new Padder()).gate(log)).toBe(32);
   });
@@ -98,7 +98,7 @@ describe('a binary state machine', () => {
     expect(log).toEqual(logOf(entries));
   });
 
-  it('gives the same outcomes wherever batches are cut and snapshots restored, also at the limit of answers', async () => {
+  it('has the same outcomes wherever batches end and snapshots are restored, even at the memory limit for answers', async () => {
     const random = new SeededRandom(1);
     const next = [0, 0, 1, 1];
     const entries = [...START];

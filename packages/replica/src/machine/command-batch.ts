@@ -11,23 +11,27 @@ import type { Stamp } from './log-clock.ts';
 import { admitCommand, INTERNAL } from './session-policy.ts';
 import type { ReplicaState } from './snapshot.ts';
 
-/** What became of an entry: the answer to a command, the id of a new session, or why it did not run now; null for the other entries. */
+/**
+ * The outcome of applying an entry: the answer to a command, the id of a new session, or the reason why the entry did
+ * not run. It is null for all other entries.
+ */
 export type Outcome = Answer | number | 'expired' | 'conflict' | 'out-of-order' | 'busy' | null;
 
 interface Admitted extends UserCommand {
   readonly session: Session<Answer>;
   readonly sequence: number;
   readonly checksum: number;
-  /** Its place among the outcomes. */
+  /** The command's index in `outcomes`. */
   readonly position: number;
 }
 
 /**
- * Deduplicates commands, and collects those that are to run for one call of the user's `apply`. Members cut their batches
- * at different places, so the batch runs before every decision that depends on its results.
+ * Deduplicates commands, and collects the new ones for one call of the user's `apply`. Batches end at different entries
+ * on different members, yet all members must decide alike. So the collected commands are run before any decision that
+ * depends on their results.
  */
 export class CommandBatch {
-  /** One for each entry so far. Those of admitted commands are null until {@link run}. */
+  /** One outcome for each entry so far. The outcome of an admitted command is null until {@link run} is called. */
   readonly outcomes: Outcome[] = [];
   readonly #state: ReplicaState;
   readonly #adapter: Adapter;
@@ -35,7 +39,7 @@ export class CommandBatch {
   /** The sequence numbers of the admitted commands, by session. */
   readonly #sequences = new Map<number, Set<number>>();
 
-  /** That of the last admitted command. */
+  /** The stamp of the last admitted command. */
   #stamp: Stamp | null = null;
 
   constructor(state: ReplicaState, adapter: Adapter) {
@@ -56,7 +60,7 @@ export class CommandBatch {
     if (format === 1) sessions.limitAnswers(MAX_ANSWER_BYTES);
   }
 
-  /** Applies the admitted commands, and has their sessions remember the results. */
+  /** Applies the admitted commands, and stores the results in their sessions. */
   run(): void {
     const admitted = this.#admitted;
     if (admitted.length === 0) return;
@@ -75,7 +79,10 @@ export class CommandBatch {
     }
   }
 
-  /** Null if the command is to run; otherwise its first answer, or why it does not run. */
+  /**
+   * Returns null if the command should run. Otherwise returns the answer that it got the first time, or the reason why
+   * it does not run.
+   */
   #admit(entry: Entry, command: CommandEntry): Outcome {
     const state = this.#state;
     const { sessions, clock, level, format } = state;
@@ -87,7 +94,8 @@ export class CommandBatch {
     if (!(session instanceof Session)) return session.command === checksum ? session : 'conflict';
     if (after >= session.floor && !this.#has(session.id, after) && session.answerTo(after) === undefined)
       return 'out-of-order';
-    // The commands that a member sends together have one stamp, and a repeated stamp changes nothing.
+    // Commands that a member sends together share one stamp, and advancing the clock by the same stamp again would
+    // change nothing.
     if (!isSameStamp(stamp, this.#stamp)) clock.advance(stamp);
     this.#stamp = stamp;
     if (session.owner !== INTERNAL) session.raiseFloor(sequence - SESSION_WINDOW + 1);

@@ -4,7 +4,10 @@ import type { SessionKey } from '../sessions/deduplicate.ts';
 import { unknown, unreadable, whyUnreadable, writePrefix, type MachineKind } from './format.ts';
 import type { Stamp } from './log-clock.ts';
 
-/** A command of the user. With `after`, it runs only once that sequence number of its session has. */
+/**
+ * A user's command. If `after` is set, the command runs only after the command with that sequence number in its
+ * session.
+ */
 export interface CommandEntry extends SessionKey {
   readonly type: 'command';
   readonly stamp: Stamp;
@@ -12,7 +15,7 @@ export interface CommandEntry extends SessionKey {
   readonly payload: Uint8Array;
 }
 
-/** What a replica writes into the log; docs/internals/replica-format.md has the bytes. */
+/** An entry that a replica writes into the log. docs/internals/replica-format.md describes the encoding. */
 export type ReplicaEntry =
   | CommandEntry
   | { readonly type: 'open-session'; readonly isInternal: boolean; readonly time?: number | undefined }
@@ -41,7 +44,7 @@ const LENGTHS = {
   format: 5,
   'close-session': 12,
 } as const;
-/** From format 2 on, the time follows an entry that opens a session. */
+/** From format 2 on, an entry that opens a session ends with the time. */
 const TIME_BYTES = 8;
 
 export function encodeEntry(kind: MachineKind, entry: ReplicaEntry): Uint8Array {

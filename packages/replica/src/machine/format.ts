@@ -5,8 +5,8 @@ export type MachineKind = 'json' | 'binary';
 
 const MAGIC = 0xd3;
 /**
- * The newest format that this library knows. A cluster begins with 1, and its leader raises the format once all members know
- * a newer one, since they must all treat sessions and clocks alike.
+ * The newest format that this library knows. A cluster begins with format 1. Its leader raises the format only once all
+ * members know the newer one, because all members must treat sessions and clocks alike.
  */
 export const NEWEST_FORMAT = 2;
 const KINDS = { json: 1, binary: 2 } as const;
@@ -18,7 +18,7 @@ export function writePrefix(bytes: Uint8Array, kind: MachineKind, format = 1): v
   bytes[2] = KINDS[kind];
 }
 
-/** Why a state machine of this kind cannot read data that begin so; null if it can. */
+/** Why a state machine of this kind cannot read data with this prefix; null if it can. */
 export function whyUnreadable(bytes: Uint8Array, kind: MachineKind): string | null {
   if (bytes[0] !== MAGIC)
     return 'it was not written by a replica. Give this replica a data directory of its own';
@@ -26,15 +26,15 @@ export function whyUnreadable(bytes: Uint8Array, kind: MachineKind): string | nu
   if (format < 1 || format > NEWEST_FORMAT) return unknown(`format ${format}`);
   if (bytes[2] === KINDS[kind]) return null;
   const [stored, given] = kind === 'json' ? ['bytes', 'JSON'] : ['JSON', 'bytes'];
-  return `it is for a state machine whose snapshot() returns ${stored}, and this one returns ${given}. A cluster keeps its kind: start the state machine that wrote the data`;
+  return `it is for a state machine whose snapshot() returns ${stored}, and this one returns ${given}. A cluster cannot switch between JSON and bytes, so start the state machine that wrote the data`;
 }
 
-/** The reason for something that only a later release can have written. */
+/** The explanation for data that only a later release can have written. */
 export function unknown(what: string): string {
   return `${what} is unknown. Start this member with the release of @seaworthy/replica that the others have`;
 }
 
-/** Stops the replica: skipping the data would make it diverge. */
+/** The error for unreadable data. It stops the replica, because skipping the data would make the replica diverge. */
 export function unreadable(what: string, why: string): ReplicaError {
   return new ReplicaError('unreadable_data', `${what} cannot be read: ${why}`);
 }

@@ -7,8 +7,9 @@ const SEEDS = { null: 1, false: 2, true: 3, number: 4, string: 5, array: 6, obje
 const float = new DataView(new ArrayBuffer(8));
 
 /**
- * A 32-bit checksum that is the same for equal JSON values. The order of an object's keys, a property that is `undefined`
- * and the sign of 0 do not count, since they may differ between a member that restored a snapshot and one that did not.
+ * A 32-bit checksum that is the same for equal JSON values. It ignores the order of an object's keys, properties that
+ * are `undefined`, and the sign of 0, since these may differ between a member that restored a snapshot and one that did
+ * not.
  */
 export function jsonChecksum(value: unknown): number {
   switch (typeof value) {
@@ -32,7 +33,10 @@ export function jsonChecksum(value: unknown): number {
   }
 }
 
-/** {@link jsonChecksum} in pieces. Throws if `value` has a cycle or is nested too deep. */
+/**
+ * Computes {@link jsonChecksum}, and yields after each piece of work. Throws if `value` has a cycle or is nested too
+ * deeply.
+ */
 export function jsonChecksumInPieces(
   value: unknown,
   pieceSize = PIECE_SIZE,
@@ -71,7 +75,7 @@ function* inPieces(
 
 function checksumOfObject(parent: object): number {
   if (Array.isArray(parent)) return withChildren(SEEDS.array, parent, null, 0, parent.length);
-  // Neither can be stored, but a difference in them is worth finding before a snapshot is due.
+  // A snapshot cannot hold dates or bytes, but a difference in them is worth finding before a snapshot is due.
   // eslint-disable-next-line no-restricted-globals -- no clock is read
   if (parent instanceof Date) return jsonChecksum(parent.getTime());
   if (ArrayBuffer.isView(parent))
@@ -95,7 +99,7 @@ function withChildren(
   return sum;
 }
 
-/** Elements are chained, so that their order counts; properties are added, so that theirs does not. */
+/** Array elements are chained, so that their order matters. Properties are summed, so that their order does not. */
 function withChild(sum: number, key: string | undefined, child: number): number {
   return key === undefined
     ? mix(sum, child)

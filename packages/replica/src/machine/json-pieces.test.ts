@@ -48,8 +48,8 @@ function nested(depth: number): unknown {
   return depth === 0 ? 1 : [nested(depth - 1)];
 }
 
-describe('JSON in pieces', () => {
-  it('is written as JSON.parse reads it', () => {
+describe('writing and reading JSON in pieces', () => {
+  it('writes text from which JSON.parse restores the value', () => {
     fc.assert(
       fc.property(json, pieceSize, (value, size) => {
         const written = Buffer.concat(finish(writeJson(value, size)).value).toString();
@@ -58,7 +58,7 @@ describe('JSON in pieces', () => {
     );
   });
 
-  it('is read as JSON.stringify writes it', async () => {
+  it('reads the text that JSON.stringify writes', async () => {
     await fc.assert(
       fc.asyncProperty(json, pieceSize, pieceSize, fc.nat(1), async (value, size, chunk, indent) => {
         const read = await readJson(chunksOf(JSON.stringify(value, null, indent), chunk), size);
@@ -78,17 +78,17 @@ describe('JSON in pieces', () => {
     ['an array', { jobs: Array.from({ length: 1_000 }, (_, id) => ({ id })) }],
     ['an object', [Object.fromEntries(Array.from({ length: 1_000 }, (_, id) => [`k${id}`, id]))]],
     ['a string', { text: 'x'.repeat(10_000) }],
-  ])('divides the work on %s', (_, value) => {
+  ])('splits %s into many pieces if it is large', (_, value) => {
     expect(finish(writeJson(value, 100)).pieces).toBeGreaterThan(99);
     expect(finish(jsonChecksumInPieces(value, 100)).pieces).toBeGreaterThan(99);
   });
 
-  it('counts bytes against the limit, not characters', () => {
+  it('applies the size limit to bytes, not to characters', () => {
     expect(finish(writeJson(['x'.repeat(900)], 100, 1_000)).value).not.toHaveLength(0);
     expect(() => finish(writeJson(['海'.repeat(400)], 100, 1_000))).toThrow('more than 1000 bytes');
   });
 
-  it('names a flaw as the check of the whole does', () => {
+  it('reports an invalid value in the same words as the check of the whole state', () => {
     const cycle = { list: [1, {}] };
     cycle.list.push(cycle);
     const instance = new (class Jobs {
@@ -108,7 +108,7 @@ describe('JSON in pieces', () => {
 });
 
 describe('the checksum of JSON', () => {
-  it('is the same after a restore, in any order of keys and in any pieces', () => {
+  it('is the same after a restore, for any order of keys and any piece size', () => {
     fc.assert(
       fc.property(json, pieceSize, (value, size) => {
         const other = withKeysReversed(JSON.parse(JSON.stringify(value)));
@@ -117,7 +117,7 @@ describe('the checksum of JSON', () => {
     );
   });
 
-  it('tells values apart', () => {
+  it('differs for different values', () => {
     const values = [
       ...[
         null,
@@ -162,7 +162,7 @@ describe('the checksum of JSON', () => {
     expect(new Set(values.map(jsonChecksum)).size).toBe(values.length);
   });
 
-  it('fails at a cycle', () => {
+  it('throws for a value with a cycle', () => {
     const cycle: unknown[] = [];
     cycle.push(cycle);
     expect(() => finish(jsonChecksumInPieces(cycle))).toThrow('has a cycle');

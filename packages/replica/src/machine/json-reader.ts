@@ -11,12 +11,12 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const SPACE = 0x20;
 const LETTER_U = 0x75;
-/** A piece holds at least any number or escape. */
+/** The smallest piece, which is long enough for any number or escape sequence. */
 const LEAST_PIECE_BYTES = 32;
 
 /**
- * Decodes JSON as its chunks arrive. `JSON.parse` gets one piece at a time, so no string need hold the whole text, and the
- * event loop runs whenever the store is read.
+ * Decodes JSON as its chunks arrive. `JSON.parse` gets one piece at a time, so no string has to hold the whole text,
+ * and the event loop can run whenever a chunk is read.
  */
 export async function readJson(chunks: AsyncIterable<Uint8Array>, pieceBytes = PIECE_SIZE): Promise<unknown> {
   return await new JsonReader(chunks, Math.max(pieceBytes, LEAST_PIECE_BYTES)).all();
@@ -25,7 +25,7 @@ export async function readJson(chunks: AsyncIterable<Uint8Array>, pieceBytes = P
 class JsonReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   readonly #pieceBytes: number;
-  /** What was read from the chunks and is not decoded yet. */
+  /** The bytes that were read from the chunks and have not been decoded yet. */
   #bytes: Buffer = Buffer.alloc(0);
 
   constructor(chunks: AsyncIterable<Uint8Array>, pieceBytes: number) {
@@ -78,7 +78,10 @@ class JsonReader {
     return object;
   }
 
-  /** Reads an array or object. `addAll` gets the text of the children that fit into a piece; `addOne` reads a larger one. */
+  /**
+   * Reads an array or object. `addAll` gets the text of as many children as fit into a piece. `addOne` reads a single
+   * child that is larger than a piece.
+   */
   async #children(close: number, addAll: (text: string) => void, addOne: () => Promise<void>): Promise<void> {
     this.#take(1);
     while ((await this.#peek()) !== close) {
@@ -116,7 +119,7 @@ class JsonReader {
     }
   }
 
-  /** The next bytes: a whole piece, unless the text ends before. */
+  /** Returns the next piece without consuming it. The piece is shorter only at the end of the text. */
   async #piece(): Promise<Buffer> {
     const parts: Uint8Array[] = [this.#bytes];
     for (let length = this.#bytes.length; length < this.#pieceBytes;) {
@@ -136,7 +139,10 @@ class JsonReader {
   }
 }
 
-/** Where the last whole child ends in a piece that begins with a child; 0 if the first one is longer. */
+/**
+ * Where the last complete child ends in a piece that begins with a child; 0 if the first child is longer than the
+ * piece.
+ */
 function endOfChildren(piece: Uint8Array): number {
   let end = 0;
   let depth = 0;
@@ -165,7 +171,7 @@ function endOfCharacters(piece: Uint8Array): number {
   return end;
 }
 
-/** An assignment to `__proto__` would change the prototype. */
+/** Sets a property safely: a plain assignment to `__proto__` would change the prototype. */
 function define(object: Record<string, unknown>, key: string, value: unknown): void {
   if (key in Object.prototype)
     Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true });

@@ -27,7 +27,10 @@ export function jsonSnapshots(machine: JsonStateMachine): UserSnapshots {
   };
 }
 
-/** The encoding does not wait for the store, so that a slow disk does not hold up applying. */
+/**
+ * Yields the chunks once all are encoded. Encoding does not wait for the store to read them, so that a slow disk does
+ * not delay applying.
+ */
 function whenEncoded(chunks: Promise<readonly Uint8Array[]>): AsyncIterable<Uint8Array> {
   ignoreRejection(chunks);
   return (async function* (): AsyncGenerator<Uint8Array> {

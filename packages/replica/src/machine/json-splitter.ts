@@ -1,11 +1,14 @@
 import { MAX_DEPTH } from './strict-json.ts';
 
-/** About this many characters of JSON are handled in one piece, which takes a millisecond or so. */
+/** The approximate number of JSON characters in one piece of work, which takes about a millisecond. */
 export const PIECE_SIZE = 65_536;
-/** What a value counts for, beside its characters. */
+/** The size that each value adds to a piece, in addition to its characters. */
 const VALUE_SIZE = 8;
 
-/** Neighbouring elements of an array or properties of an object: one piece, or a single one that is larger. */
+/**
+ * Consecutive elements of an array or properties of an object. A run either fits into one piece, or is a single child
+ * that is larger than a piece.
+ */
 export interface Run {
   /** All keys of the object; null for an array. */
   readonly keys: readonly string[] | null;
@@ -14,17 +17,17 @@ export interface Run {
   readonly isLarge: boolean;
 }
 
-/** Divides one value, which must not change meanwhile, into pieces of bounded work. */
+/** Divides a value into pieces that each take a bounded time to process. The value must not change meanwhile. */
 export class JsonSplitter {
   readonly pieceSize: number;
-  /** The keys of large objects. Listing them cannot be divided, so it is done once. */
+  /** Caches the keys of large objects. Listing keys cannot be split into pieces, so it is done only once. */
   readonly #keys = new Map<object, readonly string[]>();
 
   constructor(pieceSize: number) {
     this.pieceSize = pieceSize;
   }
 
-  /** Whether `value` is one piece. Otherwise it is a string, an array or an object. */
+  /** Whether `value` fits into one piece. A value that does not is a string, an array or an object. */
   isSmall(value: unknown): boolean {
     if (typeof value === 'string') return value.length <= this.pieceSize;
     return !isContainer(value) || this.#roomAfter(value, this.pieceSize, 0) >= 0;
@@ -45,7 +48,10 @@ export class JsonSplitter {
     }
   }
 
-  /** What is left of `room`; negative as soon as `value` is seen not to fit. */
+  /**
+   * The part of `room` that `value` leaves free. Returns a negative number as soon as it is clear that `value` does not
+   * fit.
+   */
   #roomAfter(value: unknown, room: number, depth: number): number {
     let left = room - VALUE_SIZE;
     if (typeof value === 'string') return left - value.length;
@@ -75,7 +81,10 @@ export function childOf(parent: object, keys: readonly string[] | null, at: numb
     : (parent as Readonly<Record<string, unknown>>)[keys[at] as string];
 }
 
-/** Bytes are no JSON, and listing their keys would make a string for each. */
+/**
+ * Typed arrays do not count as containers. They are not valid JSON, and listing their keys would create a string for
+ * every byte.
+ */
 function isContainer(value: unknown): value is object {
   return typeof value === 'object' && value !== null && !ArrayBuffer.isView(value);
 }

@@ -2,7 +2,10 @@ import { cannotBeStored } from './check-machine.ts';
 import { childOf, JsonSplitter, PIECE_SIZE, type Run } from './json-splitter.ts';
 import { CLOSES_CYCLE, describeFlaw, flawIn, flawOfContainer, within, type Flaw } from './strict-json.ts';
 
-/** Node's longest string. Members of earlier releases decode a snapshot into one, so they could not restore a longer one. */
+/**
+ * The maximum length of a string in Node.js. Members of earlier releases decode a snapshot into one string, so they
+ * could not restore a longer snapshot.
+ */
 const MAX_BYTES = 512 * 1024 * 1024 - 24;
 
 type Work = Generator<void, Flaw | null, undefined>;
@@ -57,7 +60,7 @@ class JsonWriter {
     this.chunks.push(chunk);
   }
 
-  /** A surrogate pair that is cut in two becomes two escapes, which read as the same pair. */
+  /** A surrogate pair that is split between two pieces becomes two escapes, which are parsed as the same pair. */
   *#writeString(text: string): Work {
     const { pieceSize } = this.#splitter;
     this.#text += '"';

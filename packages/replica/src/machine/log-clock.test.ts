@@ -4,7 +4,7 @@ import { LogClock } from './log-clock.ts';
 
 const DAY = 86_400_000;
 
-it('follows a clock only as far as another confirms it, and never goes back', () => {
+it("the time of the log follows a member's clock only as far as another member confirms it, and never goes back", () => {
   const clock = new LogClock();
   const after = (member: number, time: number): number => {
     clock.advance({ member, time, isAlone: false });

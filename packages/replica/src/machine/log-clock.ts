@@ -1,7 +1,9 @@
-/** One member can put the time no further ahead of another member's clock than this. */
+/** A single member can move the time at most this far ahead of another member's clock. */
 export const MAX_LEAD_MS = 60_000;
 
-/** The maximum number of members whose stamps are kept, so that those of removed ones go. */
+/**
+ * The maximum number of members whose stamps are kept, so that the stamps of removed members are eventually dropped.
+ */
 const MAX_MEMBERS = 32;
 
 /** A reading of a member's clock. */
@@ -20,8 +22,8 @@ export interface LogClockState {
 }
 
 /**
- * The time of the log. It never goes back, so one clock that is years ahead would spoil it for ever; a stamp therefore counts
- * only as far as another member's latest stamp confirms it.
+ * The time of the log, which commands see as `context.time`. It never goes back, so a single clock that is years ahead
+ * would spoil it for ever. A stamp therefore counts only as far as another member's latest stamp confirms it.
  */
 export class LogClock {
   #time: number;
@@ -44,9 +46,10 @@ export class LogClock {
   advance({ time, member, isAlone }: Stamp, maxLeadMs = MAX_LEAD_MS): void {
     let highest = -Infinity;
     for (const [other, stamp] of this.#stamps) if (other !== member && stamp > highest) highest = stamp;
-    // Where the other stamp is too old to confirm this one, the time goes to it and no further.
+    // If the other members' stamps are too old to confirm this one, the time advances only to the newest of them.
     this.#time = Math.max(this.#time, isAlone || time <= highest + maxLeadMs ? time : highest);
-    // A stamp far ahead confirms only the next one, or that of a removed member would wait for the next wrong clock.
+    // A stamp that is far ahead may confirm only the next stamp, and is then reset. Otherwise the stamp of a removed
+    // member would stay, and confirm the next wrong clock.
     for (const [other, stamp] of this.#stamps)
       if (stamp > this.#time + MAX_LEAD_MS) this.#stamps.set(other, this.#time);
     this.#stamps.set(member, time);

@@ -13,7 +13,7 @@ const json = { apply: (): unknown => 1, snapshot: (): unknown => ({}), restore: 
 const binary = { ...json, apply: (): unknown => [1], snapshot: (): unknown => Uint8Array.of(7, 8) };
 const asynchronous = async (): Promise<number> => 1;
 
-/** A machine with the session 1. */
+/** A machine in which session 1 is open. */
 class Driver {
   readonly machine: ReplicatedMachine;
   #index = 0;
@@ -46,7 +46,7 @@ class Driver {
     return resultOf(this.send(command, fields) as Answer);
   }
 
-  /** Restores from the other's snapshot, byte by byte. */
+  /** Restores a machine from another machine's snapshot, one byte at a time. */
   async copy({ machine }: Driver): Promise<void> {
     const snapshot = machine.snapshot();
     async function* bytes(): AsyncGenerator<Uint8Array> {
@@ -87,18 +87,18 @@ describe('a replicated machine', () => {
     ],
     ['part of the state, rename it', { ...json, level: 0 }],
     ['level of the state machine must be', { ...json, level: 1.5 }],
-  ])('refuses at the start: %s', (words, user) => {
+  ])('refuses an invalid state machine at the start with: %s', (words, user) => {
     expect(() => new Driver(user)).toThrow(words);
   });
 
-  it('keeps malformed and long commands out of the log', () => {
+  it('keeps malformed and oversized commands out of the log', () => {
     const { machine } = new Driver({ ...json, validate: (text: string): unknown => JSON.parse(text) });
     expect(() => machine.encodeCommand('{')).toThrow('validate() refused the command');
     expect(() => machine.encodeCommand('1'.repeat(4_200_000))).toThrow('the limit is 4194304');
     expect(() => new Driver(binary).send({})).toThrow('must be a Uint8Array');
   });
 
-  it('names the command at which apply throws, and what apply must return', () => {
+  it('names the command on which apply throws, and says what apply must return', () => {
     const throwing = new Driver({ ...json, apply: (): unknown => JSON.parse('{') });
     expect(() => throwing.send({ add: 1 })).toThrow(/index 2, on the command \{"add":1\}.*return a refusal/);
     expect(() => new Driver({ ...json, apply: () => asynchronous() }).send(1)).toThrow('must be synchronous');
@@ -107,7 +107,7 @@ describe('a replicated machine', () => {
     );
   });
 
-  it('gives copies as results, and goes on after one that cannot be stored', () => {
+  it('returns copies of results, and continues after a result that cannot be stored', () => {
     const state: unknown[] = [];
     const driver = new Driver({ ...json, apply: (item: number) => (state.push(item || new Set()), state) });
     const first = driver.send(1) as Answer;
@@ -118,14 +118,14 @@ describe('a replicated machine', () => {
     expect(state).toHaveLength(3);
   });
 
-  it('refuses a later state that JSON would change', () => {
+  it('refuses to snapshot a later state that JSON would change', () => {
     const state = { mean: 0 };
     const driver = new Driver({ ...json, apply: () => void (state.mean /= 0), snapshot: () => state });
     expect(driver.result(1)).toBeUndefined();
     expect(() => driver.machine.snapshot()).toThrow('snapshot().mean is NaN');
   });
 
-  it('keeps a window of answers, and runs nothing before its predecessor', () => {
+  it('keeps a window of recent answers, and runs no command before its predecessor', () => {
     let runs = 0;
     const driver = new Driver({ ...json, apply: () => ++runs });
     expect(driver.send('b', { sequence: 2, after: 1 })).toBe('out-of-order');
@@ -161,7 +161,7 @@ describe('a replicated machine', () => {
     await expect(new Driver(json).copy(from)).rejects.toThrow('keeps its kind');
   });
 
-  it('lets an async generator take its copy before later commands', async () => {
+  it('lets an async generator copy the state before later commands are applied', async () => {
     let total = 0;
     const user = {
       apply: () => [++total],
@@ -180,7 +180,7 @@ describe('a replicated machine', () => {
     expect(bytes.slice(-2)).toEqual([1, 9]);
   });
 
-  it('shows different results in its checksum, except for those of an upgrade', () => {
+  it('has a different checksum for different results, except during an upgrade', () => {
     const sums = (level: number): unknown[] =>
       [4, 4, 8].map((result) => {
         const driver = new Driver({ ...json, level, apply: () => result });
@@ -197,7 +197,7 @@ describe('a replicated machine', () => {
     expect(new Driver({ ...json, level: 2 }).machine.resultsChecksum).toBeNull();
   });
 
-  it('counts results alike whatever the order of their keys, and keeps the checksum of earlier releases', () => {
+  it('ignores the order of keys in its checksum of results, and still keeps the checksum that earlier releases use', () => {
     const [one, other] = [
       { a: 1, b: 2, c: undefined },
       { b: 2, a: 1 },
@@ -210,7 +210,7 @@ describe('a replicated machine', () => {
     expect(one?.checksum).toBe(checksumOf('{"a":1,"b":2}'));
   });
 
-  it('restarts the checksum of results at the digest entry that says so', () => {
+  it('restarts the checksum of results at a digest entry that asks for a restart', () => {
     const driver = new Driver(json);
     const sinces = [false, false, true].map((restarts) => {
       driver.apply(driver.machine.digestEntry(restarts));
@@ -220,7 +220,7 @@ describe('a replicated machine', () => {
     expect(sinces).toEqual([3, 3, 7]);
   });
 
-  it('lets nothing change a large state until it is encoded, but does not wait for the store', async () => {
+  it('keeps a large state unchanged until it is encoded, but does not wait for the store', async () => {
     let now = 0;
     const hold = new StateHold({ ...systemClock, monotonicNow: () => now++ });
     const items = Array.from({ length: 100_000 }, (_, at) => at);
@@ -237,7 +237,7 @@ describe('a replicated machine', () => {
     expect(Buffer.concat(parts).toString().endsWith(expected)).toBe(true);
   });
 
-  it('fails the snapshot of a large state at a late flaw, and goes on applying', async () => {
+  it('fails the snapshot if it finds an invalid value late in a large state, and continues to apply commands', async () => {
     const items = [...Array.from({ length: 100_000 }, () => 0), 1];
     const hold = new StateHold(systemClock);
     const driver = new Driver({ ...json, apply: () => items.push(NaN), snapshot: () => items }, hold);
@@ -259,7 +259,7 @@ describe('a replicated machine', () => {
     ['format 3 is unknown', [0xd3, 1, 1, 6, 3]],
     ['type 9 with 4 bytes is unknown', [0xd3, 1, 1, 9]],
     ['keeps its kind', [0xd3, 1, 2, 5]],
-  ])('stops at an entry: %s', (words, bytes) => {
+  ])('stops at an entry that it cannot read with: %s', (words, bytes) => {
     expect(() => new Driver(json).apply(Uint8Array.from(bytes))).toThrow(words);
   });
 

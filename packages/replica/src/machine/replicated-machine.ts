@@ -18,25 +18,31 @@ import type { AnyStateMachine, BinaryStateMachine } from './types.ts';
 
 export type { Outcome };
 
-/** The payload of a digest entry at which the checksum of results begins anew. */
+/** The payload of a digest entry that restarts the checksum of results. */
 const RESTART = 1;
 
 /**
- * The node sizes a batch by the time of the last one, which says nothing where slow commands follow quick ones. Only a
- * binary machine gains by longer batches.
+ * The maximum size of a batch. The node sizes each batch by how long the previous one took, which misleads it when slow
+ * commands follow fast ones. Only a binary machine benefits from longer batches.
  */
 const MOST_PER_BATCH = { json: 8, binary: 32 } as const;
 
-/** The users' state machines that a replica has, or has changed. */
+/** The users' state machines that a replica is using or has changed. */
 const claimed = new WeakSet<AnyStateMachine>();
 
-/** The state machine that the node runs: the user's, with sessions, the time, the level and a checksum of the results. */
+/**
+ * The state machine that the Raft node runs. It wraps the user's state machine, and adds sessions, the time, the level
+ * and a checksum of the results.
+ */
 export class ReplicatedMachine<
   Machine extends AnyStateMachine = AnyStateMachine,
 > implements StateMachine<Outcome> {
   readonly user: Machine;
   readonly kind: MachineKind;
-  /** Whether its snapshot comes in parts. */
+  /**
+   * Whether the user's `snapshot()` returns a stream. Nothing here reads this field, but it is part of the released
+   * names.
+   */
   readonly isStreamed: boolean;
   /** The newest level that this release knows. */
   readonly newestLevel: number;
@@ -44,7 +50,7 @@ export class ReplicatedMachine<
   onLevel: ((level: number) => void) | null = null;
   /** Called while an entry from {@link digestEntry} is applied, when the state is that at `index`. */
   onDigest: ((index: number) => void) | null = null;
-  /** Called while a member's reading of its clock is applied. */
+  /** Called while an entry with a reading of a member's clock is applied. */
   onClock: ((index: number, stamp: Stamp, isRequest: boolean) => void) | null = null;
   readonly #adapter: Adapter;
   readonly #hold: StateHold | null;
@@ -60,7 +66,7 @@ export class ReplicatedMachine<
   #isRestoring = false;
   #isChanged = false;
 
-  /** With `hold`, the node must ask {@link gate} before it applies. Throws `invalid_state_machine`. */
+  /** If `hold` is given, the node must call {@link gate} before it applies entries. Throws `invalid_state_machine`. */
   constructor(given: Machine | (() => Machine), hold: StateHold | null = null) {
     this.#hold = hold;
     this.user = typeof given === 'function' ? make(given) : given;
@@ -88,21 +94,24 @@ export class ReplicatedMachine<
     return this.newestLevel === this.#state.level ? this.#state.results : null;
   }
 
-  /** That checksum, also during an upgrade. */
+  /** The value of the checksum of results, which unlike {@link resultsChecksum} is available during an upgrade too. */
   get ownResults(): number {
     return this.#state.results.value;
   }
 
-  /** Whether the user's state may be half replaced. */
+  /** Whether a restore has begun and not completed, so that the user's state may be partly replaced. */
   get isRestoring(): boolean {
     return this.#isRestoring;
   }
 
-  /** Throws `invalid_state_machine` if the user's machine is not in its initial state, so that the log would be applied twice. */
+  /**
+   * Reserves the user's machine for this replica. Throws `invalid_state_machine` if another replica uses it or has
+   * changed it, because the log would then be applied to it twice.
+   */
   claim(): void {
     if (claimed.has(this.user))
       throw invalidMachine(
-        'this state machine belongs to another replica, or did before, so its commands would be applied twice. Make a new one for each start: stateMachine: () => new MyMachine()',
+        'this state machine belongs to another replica, or did before, so commands would be applied twice. Make a new one for each start: stateMachine: () => new MyMachine()',
       );
     claimed.add(this.user);
   }
@@ -112,7 +121,10 @@ export class ReplicatedMachine<
     if (!this.#isChanged) claimed.delete(this.user);
   }
 
-  /** The entry at which every member calls {@link onDigest}; with `restarts`, after it has restarted its checksum of results. */
+  /**
+   * The entry at which every member calls {@link onDigest}. With `restarts`, each member first restarts its checksum of
+   * results.
+   */
   digestEntry(restarts = false): Uint8Array {
     const payload = restarts ? Uint8Array.of(RESTART) : new Uint8Array(0);
     return encodeEntry(this.kind, { type: 'digest', payload });
@@ -124,7 +136,7 @@ export class ReplicatedMachine<
     return encodeEntry(this.kind, { type: 'open-session', isInternal, time });
   }
 
-  /** Checks a command before the log, and copies it into bytes. */
+  /** Validates a command before it enters the log, and encodes it into new bytes. */
   encodeCommand(command: unknown): Uint8Array {
     const payload = this.#adapter.encode(command);
     if (payload.length > MAX_COMMAND_BYTES)
@@ -195,7 +207,7 @@ export class ReplicatedMachine<
     if (this.level > before) this.onLevel?.(this.level);
   }
 
-  /** Applies an entry that is not a command of the user. */
+  /** Applies one of the replica's own entries, as opposed to a user's command. */
   #applyOwn(index: number, entry: Exclude<ReplicaEntry, CommandEntry>): Outcome {
     const state = this.#state;
     const { sessions, clock, format } = state;
@@ -207,11 +219,13 @@ export class ReplicatedMachine<
         return id;
       }
       case 'close-session':
-        // A caller knows a replica's own session from `retry`, but other callers share it.
+        // A replica's own session cannot be closed. A caller may know its id from `error.retry`, but other callers
+        // share it.
         if (sessions.get(entry.session)?.owner !== INTERNAL) sessions.close(entry.session);
         return null;
       case 'clock':
-        // A member has not compared this reading with the other clocks, as it has the stamp of a command.
+        // From format 2 on, this reading may not lead the other clocks at all. Unlike the stamp of a command, its
+        // member has not compared it with them.
         clock.advance(entry.stamp, format === 1 ? MAX_LEAD_MS : 0);
         this.onClock?.(index, entry.stamp, entry.isRequest);
         return null;

@@ -2,18 +2,24 @@ import type { Answer } from './answer.ts';
 import { checksumOf, EMPTY_CHECKSUM, mix } from './checksum.ts';
 import { jsonChecksum } from './json-checksum.ts';
 
-/** What the header of a snapshot holds of a {@link ResultsChecksum}. */
+/** A {@link ResultsChecksum} as it is stored in the header of a snapshot. */
 export interface StoredResults {
   readonly checksum: number;
   /** Missing in snapshots of earlier releases. */
   readonly results?: readonly [since: number, value: number];
 }
 
-/** A running checksum of the results of commands. Equal JSON values count alike, whatever the order of their keys. */
+/**
+ * A running checksum of the results of commands. Equal JSON values have the same effect on it, whatever the order of
+ * their keys.
+ */
 export class ResultsChecksum {
   #since: number;
   #value: number;
-  /** The checksum of the results' texts. Members of earlier releases compare it, and may get it in a snapshot from this one. */
+  /**
+   * The checksum of the results as encoded text. It is kept because members of earlier releases compare it, and may
+   * receive it in a snapshot from this member.
+   */
   #ofTexts: number;
 
   constructor({ checksum, results = [0, 0] }: StoredResults = { checksum: EMPTY_CHECKSUM }) {
@@ -21,7 +27,10 @@ export class ResultsChecksum {
     this.#ofTexts = checksum;
   }
 
-  /** The index of the first result that counts; 0 if there is none. Only checksums that begin alike can be compared. */
+  /**
+   * The index of the first result that the checksum covers; 0 if there is none. Only checksums with the same first
+   * index can be compared.
+   */
   get since(): number {
     return this.#since;
   }
@@ -42,7 +51,7 @@ export class ResultsChecksum {
     this.#value = mix(this.#value, answer.type === 'json' ? jsonChecksum(result) : checksumOf(text)) >>> 0;
   }
 
-  /** Begins anew with the next result. */
+  /** Restarts the checksum, so that it begins with the next result. */
   restart(): void {
     this.#since = 0;
     this.#value = 0;

@@ -9,12 +9,12 @@ import { LogClock, type LogClockState } from './log-clock.ts';
 import { ResultsChecksum, type StoredResults } from './results-checksum.ts';
 import type { StateHold } from './state-hold.ts';
 
-/** The prefix, and the length of the header. */
+/** The size of the prefix and of the field that holds the header's length. */
 const START_BYTES = 7;
 
 /** Stores and restores the user's part of a snapshot. */
 export interface UserSnapshots {
-  /** With `hold`, a large JSON state is encoded in slices; without, at once. */
+  /** With `hold`, a large JSON state is encoded in time slices. Without it, the state is encoded at once. */
   snapshot(hold: StateHold | null): SnapshotBytes;
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
@@ -26,7 +26,10 @@ export interface ReplicaState {
   results: ResultsChecksum;
   /** How many more commands run before the memory of answers is checked again. */
   allowance: number;
-  /** What is added to the index of an entry for the id of its session; null before the first session of format 2. */
+  /**
+   * The number that is added to an entry's index to get the id of the session that it opens. Null before the first
+   * session of format 2.
+   */
   sessionBase: number | null;
   readonly clock: LogClock;
   readonly sessions: Sessions<Answer>;
@@ -46,7 +49,7 @@ interface Header extends StoredResults {
   readonly lastUsed?: number[];
 }
 
-/** Puts the replica's state, as it is at this call, before the user's. */
+/** Builds a snapshot: the replica's state as it is at this call, followed by the user's snapshot. */
 export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: SnapshotBytes): SnapshotBytes {
   const header: Header = {
     level: state.level,
@@ -73,12 +76,14 @@ export function writeSnapshot(kind: MachineKind, state: ReplicaState, user: Snap
     : prepend(Buffer.concat([start, json]), begun(user));
 }
 
-/** A snapshot as `restore` and the store take it. */
+/** Converts a snapshot into the chunks that `restore` and the store take. */
 export async function* chunksOf(bytes: SnapshotBytes): AsyncIterable<Uint8Array> {
   yield* bytes instanceof Uint8Array ? [bytes] : bytes;
 }
 
-/** Reads the replica's state, and hands it to `use` with the chunks of the user's. */
+/**
+ * Reads the replica's state from a snapshot, and passes it to `use` together with the chunks of the user's snapshot.
+ */
 export async function readSnapshot(
   kind: MachineKind,
   chunks: AsyncIterable<Uint8Array>,
@@ -130,7 +135,10 @@ async function readAtLeast(
   return Buffer.concat(parts);
 }
 
-/** Asks for the first chunk now: an `async *snapshot()` copies its state only then, and `apply` goes on while the header is written. */
+/**
+ * Requests the first chunk at once. An `async *snapshot()` copies its state only at that request, and commands continue
+ * to be applied while the header is written.
+ */
 function begun(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   let first: Promise<IteratorResult<Uint8Array>> | null = Promise.resolve(iterator.next()).then((step) =>

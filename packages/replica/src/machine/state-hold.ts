@@ -5,8 +5,8 @@ import { runInSlices } from '../util/run-in-slices.ts';
 type Work<Value> = Generator<void, Value, undefined>;
 
 /**
- * Keeps the user's state still while it is read. The `snapshot()` of a JSON machine returns the live state, so applying
- * and restoring wait meanwhile; heartbeats and replication go on.
+ * Keeps the user's state from changing while it is being read. The `snapshot()` of a JSON machine returns the live
+ * state, so applying and restoring must wait until the reader is done. Heartbeats and replication continue meanwhile.
  */
 export class StateHold {
   readonly #clock: Clock;
@@ -18,12 +18,12 @@ export class StateHold {
     this.#clock = clock;
   }
 
-  /** Resolves once the state may change; null if it may now. */
+  /** Resolves once the state may change again; null if it may change now. */
   get released(): Promise<void> | null {
     return this.#released;
   }
 
-  /** Holds the state from now until the returned work has ended, or was ended by `return`. */
+  /** Holds the state from now until the returned generator finishes, or is ended with `return`. */
   during<Value>(work: Work<Value>): Work<Value> {
     const holding = this.#holding(work);
     holding.next();

@@ -1,4 +1,4 @@
-/** Deeper values are refused on all members alike, whatever the size of their stacks. */
+/** A fixed limit on nesting, so that all members refuse the same values, whatever the size of their stacks. */
 export const MAX_DEPTH = 256;
 
 export const CLOSES_CYCLE = 'closes a cycle, which JSON cannot hold; refer to it by an id';
@@ -9,18 +9,19 @@ const REMEDIES: Readonly<Record<string, string>> = {
   Date: 'use a number: date.getTime()',
   Buffer: "use a string: buffer.toString('base64')",
   Uint8Array: "use a string: Buffer.from(bytes).toString('base64')",
-  Promise: 'await it before; a state machine is synchronous',
+  Promise: 'await it first; a state machine is synchronous',
 };
 
 export interface Flaw {
   readonly what: string;
-  /** The steps from the flaw up to the root, with the value that each is taken in. */
+  /** The path from the flaw up to the root. Each step has a key, and the array or object that the key belongs to. */
   readonly steps: { readonly key: string | number; readonly parent: object }[];
 }
 
 /**
- * Says where JSON would change or drop a part of `value`, and the remedy; null if nowhere. The path begins with `name`. Two
- * changes pass, since the value reads the same afterwards: a property that is `undefined` is left out, and -0 becomes 0.
+ * Says where JSON would change or drop a part of `value`, and how to fix that; null if JSON preserves the value. The
+ * reported path begins with `name`. Two changes are allowed, since the value reads the same afterwards: a property that
+ * is `undefined` is left out, and -0 becomes 0.
  */
 export function whyNotJson(value: unknown, name: string): string | null {
   const flaw = flawIn(value, 0);
@@ -76,11 +77,12 @@ function flawInObject(parent: object, depth: number): Flaw | null {
   return null;
 }
 
-/** The flaw of an array or object itself, whatever it holds. */
+/** The flaw of an array or object itself, regardless of its contents. */
 export function flawOfContainer(parent: object, depth: number): Flaw | null {
   if (depth === MAX_DEPTH) return { what: `is nested more than ${MAX_DEPTH} deep; flatten it`, steps: [] };
   if (Array.isArray(parent)) return null;
-  // Not compared with `Object.prototype`: test runners load code into realms with their own.
+  // The prototype is not compared with `Object.prototype`, because test runners load code into realms that have their
+  // own.
   const prototype = Object.getPrototypeOf(parent) as { constructor?: { name: string } } | null;
   if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
     const name = prototype.constructor?.name ?? '';

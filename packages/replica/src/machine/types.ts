@@ -2,15 +2,18 @@ import type { Entry, StateMachine } from '@seaworthy/core';
 
 /** What the log says about a command. It is the same on every member, and in every replay. */
 export interface ApplyContext {
-  /** The command's place in the log. It only grows, so it serves as an id or a fencing token. */
+  /** The command's index in the log. It only grows, so it can serve as an id or a fencing token. */
   readonly index: number;
-  /** Milliseconds since 1970, by the clock of the member that proposed the command, as far as another confirms it. It never goes back. */
+  /**
+   * Milliseconds since 1970, by the clock of the member that proposed the command, as far as another member's clock
+   * confirms it. It never goes back.
+   */
   readonly time: number;
   /** The level of the cluster. */
   readonly level: number;
 }
 
-/** What a state machine of either kind may have in addition. */
+/** The optional members of a JSON or binary state machine. */
 export interface MachineExtras<Command> {
   /** The newest level that this release of the state machine knows: a whole number from 1. Default 1. */
   readonly level?: number;
@@ -26,9 +29,12 @@ export interface JsonStateMachine<
   Result = unknown,
   Snapshot = unknown,
 > extends MachineExtras<Command> {
-  /** Deterministic and synchronous. It must not throw: a refusal is a result. */
+  /**
+   * Applies one command. It must be deterministic and synchronous, and must not throw. To refuse a command, return a
+   * result that says so.
+   */
   apply(command: Command, context: ApplyContext): Result;
-  /** The whole state. No command is applied until it is encoded, so it need not be a copy. */
+  /** Returns the whole state. No command is applied until the state is encoded, so it need not be a copy. */
   snapshot(): Snapshot;
   /** Replaces the whole state. */
   restore(snapshot: Snapshot): void;
@@ -38,8 +44,9 @@ export interface JsonStateMachine<
 export interface BinaryStateMachine<Result = unknown>
   extends StateMachine<Result>, MachineExtras<Uint8Array> {
   /**
-   * Whether `apply` gets several entries at a time. Members cut their batches at different places and encode the results
-   * after the call, so a result must then be a copy of whatever a later entry may change. Default false.
+   * Whether `apply` gets several entries at a time. Batches end at different entries on different members, and results
+   * are encoded only after the call. A result must therefore be a copy of anything that a later entry may change.
+   * Default false.
    */
   readonly takesBatches?: boolean;
   /** Returns one result for each entry. Each `data` is a copy, which the state may keep. */

@@ -7,11 +7,11 @@ const ACKNOWLEDGED = { term: 5, lastTerm: 5, lastIndex: 90 };
 it.each([
   ['the same log', formatLogState(ACKNOWLEDGED), false],
   ['a longer log', '5 5/95', false],
-  ['a log that a later leader cut', '6 6/88', false],
-  ['a release that does not tell', undefined, false],
+  ['a log that a later leader truncated', '6 6/88', false],
+  ['a release that reports no log state', undefined, false],
   ['a shorter log', '5 5/89', true],
   ['a longer log of an earlier term', '4 4/101', true],
-  ['the term, and a longer log that was replaced in it', '5 4/101', true],
-])('a node with %s (%s) lacks what it acknowledged: %s', (_what, reported, expected) => {
+  ['the current term, but a longer log whose end was since replaced', '5 4/101', true],
+])('whether a node with %s (%s) has lost acknowledged entries: %s', (_what, reported, expected) => {
   expect(lacks(parseLogState(reported), ACKNOWLEDGED)).toBe(expected);
 });

@@ -102,7 +102,7 @@ const withData = (name: string, removed: boolean): object => ({
 });
 
 describe('nodes without data', () => {
-  it('begin a cluster once all of their list are there, and agree on it', async () => {
+  it('form one cluster once all listed nodes are running', async () => {
     const here = new FakeNetwork();
     here.begin('b', list('a', 'b', 'c'));
     await here.pass();
@@ -120,7 +120,7 @@ describe('nodes without data', () => {
     expect(identities[0]?.founders).toEqual({ a: idOf('a'), b: idOf('b'), c: idOf('c') });
   });
 
-  it('learn the new cluster from any founder when the deciding one is gone', async () => {
+  it('adopt the new cluster from any founder if the founder that decided is gone', async () => {
     const here = new FakeNetwork();
     for (const name of ['a', 'b']) here.begin(name, list('a', 'b', 'c'));
     here.begin('c', list('a', 'b', 'c'));
@@ -133,7 +133,7 @@ describe('nodes without data', () => {
     expect(here.identities.get('c')?.identity).toBe(here.identities.get('b')?.identity);
   });
 
-  it('do not begin one with lists that differ, and say which', async () => {
+  it('form no cluster if their lists of members differ, and name the lists', async () => {
     const here = new FakeNetwork();
     here.begin('a', list('a', 'b'));
     here.begin('b', list('a', 'b', 'c'));
@@ -143,7 +143,7 @@ describe('nodes without data', () => {
     expect(here.said.some((line) => /a, b, c there, a, b here/.test(line))).toBe(true);
   });
 
-  it('begin one without names when as many as expected see each other', async () => {
+  it('form a cluster by discovery once the expected number of nodes see each other', async () => {
     const here = new FakeNetwork();
     let found = ['a:1', 'b:1'];
     const party: BootstrapMode = { kind: 'expected', count: 3, find: () => Promise.resolve(found) };
@@ -156,7 +156,7 @@ describe('nodes without data', () => {
     expect(here.identities.get('a')?.addresses).toEqual({ a: 'a:1', b: 'b:1', c: 'c:1' });
   });
 
-  it('begin none beside a removed member on their list', async () => {
+  it('form no cluster if a listed node holds the data of a removed member', async () => {
     const here = new FakeNetwork();
     here.others.set('b', () => ({ ...withData('b', true), party: ['a', 'b'] }));
     here.begin('a', list('a', 'b'));
@@ -166,7 +166,7 @@ describe('nodes without data', () => {
   });
 });
 
-describe('nodes without data under one name', () => {
+describe('nodes without data that find each other through one DNS name', () => {
   const FIVE = ['a', 'b', 'c', 'd', 'e'];
   const expecting = (count: number, names: () => readonly string[]): BootstrapMode => ({
     kind: 'expected',
@@ -174,7 +174,7 @@ describe('nodes without data under one name', () => {
     find: () => Promise.resolve().then(() => names().map((name) => `${name}:1`)),
   });
 
-  it('begin exactly one cluster when more answer than were expected', async () => {
+  it('form exactly one cluster if more nodes answer than were expected', async () => {
     const here = new FakeNetwork();
     for (const name of FIVE)
       here.begin(
@@ -187,7 +187,7 @@ describe('nodes without data under one name', () => {
     expect(new Set(identities.map((place) => place?.identity)).size).toBe(1);
   });
 
-  it('begin none while an address is silent, and one when it has left the name', async () => {
+  it('form no cluster until an unresponsive address has been removed from DNS', async () => {
     const here = new FakeNetwork();
     let names = ['a', 'b', 'c', 'd'];
     for (const name of ['a', 'b', 'c'])
@@ -203,7 +203,7 @@ describe('nodes without data under one name', () => {
     expect(here.identities.size).toBe(3);
   });
 
-  it('begin none while others still read their data', async () => {
+  it('form no cluster while other nodes are still reading their data', async () => {
     const here = new FakeNetwork();
     for (const name of ['d', 'e'])
       here.others.set(name, () => encodeRefusal('no_leader', `${name} is still reading its data`));
@@ -217,7 +217,7 @@ describe('nodes without data under one name', () => {
     expect(here.said.at(-1)).toMatch(/d:1 is not ready: d is still reading its data/);
   });
 
-  it('begin none when only one of them knows of the silent address', async () => {
+  it('form no cluster even if only one of them knows of an unresponsive address', async () => {
     const here = new FakeNetwork();
     for (const name of ['a', 'b'])
       here.begin(
@@ -232,7 +232,7 @@ describe('nodes without data under one name', () => {
     expect(here.identities.size).toBe(0);
   });
 
-  it('begin none after they have met a member, even if its address leaves the name', async () => {
+  it('form no cluster after they have met a member, even if its address drops out of DNS', async () => {
     const here = new FakeNetwork();
     let names = ['a', 'b', 'c', 'd'];
     here.others.set('d', ({ ask: kind }) =>
@@ -250,7 +250,7 @@ describe('nodes without data under one name', () => {
     expect(here.said.at(-1)).toMatch(/cluster of d at d:1.*restart this node/);
   });
 
-  it('begin none while the name cannot be resolved, and say so once', async () => {
+  it('form no cluster while the DNS lookup fails, and report that once', async () => {
     const here = new FakeNetwork();
     here.begin('a', { kind: 'expected', count: 1, find: () => Promise.reject(new Error('EAI_AGAIN')) });
     await here.pass();
@@ -258,7 +258,7 @@ describe('nodes without data under one name', () => {
     expect(here.said).toEqual(['a waits because the DNS lookup of the other nodes failed: EAI_AGAIN']);
   });
 
-  it('begin none when they expect different numbers, and say which', async () => {
+  it('form no cluster if they expect different numbers of nodes, and name the numbers', async () => {
     const here = new FakeNetwork();
     here.begin(
       'a',
@@ -303,7 +303,7 @@ describe('a node without data that finds a cluster', () => {
         }
       : admission;
 
-  it('is one of its founders if it had no data then either', async () => {
+  it('becomes a founder if the cluster was formed with its directory', async () => {
     const here = new FakeNetwork();
     here.others.set('a', member(idOf('c'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
@@ -311,7 +311,7 @@ describe('a node without data that finds a cluster', () => {
     expect(here.identities.get('c')).toMatchObject({ id: 'c', since: 0, founders: { c: idOf('c') } });
   });
 
-  it('comes back under a new id if its disk was emptied', async () => {
+  it('rejoins under a new id if its disk was emptied', async () => {
     const here = new FakeNetwork();
     here.others.set('a', member(idOf('what c was'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
@@ -319,7 +319,7 @@ describe('a node without data that finds a cluster', () => {
     expect(here.identities.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
   });
 
-  it('does not take a newcomer that knows no members yet for a cluster without it', async () => {
+  it('does not conclude that it is no member from a joining node that knows no members yet', async () => {
     const here = new FakeNetwork();
     const place = { id: 'a..12345678', identity: idOf('cluster'), founders: {}, removed: false };
     here.others.set('a', () => ({ ...(member('', [])({ ask: 'who' }) as object), place, members: null }));
@@ -332,7 +332,7 @@ describe('a node without data that finds a cluster', () => {
     expect(here.identities.get('c')).toMatchObject({ id: 'c..12345678' });
   });
 
-  it('does not enter by a list that the cluster does not know, and says how it can', async () => {
+  it('refuses to start if only its own list names it as a member, and says how to join', async () => {
     const here = new FakeNetwork();
     here.others.set('a', member(idOf('x'), ['a']));
     here.begin('d', list('a', 'd'));

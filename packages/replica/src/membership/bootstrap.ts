@@ -26,10 +26,12 @@ export type BootstrapMode =
       readonly kind: 'expected';
       readonly count: number;
       readonly find: () => Promise<readonly string[]>;
-      /** The names of the nodes that an orchestrator wants, all of which must be found too. */
+      /**
+       * The names of the nodes that an orchestrator wants to run. All of them must be found before a cluster is formed.
+       */
       readonly wanted?: (() => Promise<readonly string[]>) | undefined;
     }
-  /** The cluster exists, and is reached at one of these addresses. */
+  /** The node joins an existing cluster, which it reaches at one of these addresses. */
   | {
       readonly kind: 'joining';
       readonly addresses: readonly string[];
@@ -55,8 +57,8 @@ export interface BootstrapOptions {
   /** Called with the reason whenever the node begins to wait for something else. */
   readonly onWaiting: (what: string) => void;
   /**
-   * Called in place of forming a new cluster, which ends the bootstrap: the program restores a backup instead.
-   * That cluster has one member, so the other listed nodes join it.
+   * If set, the bootstrap calls this and ends where it would form a new cluster, and the program restores a backup
+   * instead. The restored cluster has one member, so the other listed nodes join it.
    */
   readonly onNewCluster?: (() => void) | undefined;
 }
@@ -73,7 +75,7 @@ interface Unreachable {
 }
 
 const PAUSE_MS = 250;
-/** The pause between rounds when all other nodes respond, so that agreement is near. */
+/** The shorter pause between rounds once all other nodes respond, because agreement is then near. */
 const SHORT_PAUSE_MS = 50;
 const VOTER = 'voter';
 
@@ -88,7 +90,7 @@ export class Bootstrap {
   #mode: BootstrapMode;
   /** The directory ids, by name, of the empty nodes with which this node would form a cluster. */
   #sees: Readonly<Record<string, string>>;
-  /** The member of an existing cluster that this node met last. */
+  /** The most recent member of an existing cluster that answered this node. */
   #metMember: Responder | null = null;
   #waitReason = '';
   #stopped = false;
@@ -154,8 +156,8 @@ export class Bootstrap {
     const settled = this.#settledAmong(others);
     this.#metMember = settled[0] ?? this.#metMember;
     const doubt = this.#whyDataMayExist(others, silent);
-    // The deciding node may get other addresses from DNS. A node in doubt reports no peers, so that it is not
-    // counted.
+    // DNS may give the deciding node other addresses than this one. So a node that suspects existing data reports that
+    // it sees no peers, which keeps the deciding node from forming a cluster with it.
     this.#sees = directoryIdsOf(this.#options, doubt === null ? others : []);
     this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
     if (settled.length > 0) return await this.#enter(settled, others);
@@ -175,7 +177,10 @@ export class Bootstrap {
     }
   }
 
-  /** The members of existing clusters. Under an orchestrator, those of a lost cluster yield to its successor. */
+  /**
+   * The responders that are members of an existing cluster. Under an orchestrator, members of a lost cluster are left
+   * out if the cluster that was recovered from it answers too.
+   */
   #settledAmong(others: readonly Responder[]): readonly Responder[] {
     const settled = others.filter(({ who }) => who.place?.removed === false);
     if (this.#mode.kind !== 'expected' || this.#mode.wanted === undefined) return settled;
@@ -270,8 +275,8 @@ export class Bootstrap {
   }
 
   /**
-   * Forms a cluster of all discovered nodes, once there are at least `count` and all see the same set. Nodes
-   * beyond `count` are founders too: left out, they could be enough to form a second cluster.
+   * Forms a cluster of all discovered nodes, once there are at least `count` and all see the same set. Nodes beyond
+   * `count` are founders too, because otherwise there could be enough of them left to form a second cluster.
    */
   #beginExpected(
     count: number,
@@ -293,7 +298,7 @@ export class Bootstrap {
     const ownView = sorted(this.#sees);
     if (others.some(({ who }) => sorted(who.sees) !== ownView))
       return this.#wait(
-        `${found}; not all of them have found each other yet; if this lasts, their logs say what they wait for`,
+        `${found}; not all of them have found each other yet. If this continues, see their logs for what they are waiting for`,
       );
     // Prefer this node's address from DNS, which is the one that the other nodes use.
     const own = met.find(({ who }) => who.life === this.#options.directoryId)?.address;
@@ -348,7 +353,7 @@ export class Bootstrap {
       );
       throw new MembershipError(
         'born_apart',
-        `the listed nodes belong to different clusters (${list.join('; ')}); list the nodes of one`,
+        `the listed nodes belong to different clusters (${list.join('; ')}); list only the nodes of one cluster`,
       );
     }
     const known = settled.map(({ who }) => who.members).filter((members) => members !== null);
@@ -359,7 +364,8 @@ export class Bootstrap {
     if (memberIdentity && (newest === null || name in newest.addresses)) {
       const reported = settled.flatMap(({ who }) => Object.entries(who.members?.addresses ?? {}));
       const addresses = reported.filter((entry): entry is [string, string] => entry[1] !== null);
-      // Until the log has the addresses, discovered founders could not reach each other without the first one.
+      // Keep the discovered addresses too. Until the log has them, the founders could otherwise reach each other only
+      // with the help of the founder that decided.
       const { identity, founders } = memberIdentity;
       const met =
         this.#mode.kind === 'expected' ? others.filter(({ who }) => founders[who.name] === who.life) : [];
@@ -474,7 +480,7 @@ function describe(silent: readonly Unreachable[], others: readonly Responder[]):
 }
 
 function describeMode(mode: PeerInfo['party']): string {
-  if (mode === null) return 'to be added to one';
+  if (mode === null) return 'to be added to a cluster';
   if (typeof mode !== 'number') return mode.join(', ');
   return mode === 1 ? '1 node' : `${mode} nodes`;
 }

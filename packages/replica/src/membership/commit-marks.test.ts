@@ -23,8 +23,8 @@ function node(terms: readonly number[], view: object, base = 0): NodeInspection 
   } as unknown as NodeInspection;
 }
 
-describe('the marks of a member', () => {
-  it('hold only what is both committed and durable', () => {
+describe('the commit marks of a member', () => {
+  it('cover only entries that are both committed and durable', () => {
     const peers = [
       { id: 'b', match: 5 },
       { id: 'c', match: 2 },
@@ -36,7 +36,7 @@ describe('the marks of a member', () => {
     });
   });
 
-  it('do not fall when a restart forgets the commit index, and take the higher ones of a peer', () => {
+  it('do not move back when a restart forgets the commit index, and adopt higher marks from a peer', () => {
     const marks = advance(NO_MARKS, node([1, 1, 1], { peers: [{ id: 'b', match: 3 }] }));
     const reported = { b: at(1, 2), c: at(1, 9), removed: at(1, 9) };
     expect(advance(marks, node([1, 1, 1], { commit: 0 }), reported)).toEqual({
@@ -45,7 +45,7 @@ describe('the marks of a member', () => {
     });
   });
 
-  it('note each new term once, as far as the log reaches back, and keep the newest', () => {
+  it('record the start of each term that is still in the log once, and keep only the newest terms', () => {
     const first = advance(NO_MARKS, node([1, 1, 1, 3], {}, 2));
     expect(first.terms).toEqual([at(1, 2), at(3, 4)]);
     expect(advance(first, node([1, 1, 1, 3, 3, 4, 7], {})).terms).toEqual([
@@ -65,7 +65,7 @@ describe('the marks of a member', () => {
       expect(replacedAt(committed, terms)).toBeUndefined();
   });
 
-  it('accuse no log that has gone on in a later term', () => {
+  it('do not treat a shorter log with a later term as a rollback', () => {
     expect([at(1, 79), at(1, 80), at(2, 31)].map((last) => isBefore(last, at(1, 80)))).toEqual([
       true,
       false,
@@ -74,7 +74,7 @@ describe('the marks of a member', () => {
     expect(markOf({}, 'constructor')).toEqual(at(0, 0));
   });
 
-  it('are null in a handshake that has none, or malformed ones', () => {
+  it('parse as null if the handshake has no marks, or malformed ones', () => {
     expect([undefined, '', '{}', 'null'].map(parseMarks)).toEqual([null, null, null, null]);
     expect(parseMarks(JSON.stringify(NO_MARKS))).toEqual(NO_MARKS);
   });

@@ -4,9 +4,10 @@ import { z } from 'zod';
 import { committedOn } from './acknowledged.ts';
 
 /**
- * What a member remembers about committed entries. Raft forgets its commit index and the progress of followers at
- * every restart and election, and needs neither while disks keep what they synced. With them, members notice a disk
- * that was rolled back. Each mark stays true for ever, so marks may be stored late and exchanged in any order.
+ * What a member remembers about committed entries. Raft forgets its commit index at every restart, and the progress of
+ * followers at every election. It needs neither as long as disks keep what they have synced. Members store both as
+ * marks in order to notice a disk that was rolled back. A mark stays true for ever, so marks may be stored late and
+ * exchanged in any order.
  */
 export interface CommitMarks {
   /** The last committed entry in this member's own log. */
@@ -51,14 +52,14 @@ export function isBefore(last: LogPosition, mark: LogPosition): boolean {
 }
 
 /**
- * The position at which a later term has replaced entries up to `committed`, according to `terms`; undefined if it has
- * not. Terms never fall along a log, so this holds even where both logs were compacted.
+ * The position at which a later term has replaced entries up to `committed`, according to `terms`; undefined if no term
+ * has. Terms never decrease along a log, so the test works even where both logs were compacted.
  */
 export function replacedAt(committed: LogPosition, terms: CommitMarks['terms']): LogPosition | undefined {
   return terms.find((start) => start.term > committed.term && start.index <= committed.index);
 }
 
-/** `marks` with what the node knows now, and with what a peer has `reported` of the voters. */
+/** Returns `marks`, advanced by the node's current state and by the marks that a peer has `reported` for the voters. */
 export function advance(
   marks: CommitMarks,
   node: NodeInspection,
@@ -89,7 +90,7 @@ function latest(...positions: readonly LogPosition[]): LogPosition {
   return positions.reduce((a, b) => (isBefore(a, b) ? b : a));
 }
 
-/** The empty position if the log does not reach back to `index`. */
+/** The position of the entry at `index`, or the zero position if the log does not reach back that far. */
 function positionAt(node: NodeInspection, index: number): LogPosition {
   const found = node.termAt(logIndex(index));
   return found === undefined ? NO_MARKS.committed : { term: found, index: logIndex(index) };

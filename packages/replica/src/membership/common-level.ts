@@ -4,7 +4,9 @@ import { roleOfUnstarted } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
 import { factsFrom, levelOf } from './peers.ts';
 
-/** The highest feature level that all members have reported. One that has not reported counts as `unreported`. */
+/**
+ * The highest feature level that all members support. A member that has not reported its level counts as `unreported`.
+ */
 export function commonLevel(
   node: Pick<RaftNode<unknown>, 'id' | 'status'> | null,
   transport: Transport | null,

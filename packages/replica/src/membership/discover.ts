@@ -1,7 +1,7 @@
 import { within } from '../util/deadline.ts';
 import type { MembershipOptions } from './types.ts';
 
-/** The addresses to which the DNS name leads now. Empty without discovery, and if the lookup fails or hangs. */
+/** The addresses to which the DNS name resolves now. Empty if discovery is off, or if the lookup fails or hangs. */
 export async function discover({
   mode,
   clock,

@@ -28,10 +28,10 @@ export type ChangeRefusal = (typeof CHANGE_REFUSALS)[number];
  * Why a node refuses to run: its data directory conflicts with its flags or with what its peers know. The
  * message names the remedy.
  *
- * - `contradiction`: flags name members that the data do not know.
+ * - `contradiction`: the data conflict with the flags, or with the cluster that the peers belong to.
  * - `removed`: the cluster has removed this node.
  * - `outdated`: peers have seen a later state of this node than its directory holds.
- * - `born_apart`: the nodes that it is to join belong to different clusters.
+ * - `born_apart`: the nodes that it should join belong to different clusters.
  * - `history_conflict`: it has committed entries that the other members have lost and replaced.
  */
 export type StartRefusal = 'contradiction' | 'removed' | 'outdated' | 'born_apart' | 'history_conflict';

@@ -19,7 +19,7 @@ function after(count: number, incarnations: IncarnationHistory = NO_STARTS, from
 }
 
 describe('an incarnation history', () => {
-  it('shows whether data descend from those that were seen', () => {
+  it('shows whether a directory descends from the incarnation that a peer has seen', () => {
     const seen = latestIncarnation(after(5));
     expect(descends(after(5), seen), 'the same start').toBe(true);
     expect(descends(after(7), seen), 'later ones').toBe(true);

@@ -17,7 +17,7 @@ export interface Incarnation {
   readonly start: string;
 }
 
-/** The history's length. A peer that missed more starts in a row cannot check the node, and accepts it. */
+/** How many starts the history keeps. A peer that missed more starts in a row cannot check the node, and accepts it. */
 const REMEMBERED = 32;
 
 export const NO_STARTS: IncarnationHistory = { count: 0, recent: [] };
@@ -29,7 +29,7 @@ export function begin({ count, recent }: IncarnationHistory, start: string): Inc
 /** Whether data with this history descend from the incarnation `seen`. */
 export function descends({ count, recent }: IncarnationHistory, seen: Incarnation): boolean {
   const index = recent.length - 1 - (count - seen.count);
-  // `seen` is older than the history reaches.
+  // `seen` is older than the oldest start in the history, so it cannot be checked.
   if (index < 0 && count > seen.count) return true;
   return recent[index] === seen.start;
 }

@@ -25,7 +25,7 @@ export function judgePeer(
   const own = record.memberIdentity?.identity;
   // A peer without an identity is waiting for a program to add it, and is accepted.
   const isUndecided = identity === undefined && peerAddress !== undefined;
-  // A release that knows no identities works with clusters that have none.
+  // A peer whose release has no cluster identities is accepted only by a cluster that has no identity.
   if (own !== undefined && !isUndecided && (identity ?? '') !== own)
     return {
       code: 'wrong_cluster',

@@ -6,8 +6,8 @@ import { membersOf } from './member-reconciler.ts';
 import type { MemberIdentity } from './member-record.ts';
 
 /**
- * The identity for data of release 0.1.0, which took its members from flags. They count once more if the log
- * has none.
+ * The identity for data of release 0.1.0, which took its members from flags. If the log has no configuration, the flags
+ * decide one last time.
  */
 export function identityOfLegacyData(
   name: string,
@@ -19,21 +19,21 @@ export function identityOfLegacyData(
   const members = configuration === null ? [...listed.keys()] : [name, ...others];
   return {
     id: name as NodeId,
-    // A single node need not interoperate with that release. If it did have peers, they must not accept it as
-    // theirs.
+    // A single node has no peers of that release to stay compatible with, so it gets a random identity. If it did have
+    // peers after all, that identity keeps them from accepting it.
     identity: members.length > 1 ? '' : randomId(random),
     founders: Object.fromEntries(members.map((id) => [id, ''])),
     addresses: Object.fromEntries(listed),
     since: 0,
     wants: 'voter',
     replaces: null,
-    // A listed name that is no member may be a former one that a program removed.
+    // A listed name that is not a member may belong to a former member that a program removed.
     names: [...new Set([...members, ...listed.keys()])],
     removed: false,
   };
 }
 
-/** Throws a {@link MembershipError} if the node voted for another one, which proves that it had peers. */
+/** Throws a {@link MembershipError} if the node voted for another node, which proves that it had peers. */
 export function checkVote(name: string, votedFor: string | null): void {
   if (votedFor === null || votedFor === name) return;
   throw new MembershipError(
@@ -42,7 +42,7 @@ export function checkVote(name: string, votedFor: string | null): void {
   );
 }
 
-/** The members according to the data, and the listed names that no member has or had. */
+/** The members according to the data, and the `strangers`: listed names that no current or former member has had. */
 export function compareList(
   memberIdentity: MemberIdentity,
   configuration: Configuration | null,

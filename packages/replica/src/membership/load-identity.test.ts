@@ -40,12 +40,12 @@ describe('a log that is empty after its repair (isRepairedToNothing)', () => {
     expect(await load(note, await stateOf(REPAIRED_LOG))).toBeNull();
   });
 
-  it('is data of release 0.1.0 if the directory had no member record', async () => {
+  it('is adopted as data of release 0.1.0 if the directory had no member record', async () => {
     expect(await load(memoryNote(), await stateOf(REPAIRED_LOG))).toMatchObject({ id: 'n1', identity: '' });
   });
 });
 
-it('adopts data of release 0.1.0 although the list still names a removed member', async () => {
+it('a node adopts data of release 0.1.0 even if its list still names a removed member', async () => {
   const stored = {
     ...(await stateOf(EMPTY_LOG)),
     isBlank: false,

@@ -34,8 +34,8 @@ export async function loadIdentity(
   const { record } = options;
   const { memberIdentity } = record;
   if (memberIdentity === null) {
-    // Repair gives even an empty log a term. Mistaken for data of release 0.1.0, the node would vote as its
-    // predecessor.
+    // Repair gives even an empty log a term. If that log were mistaken for data of release 0.1.0, the node would vote
+    // under the id of its predecessor.
     if (stored.isBlank || (stored.isRepairedToNothing && record.hasWaited)) return null;
     return await adoptLegacyData(options, stored);
   }
@@ -67,7 +67,7 @@ async function adoptLegacyData(options: LoadOptions, stored: StoredState): Promi
   if (!adoptsLegacyData)
     throw new MembershipError(
       'contradiction',
-      'this directory contains a log, but its file "note" does not say of which member. Start with an empty directory: the node then rejoins as a new member',
+      'this directory contains a log, but its file "note" does not say which member it belongs to. Start with an empty directory: the node then rejoins as a new member',
     );
   if (stored.configuration === null && listed.size < 2) {
     checkVote(name, stored.votedFor);

@@ -7,7 +7,7 @@ import { randomId } from './member-id.ts';
 import { leaderStatus } from './node-status.test.support.ts';
 import { peerTimeoutsFor } from './peer-timeouts.ts';
 
-it('removes no successor where the voter is promoted whose disk was emptied', async () => {
+it('promoting a voter whose disk was emptied does not remove its successor', async () => {
   const clock = new VirtualClock();
   const members = { ...configuration(['n1', 'n2', 'n3'].map(nodeId)), learners: [nodeId('n2..1id4rl21')] };
   const status = { ...leaderStatus(), configuration: members };
@@ -25,7 +25,7 @@ it('removes no successor where the voter is promoted whose disk was emptied', as
   expect(received).toEqual([]);
 });
 
-it('brings no member back that is removed while its promotion waits', async () => {
+it('a delayed promotion does not bring back a member that was removed meanwhile', async () => {
   const clock = new VirtualClock();
   const status = {
     ...leaderStatus(),
@@ -37,7 +37,7 @@ it('brings no member back that is removed while its promotion waits', async () =
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: () => 'n2:1',
-    // As a member of the first release answers.
+    // This is how a member of release 0.1.0 answers.
     send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
   } as unknown as MemberChangesOptions);
   const promotion = changes.execute({ type: 'promote', id: 'n2', replaces: null });
@@ -45,7 +45,7 @@ it('brings no member back that is removed while its promotion waits', async () =
   await expect(promotion).rejects.toMatchObject({ code: 'member_not_found' });
 });
 
-it('takes no node in when another of its name was taken in while it waited', async () => {
+it('the leader does not admit a node if another node of that name was admitted meanwhile', async () => {
   const clock = new VirtualClock();
   const status = {
     ...leaderStatus(),
@@ -65,7 +65,7 @@ it('takes no node in when another of its name was taken in while it waited', asy
   await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
 });
 
-it('does not promote a learner because a namesake of another cluster answers at its address', async () => {
+it('the leader does not promote a learner if a namesake from another cluster answers at its address', async () => {
   const status = {
     ...leaderStatus(),
     configuration: configuration([nodeId('n1')], [nodeId('n2')]),
@@ -85,7 +85,7 @@ it('does not promote a learner because a namesake of another cluster answers at 
   await expect(promotion).rejects.toMatchObject({ code: 'node_unreachable' });
 });
 
-it('refuses the second of two removals that together leave no majority', async () => {
+it('the leader refuses the second of two removals that together would leave no majority', async () => {
   const clock = new VirtualClock();
   const status = {
     ...leaderStatus(),

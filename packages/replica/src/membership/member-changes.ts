@@ -45,7 +45,7 @@ export interface MemberChangesOptions {
 
 const RETRY_MS = 50;
 
-/** Executes membership changes: directly on the leader; a follower forwards them. */
+/** Executes membership changes on the leader, and forwards them to the leader on a follower. */
 export class MemberChanges {
   readonly #options: MemberChangesOptions;
 
@@ -54,7 +54,7 @@ export class MemberChanges {
   }
 
   /**
-   * Rejects with a {@link MembershipError}. `relayed`: a follower forwarded the change, so it is not
+   * Executes a change, or rejects with a {@link MembershipError}. A change that a follower has `relayed` is not
    * forwarded again.
    */
   async execute(change: Change, relayed = false): Promise<unknown> {
@@ -138,10 +138,11 @@ export class MemberChanges {
     if (roleOfUnstarted(id) !== null)
       throw new MembershipError(
         'not_joinable',
-        `${name} stands for nodes that were not started; choose another ${this.#options.remedies.nodeId}`,
+        `${name} is reserved for members that have not been started yet; choose another ${this.#options.remedies.nodeId}`,
       );
     await this.#apply(() => {
-      // Voting predecessors leave when this node is promoted; those that are learners can go now.
+      // Predecessors that vote are removed when this node is promoted. Predecessors that are learners can be removed
+      // now.
       const { learners, addresses } = this.#configuration();
       const staying = this.#staying();
       const useless = predecessors.filter(
@@ -150,8 +151,8 @@ export class MemberChanges {
       const isThere = learners.includes(id) && addresses[id] === address;
       // The node sent two requests, and the other one has already replaced the unstarted member.
       if (unstarted !== null && !learners.includes(unstarted)) return [];
-      // The joining node may have died while waiting, and the namesake be its successor. If it is alive, it
-      // retries.
+      // Another node of this name was added meanwhile. It may be the successor of the joining node, which may have died
+      // while it waited. If the joining node is alive, it retries.
       if (namesakes().some((other) => other !== id && !predecessors.includes(other))) return [];
       if (unstarted !== null) useless.push(unstarted);
       return [
@@ -160,7 +161,7 @@ export class MemberChanges {
       ];
     });
     if (!this.#members().includes(id))
-      throw new MembershipError('change_in_progress', `${name} is being added already`);
+      throw new MembershipError('change_in_progress', `${name} is already being added`);
     return {
       id,
       identity: this.#options.memberIdentity().identity,
@@ -176,7 +177,7 @@ export class MemberChanges {
     if (why !== null) throw new MembershipError('not_joinable', `${name} ${why}`);
   }
 
-  /** The members that no change under way removes. */
+  /** The members that remain once the change in progress, if any, is complete. */
   #staying(): readonly NodeId[] {
     const { target, voters, learners } = this.#configuration();
     const after = target ?? { voters, learners };
@@ -184,8 +185,8 @@ export class MemberChanges {
   }
 
   /**
-   * A delayed change must not re-add a member that was removed meanwhile: that node stops, and its vote would
-   * be missing.
+   * A delayed change must not add a member again that was removed meanwhile. That node has stopped, so the cluster
+   * would count on a vote that never comes.
    */
   #assertStays(id: NodeId): void {
     if (!this.#staying().includes(id))
@@ -204,7 +205,7 @@ export class MemberChanges {
     const { node, addressOf } = this.#options;
     const taken = new MembershipError(
       'not_joinable',
-      `${id} is already a running member at ${addressOf(id) ?? 'an unknown address'}; give the new node another ${this.#options.remedies.nodeId} than ${name}`,
+      `${id} is already a running member at ${addressOf(id) ?? 'an unknown address'}; give the new node a ${this.#options.remedies.nodeId} other than ${name}`,
     );
     if (id === node.id) throw taken;
     const address = addressOf(id);
@@ -235,7 +236,8 @@ export class MemberChanges {
           : `${who.name} at ${address} has data of ${who.place.removed ? 'a cluster that removed it' : 'another cluster'}; ` +
               'start it with an empty directory',
       );
-    // No operator waits for the invitation of an unstarted member, so that node must get the refusal itself.
+    // No operator is waiting for the result when an unstarted member is invited. So its memory is checked only at
+    // admission, where the node itself receives the refusal.
     if (replaces === null || roleOfUnstarted(replaces) === null) this.#assertLargeEnough(who);
     const addresses = Object.values(this.#addresses());
     const answer = unlessRefused(
@@ -251,8 +253,8 @@ export class MemberChanges {
   }
 
   /**
-   * Adds a member whose node is not started yet. It is a learner until then, whatever its role, so no quorum
-   * needs it.
+   * Adds a member whose node has not been started yet. Whatever its intended role, it is a learner until then, so that
+   * no quorum depends on it.
    */
   async #expect(address: string, role: 'voter' | 'learner'): Promise<unknown> {
     const id = unstartedId(role, this.#options.random);
@@ -267,7 +269,7 @@ export class MemberChanges {
   #assertFree(address: string, id: NodeId): void {
     const other = this.#members().find((each) => each !== id && this.#whereIs(each) === address);
     if (other !== undefined)
-      throw new MembershipError('not_joinable', `${other} is the member at ${address} already`);
+      throw new MembershipError('not_joinable', `the member ${other} already has the address ${address}`);
   }
 
   /**
@@ -292,7 +294,7 @@ export class MemberChanges {
   async #promote({ id: wanted, replaces }: Extract<Change, { type: 'promote' }>): Promise<MemberList> {
     const id = this.#find(wanted);
     const answers = await this.#answers(id);
-    // An unresponsive voter must not replace its namesakes: they are its successors.
+    // An unresponsive voter must not replace the members of the same name, because they are its successors.
     if (!answers && this.#configuration().voters.includes(id)) return this.#list();
     if (!answers)
       throw new MembershipError(
@@ -319,7 +321,8 @@ export class MemberChanges {
     const answers = await Promise.all(others.map((voter) => this.#answers(voter)));
     const silent = others.filter((_, position) => answers[position] === false);
     await this.#apply(() => {
-      // Another removal may have come first, each of them harmless alone.
+      // Check against the current voters: another removal may have come first, and two removals that are harmless one
+      // by one can together cost the majority.
       assertDispensable(id, this.#configuration().voters, silent);
       return this.#members().includes(id) ? [{ type: 'remove', id }] : [];
     });
@@ -375,7 +378,7 @@ export class MemberChanges {
         return;
       } catch (error) {
         if (!(error instanceof RaftError)) throw error;
-        // A later change has built on this one.
+        // A later change was based on this one, and has taken its place.
         if (error.code === 'superseded') return;
         if (error.code !== 'busy' || clock.monotonicNow() > end) throw refusalFor(error);
       }
@@ -413,8 +416,8 @@ export class MemberChanges {
   }
 
   /**
-   * Probes a member: one that died a moment ago still counts as active, and a change that needs it would
-   * hang.
+   * Asks the member directly whether it is running. A member that died a moment ago still counts as active, and a
+   * change that depends on it would hang.
    */
   async #answers(id: NodeId): Promise<boolean> {
     const { node, send, addressOf } = this.#options;

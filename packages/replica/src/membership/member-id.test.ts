@@ -16,7 +16,7 @@ import {
 describe('the id of a member', () => {
   const random = new SeededRandom(1);
 
-  it('tells its name, also where another node of that name came later', () => {
+  it('contains the name of its node, also for a node that joined later under the same name', () => {
     for (const name of ['n2', 'a', 'db.example-1', 'x'.repeat(63)]) {
       const id = laterId(name, randomId(random));
       expect(isNodeId(id), id).toBe(true);
@@ -27,7 +27,7 @@ describe('the id of a member', () => {
     expect(nameOf('n2')).toBe('n2');
   });
 
-  it('tells what a node is to become that was not started, and stays unique when it is', () => {
+  it('encodes the intended role of an unstarted member, and keeps its unique part when the node starts', () => {
     const id = unstartedId('learner', random);
     expect([isNodeId(id), roleOfUnstarted(id), roleOfUnstarted(laterId('n1', randomId(random)))]).toEqual([
       true,
@@ -43,7 +43,7 @@ describe('the id of a member', () => {
     expect([uniquePart(started), uniquePart('n1')]).toEqual([uniquePart(id), 'n1']);
   });
 
-  it('is another one for every data directory', () => {
+  it('differs for every data directory', () => {
     const ids = Array.from({ length: 1000 }, () => laterId('n1', randomId(random)));
     expect(new Set(ids).size).toBe(1000);
     expect(laterId('n1', '0'.repeat(32))).toBe('n1..00000000');

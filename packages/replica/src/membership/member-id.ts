@@ -18,8 +18,9 @@ export function laterId(name: string, directoryId: string): NodeId {
 }
 
 /*
- * A member that is added before its node is started has no name yet, and its id encodes its intended role. The
- * node keeps the eight characters, so that programs which identify the member by them find it again.
+ * A member that is added before its node is started has no name yet, and its id encodes its intended role. When the
+ * node starts, its id keeps the eight-character suffix, so that programs which identify the member by that suffix find
+ * it again.
  */
 const UNSTARTED = /^unstarted-(voter|learner)\.\.([0-9a-z]{8})$/;
 
@@ -33,7 +34,7 @@ export function roleOfUnstarted(id: string): 'voter' | 'learner' | null {
   return (UNSTARTED.exec(id)?.[1] as 'voter' | 'learner' | undefined) ?? null;
 }
 
-/** The id of the node of `name` that becomes the member `unstarted`. */
+/** The id that the node called `name` gets when it takes the place of the member `unstarted`. */
 export function startedId(name: string, unstarted: NodeId): NodeId {
   return nodeId(`${name.slice(0, MAX_STEM)}..${uniquePart(unstarted)}`);
 }

@@ -6,9 +6,9 @@ import { nameOf, roleOfUnstarted } from './member-id.ts';
 /** One member, as its leader sees it. */
 export interface MemberStatus {
   readonly id: string;
-  /** Empty as long as its node was not started. */
+  /** Empty until the member's node has been started. */
   readonly name: string;
-  /** `leaving`: it votes until the change that removes it is over. */
+  /** A `leaving` member still votes, until the change that removes it is complete. */
   readonly role: 'voter' | 'learner' | 'leaving';
   readonly leader: boolean;
   readonly peerAddress: string | null;
@@ -71,7 +71,7 @@ export function listMembers(
   ];
 }
 
-/** Finds a member by its id or, if only one has it, by its name. */
+/** Finds a member by its id, or by its name if exactly one member has that name. */
 export function findMember(ids: readonly NodeId[], wanted: string): NodeId | null {
   if (ids.some((id) => id === wanted)) return nodeId(wanted);
   const named = ids.filter((id) => nameOf(id) === wanted);

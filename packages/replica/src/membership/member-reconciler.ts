@@ -28,7 +28,7 @@ export interface MemberReconcilerOptions {
   readonly address: () => string;
   /** The peer addresses from `--cluster`, by name. */
   readonly listed: ReadonlyMap<string, string>;
-  /** The addresses to which the DNS name leads now; empty without one. */
+  /** The addresses to which the DNS name resolves now; empty if discovery is off. */
   readonly discover: () => Promise<readonly string[]>;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
   readonly execute: (change: Change) => Promise<unknown>;
@@ -48,9 +48,9 @@ const EARLY_CAMPAIGN_TRIES = 40;
 const PROGRESS = 4;
 
 /**
- * A member's reconciliation loop: requests its promotion once it has caught up, keeps the addresses in the
- * log current while it leads, looks for the members while it has no leader, and stops the node once it has been
- * removed.
+ * A member's reconciliation loop. It requests the member's promotion once the member has caught up, and stops the node
+ * once it has been removed. On the leader, it keeps the addresses in the log current. While there is no leader, it asks
+ * the peers who the members are.
  */
 export class MemberReconciler {
   readonly #options: MemberReconcilerOptions;
@@ -77,9 +77,9 @@ export class MemberReconciler {
   }
 
   /**
-   * Whether this node has applied everything that was committed when it started, and votes if it should. A
-   * rolling replacement waits for this: while the old members still count towards the quorum, the next loss
-   * could be one too many.
+   * Whether this node has applied everything that was committed when it started, and has become a voter if it is meant
+   * to be one. A rolling replacement waits for this, because as long as the replaced member still counts towards the
+   * quorum, stopping the next node could cost the majority.
    */
   get isCaughtUp(): boolean {
     const { memberIdentity } = this.#options.record;
@@ -104,8 +104,8 @@ export class MemberReconciler {
   }
 
   /**
-   * Saves a new cluster an election timeout: the first founder campaigns as soon as a majority has connected,
-   * unless an election has already begun.
+   * Spares a new cluster the wait for an election timeout: the first founder campaigns as soon as a majority has
+   * connected, unless an election has already begun.
    */
   #campaignEarly(tries: number): void {
     const { node, record, factsOf, clock } = this.#options;
@@ -126,7 +126,10 @@ export class MemberReconciler {
     });
   }
 
-  /** Does not wait out the pause if a leader appears: a node that answers reads should not report itself unready. */
+  /**
+   * Retries after a pause, or at once when a leader appears, so that a node which already answers reads does not report
+   * that it is not ready.
+   */
   #catchUpSoon(): void {
     const { node, clock } = this.#options;
     const retry = (): void => {
@@ -140,7 +143,10 @@ export class MemberReconciler {
     });
   }
 
-  /** A leader always has: no event tells it that a member has connected from a new address. */
+  /**
+   * Whether polling must continue. On a leader it always must, because no event reports that a member has connected
+   * from a new address.
+   */
   get #hasWork(): boolean {
     const { memberIdentity } = this.#options.record;
     const { role, leader, configuration, configurationIndex, commit } = this.#options.node.inspect().view;
@@ -204,7 +210,7 @@ export class MemberReconciler {
     if (self === undefined || list?.leader === null || this.#isCaughtUp) return;
     const { match, last } = self;
     onProgress(
-      match ? `is catching up: has ${match} of ${last} entries` : `is catching up: receives a snapshot`,
+      match ? `is catching up: has ${match} of ${last} entries` : `is catching up: receiving a snapshot`,
     );
   }
 
@@ -256,10 +262,10 @@ export class MemberReconciler {
   }
 
   /**
-   * Fetches the configuration from peers, for three cases in which Raft cannot deliver it. A node that was
-   * removed while down is rejected by the members and would never learn why. A node that was down while all
-   * other members changed would reject the new ones. A node that waits for a program to add it would reject a
-   * leader that its options do not name.
+   * Fetches the configuration from peers, for three cases in which Raft cannot deliver it. A node that was removed
+   * while it was down is rejected by the members, and would never learn why. A node that was down while all other
+   * members were replaced would reject the new members. A node that waits for a program to add it would reject a leader
+   * that its options do not name.
    */
   async #requestMembers({ configurationIndex, configuration }: RaftView): Promise<void> {
     const { node, network, record, listed, address: own } = this.#options;
@@ -285,7 +291,7 @@ export class MemberReconciler {
     // An equal index counts: the local configuration may be uncommitted, while the reported one is committed.
     const known = Math.max(configurationIndex, memberIdentity?.since ?? 0);
     if (newest === undefined || newest.index < known || this.#stopped) return;
-    // What a peer reports may be older than where a member has just answered.
+    // An address at which a member has just answered is more recent than the address that a peer reports for it.
     const current = new Map(Object.entries(newest.addresses));
     for (const [at, { place }] of discovered)
       if (place !== null && current.has(place.id)) current.set(place.id, at);
@@ -296,8 +302,8 @@ export class MemberReconciler {
   }
 
   /**
-   * Dials each of `members` where the DNS name leads to it, since all addresses may have changed at once. Returns the
-   * nodes of this cluster that answered, by address.
+   * Looks for `members` at the addresses from DNS, since all addresses may have changed at once, and gives the network
+   * each address that it finds. Returns the nodes of this cluster that answered, by address.
    */
   async #discoverMembers(members: readonly NodeId[]): Promise<ReadonlyMap<string, PeerInfo>> {
     const { network, record, discover } = this.#options;
@@ -330,7 +336,7 @@ export function membersOf({ voters, outgoing, learners }: Configuration): readon
   return [...new Set([...voters, ...outgoing, ...learners])];
 }
 
-/** Whether no other node can lead, so that there is no leader to wait an election timeout for. */
+/** Whether this node is the only voter. No other node can lead then, so it need not wait for an election timeout. */
 function isSoleVoter(id: NodeId, { voters, outgoing }: Configuration): boolean {
   return voters.length === 1 && voters[0] === id && outgoing.length === 0;
 }

@@ -20,20 +20,20 @@ import {
 } from './member-record.ts';
 
 /**
- * A small record beside log and snapshots, replaced as a whole; `openStorage` of `@seaworthy/storage-fs` has
- * one.
+ * A small file beside the log and the snapshots, which is always replaced as a whole. `openStorage` of
+ * `@seaworthy/storage-fs` provides one.
  */
 export interface Note {
   read(): Promise<Uint8Array | null>;
   /** Resolves when the bytes would survive a crash. */
   write(bytes: Uint8Array): Promise<void>;
-  /** @internal A cheaper `write`, for contents that may fall back to any since the last `write`. */
+  /** @internal A cheaper `write`, for contents that may safely revert to any version since the last `write`. */
   update?(bytes: Uint8Array): Promise<void>;
 }
 
 /** Keeps the {@link MemberRecord} of a data directory. */
 export class MemberRecordStore {
-  /** Asked at each write for the digest that replaces the stored one. `isLast`: the node has stopped. */
+  /** Called at each write for the digest that replaces the stored one. `isLast` is true once the node has stopped. */
   captureDigest:
     ((stored: AppliedDigest | undefined, isLast: boolean) => AppliedDigest | undefined) | undefined;
   readonly #note: Note;
@@ -83,7 +83,10 @@ export class MemberRecordStore {
     return this.#record.applyBound;
   }
 
-  /** `revokes`: an earlier bound is still valid, and would be a false promise if it came back. */
+  /**
+   * Stores the bound. Pass `revokes` if an earlier bound is still valid. That bound would be a false promise if it came
+   * back after a crash, so the record is then written in full.
+   */
   async saveApplyBound(applyBound: ApplyBound | undefined, revokes = true): Promise<void> {
     await (revokes ? this.#save({ applyBound }) : this.#update({ applyBound }));
   }
@@ -92,7 +95,7 @@ export class MemberRecordStore {
     return this.#record.digest;
   }
 
-  /** Stores the digest if it has changed. Never rejects: an older one serves too. */
+  /** Stores the digest if it has changed. Never rejects, because an older digest is usable too. */
   async saveDigest(isLast: boolean): Promise<void> {
     const digest = this.captureDigest?.(this.digest, isLast);
     if (digest !== this.digest) await this.#update({ digest }).catch(() => undefined);
@@ -144,7 +147,7 @@ export class MemberRecordStore {
     const seen = this.#record.seen[peer];
     if (seen !== undefined && !descends(incarnations, seen)) return false;
     if (seen?.count !== incarnations.count)
-      // A disk that fails this write fails those of the log, too, and that ends the node.
+      // The error can be ignored: a disk that fails this write also fails the writes of the log, which stops the node.
       this.#save({ seen: { ...this.#record.seen, [peer]: latestIncarnation(incarnations) } }).catch(
         () => undefined,
       );
@@ -156,7 +159,10 @@ export class MemberRecordStore {
     return this.#update(changes);
   }
 
-  /** For changes that leave the earlier values true. Changes that are made together share one write. */
+  /**
+   * Stores changes after which the earlier values are still true, so that the cheaper write is safe. Changes that are
+   * made together share one write.
+   */
   async #update(changes: Partial<MemberRecord>): Promise<void> {
     this.#record = { ...this.#record, ...changes };
     this.#nextWrite ??= Promise.resolve().then(() => {

@@ -11,8 +11,8 @@ export interface MemberIdentity {
   /** The cluster's random id, chosen at bootstrap; empty for a cluster that release 0.1.0 formed. */
   readonly identity: string;
   /**
-   * The initial members with their directory ids (empty strings for data from before those existed). They are
-   * the voters until the log has a configuration. Has no entries on a node that joined later.
+   * The initial members with their directory ids, which are empty strings in data that predate directory ids. The
+   * founders are the voters until the log has a configuration. A node that joined later stores no founders.
    */
   readonly founders: Readonly<Record<string, string>>;
   /** The members' last known addresses. Addresses in the log take precedence. */
@@ -23,11 +23,14 @@ export interface MemberIdentity {
   readonly wants: 'voter' | 'learner';
   /** The member to remove when this node is promoted. */
   readonly replaces: NodeId | null;
-  /** Names that are, or were, those of members, and names that `--cluster` may go on to list. */
+  /** The names that `--cluster` may list: those of current and former members, and those that it has listed before. */
   readonly names: readonly string[];
   /** The cluster has removed this node. */
   readonly removed: boolean;
-  /** On the node that `recover` made a cluster of: the id of the lost cluster, and the last entry that was kept of it. */
+  /**
+   * Set on the node from which `recover` made a new cluster: the lost cluster's id, and the last entry kept from its
+   * log.
+   */
   readonly succeeds?:
     { readonly identity: string; readonly term: number; readonly index: number } | undefined;
 }
@@ -37,8 +40,9 @@ export interface ApplyBound {
   readonly commit: LogPosition;
   readonly last: LogPosition;
   /**
-   * The promise also holds while only housekeeping entries follow `last`, up to this number. Releases that would not keep
-   * this part drop the field when they start. A release that counts other entries as housekeeping needs another field.
+   * The promise also holds while at most this many entries follow `last`, if all of them are housekeeping entries.
+   * Releases that would not keep this part of the promise drop the field when they start. A release that counts other
+   * entries as housekeeping needs another field.
    */
   readonly housekeeping?: number | undefined;
 }
@@ -61,7 +65,7 @@ export interface MemberRecord {
   readonly marks?: CommitMarks | undefined;
   /** Releases that would not keep this promise drop the field when they start. */
   readonly applyBound?: ApplyBound | undefined;
-  /** Only of a replica that verifies its replay. */
+  /** Present only on a replica that verifies its replay. */
   readonly digest?: AppliedDigest | undefined;
 }
 
@@ -106,15 +110,16 @@ export function encodeRecord(record: MemberRecord): Uint8Array {
   return Buffer.from(JSON.stringify(record));
 }
 
-/** Throws if the bytes are no record. */
+/** Throws if the bytes are not a valid record. */
 export function decodeRecord(bytes: Uint8Array): MemberRecord {
   return schema.parse(JSON.parse(Buffer.from(bytes).toString('utf8')));
 }
 
 /**
- * Whether a recovery or restore was interrupted: the record describes a new cluster that the log, which ends at
- * `last`, does not have yet. Both write the record first, and then the configuration at `since`. A node
- * that joined normally differs in having its peers' addresses.
+ * Whether a recovery or restore was interrupted. Both write the record first, and then the configuration at the index
+ * `since`. After an interruption, the record therefore describes a new cluster that the log, which ends at `last`, does
+ * not contain yet. A node that joined normally can be in a similar state, but its record has the addresses of its
+ * peers.
  */
 export function isHalfRecovered(
   { id, since, replaces, addresses }: MemberIdentity,

@@ -120,12 +120,15 @@ export class Membership implements PeerHooks {
   /** The log state at startup. */
   #logState: LogState | undefined;
   readonly #peerAddresses: PeerAddresses;
-  /** Nodes that connect to this one as their member, although it is configured to be alone. */
+  /** Nodes that dialled this node as a member of their cluster, although this node is configured to run alone. */
   readonly #unknownPeers = new Set<string>();
   #explanation: string | null = null;
-  /** Whether the node was told to stop; peers see it. */
+  /** Whether the node was told to stop. Peers see this in its answer to `who`. */
   isStopping = false;
-  /** Whether the node serves, as far as its program knows. A peer that is about to stop counts on it only then. */
+  /**
+   * Whether the node serves clients, as far as its program knows. A peer that is about to stop relies on this node only
+   * if it does.
+   */
   isServing = (): boolean => true;
 
   constructor(options: MembershipOptions, record: MemberRecordStore) {
@@ -153,12 +156,12 @@ export class Membership implements PeerHooks {
     return this.#record.memberIdentity;
   }
 
-  /** The peer addresses of the record and the options, without this node's own. */
+  /** The peer addresses from the member record and the options, except this node's own. */
   get otherAddresses(): readonly string[] {
     return allPeerAddresses(this.#options, Object.values(this.memberIdentity?.addresses ?? {}));
   }
 
-  /** What the node waits for: in the bootstrap, or as {@link explain} was told. Null if that is unknown. */
+  /** What the node is waiting for, according to the bootstrap or to {@link explain}. Null if that is unknown. */
   get waitsFor(): string | null {
     return this.#explanation ?? (this.#node === null ? (this.#bootstrap?.waitsFor ?? null) : null);
   }
@@ -190,22 +193,28 @@ export class Membership implements PeerHooks {
     };
   };
 
-  /** Rejects a peer that must not take part, and any peer whose marks show that this node must not. */
+  /**
+   * Rejects a peer that must not take part in the cluster. Also rejects a peer whose commit marks show that this node
+   * must stop.
+   */
   readonly judge = (peer: NodeId, facts: PeerFacts): PeerRejection | null => {
     const { identity, marks } = factsFrom(facts);
     const own = { record: this.#record, level: this.#options.level(), inspect: () => this.#node?.inspect() };
     return judgePeer(peer, facts, own) ?? this.#judgeSelf(peer, identity, parseMarks(marks));
   };
 
-  /** Stops this node if a member's marks show that it has lost entries, or has some that the members have lost. */
+  /**
+   * Stops this node if a member's commit marks show that this node has lost committed entries, or that it has committed
+   * entries which the other members have lost.
+   */
   #judgeSelf(peer: NodeId, identity: string | undefined, marks: CommitMarks | null): PeerRejection | null {
     if (marks === null || identity !== this.#record.memberIdentity?.identity) return null;
     const error = this.rollbackGuard.check(peer, marks);
     if (error === null) return null;
     const { clock, name, onRefused } = this.#options;
-    // The refusal closes the transport, which is in the middle of a handshake.
+    // Deferred, because the refusal closes the transport, which is in the middle of a handshake.
     clock.defer(() => onRefused(error));
-    // The code `outdated` would make the peer stop.
+    // The code is not `outdated`, because that would make the peer stop too.
     return { code: 'wrong_cluster', message: `${name} stops, because a disk was rolled back; see its log` };
   }
 
@@ -322,7 +331,7 @@ export class Membership implements PeerHooks {
   attachNode(node: RaftNode<unknown>): void {
     const { clock, random, timeouts, clusterId, address, listed, onRemoved, onWaiting } = this.#options;
     const network = this.#network;
-    if (network === null) throw new Error('the network comes before the node');
+    if (network === null) throw new Error('attachNetwork() must be called before attachNode()');
     this.#node = node;
     this.rollbackGuard.start(node);
     this.restartGuard.start(node);
@@ -404,7 +413,7 @@ export class Membership implements PeerHooks {
     if (memberIdentity === null || address === null || !takesMarks) return;
     const { id: by, identity } = memberIdentity;
     const request: PeerRequest = { ask: 'marks', by, identity, marks };
-    // A notice is lost only with its connection, and the next handshake has the marks.
+    // A notice needs no retry: it is lost only if its connection breaks, and the next handshake carries the marks.
     if (this.#network?.notify?.(member, request) !== true) await this.#send(address, request);
   }
 
@@ -417,7 +426,9 @@ export class Membership implements PeerHooks {
     return await this.#network.ask(address, request, timeoutMs);
   }
 
-  /** Sends a request of the checks before a start, and reports a timeout: that check is then left out. */
+  /**
+   * Sends a request for one of the checks before a start. A timeout is reported, because that check is then skipped.
+   */
   async #sendCheck(address: string, request: PeerRequest): Promise<unknown> {
     try {
       return await this.#send(address, request);
@@ -520,6 +531,8 @@ export class Membership implements PeerHooks {
   }
 }
 
-/** A member without a connection is probably down, and an operator should see that soon. */
+/**
+ * A short timeout for the report of a disconnected member. It is probably down, and an operator should see that soon.
+ */
 const DISCONNECTED_REPORT_MS = 1_000;
 const INVITATION_POLL_MS = 50;

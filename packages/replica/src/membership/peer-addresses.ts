@@ -18,8 +18,8 @@ export interface PeerAddressesOptions {
 }
 
 /**
- * Gives the network the peer addresses from flags and the member record. Those in the log take precedence,
- * and reach it directly.
+ * Gives the network the peer addresses from the flags and the member record. Addresses in the log take precedence, and
+ * Raft passes those to the network directly.
  */
 export class PeerAddresses {
   readonly #options: PeerAddressesOptions;
@@ -100,8 +100,8 @@ export class PeerAddresses {
 }
 
 /**
- * The `stored` peer addresses and those of the options, without the node's own: an old copy may predate the current
- * members, but a flag or the record may name them.
+ * The `stored` peer addresses and those from the options, except the node's own. The log of an old copy may predate the
+ * current members, but a flag or the record may still name them.
  */
 export function allPeerAddresses(
   { listed, mode, address }: Pick<MembershipOptions, 'listed' | 'mode' | 'address'>,

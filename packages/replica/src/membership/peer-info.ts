@@ -24,7 +24,7 @@ export interface PeerInfoSources {
   readonly peerAddresses: PeerAddresses;
 }
 
-/** A node's answer to the `who` request of a member or any other node. */
+/** A node's answer to a `who` request, which members and other nodes may send. */
 export function peerInfoOf({
   name,
   release,

@@ -26,10 +26,7 @@ const change = z.discriminatedUnion('type', [
     role,
     replaces: z.string().nullable(),
   }),
-  /**
-   * An operator adds the node that waits at an address; with `unstarted`, also one that will be started
-   * there.
-   */
+  /** An operator adds the node that is waiting at an address. With `unstarted`, the node need not be running yet. */
   z.object({
     type: z.literal('add'),
     address,
@@ -46,18 +43,26 @@ const change = z.discriminatedUnion('type', [
 
 export type Change = z.infer<typeof change>;
 
-/** The sender's cluster, where a node of another one must not answer. Earlier releases neither send nor check it. */
+/**
+ * The identity of the sender's cluster, for requests that a node of another cluster must refuse. Earlier releases
+ * neither send nor check it.
+ */
 const identity = z.string().optional();
 
 const peerRequest = z.discriminatedUnion('ask', [
   z.object({ ask: z.literal('who') }),
-  /** `relayed`: a follower forwarded the change, so a receiver that is not the leader refuses it. */
+  /**
+   * If `relayed` is set, a follower has already forwarded the change, so a receiver that is not the leader refuses it.
+   */
   z.object({ ask: z.literal('change'), relayed: z.boolean(), identity, change }),
   /** A starting member requests the receiver's record of it, for the stale-data check. */
   z.object({ ask: z.literal('remember'), id }),
   /** The leader `by` reports which committed entries the voters have stored. */
   z.object({ ask: z.literal('marks'), by: id, identity: z.string(), marks: marksSchema }),
-  /** Split-brain guard: the leader claims the node at an unresponsive member's address as that member. */
+  /**
+   * For the split-brain guard: the leader `by` tells the node at an unresponsive member's address that it should be the
+   * member `id`.
+   */
   z.object({ ask: z.literal('claim'), id, by: id, identity: z.string() }),
   /** Requests a node report with the events after number `since`. */
   z.object({ ask: z.literal('look'), identity, since: z.int() }),
@@ -93,7 +98,10 @@ const who = z.object({
       succeeds: z.object({ identity: z.string(), term: z.int(), index: z.int() }).optional(),
     })
     .nullable(),
-  /** The founders that it expects: their names or their number; null if it is to join or to be added. */
+  /**
+   * The founders that the node expects, as names or as a number. Null if it is configured to join or to wait to be
+   * added.
+   */
   party: z.union([z.array(z.string()), z.int()]).nullable(),
   /** The empty nodes that it has seen, including itself: directory ids by name. */
   sees: z.record(z.string(), z.string()),

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { peerTimeoutsFor } from './peer-timeouts.ts';
 
-it('a short election timeout shortens no timeout, and a very long one does not delay a start by minutes', () => {
+it('a short election timeout does not shorten the peer timeouts, and a very long one does not delay a start by minutes', () => {
   expect(peerTimeoutsFor(30)).toEqual(peerTimeoutsFor(500));
   expect(peerTimeoutsFor()).toMatchObject({
     requestMs: 3000,
@@ -14,7 +14,7 @@ it('a short election timeout shortens no timeout, and a very long one does not d
 });
 
 it.each([300, 600, 2000])(
-  'an election timeout of two round trips of %i ms leaves time for requests',
+  'with a round trip of %i ms and an election timeout of twice that, requests have enough time',
   (tripMs) => {
     const { requestMs, invitationMs, changeMs, additionMs } = peerTimeoutsFor(2 * tripMs);
     expect(requestMs).toBeGreaterThan(7 * tripMs);

@@ -2,27 +2,34 @@
 export interface PeerTimeouts {
   /** The longest round trip that the other values allow for. */
   readonly roundTripMs: number;
-  /** For a request that the peer answers by itself, on a new connection. */
+  /** The timeout of a request on a new connection, which the peer answers without asking other nodes. */
   readonly requestMs: number;
-  /** For a membership change to end before the next one is refused, and for a successor to announce itself. */
+  /**
+   * How long a membership change waits for the previous one, and how long a former leader waits to learn its successor.
+   */
   readonly busyMs: number;
-  /** For an invited node to be admitted. */
+  /** How long an invited node waits to be admitted before it answers the invitation. */
   readonly invitationMs: number;
-  /** For a membership change on another node, which itself sends requests and waits for the commit. */
+  /** The timeout of a membership change on another node, which sends requests of its own and waits for the commit. */
   readonly changeMs: number;
-  /** For an addition on the leader, which probes the new node and then invites it. */
+  /** The timeout of an addition that is forwarded to the leader, which probes the new node and then invites it. */
   readonly additionMs: number;
-  /** For a call from a member that misses this node. */
+  /** How long a node that is about to run alone waits for a call from a member that misses it. */
   readonly detectionMs: number;
 }
 
 /** Half of the default election timeout. */
 const MIN_ROUND_TRIP_MS = 250;
-/** No link is slower. A longer election timeout is meant for pauses, and must not delay a start by minutes. */
+/**
+ * No real link is slower than this. A longer election timeout is meant to tolerate pauses, and must not delay a start
+ * by minutes.
+ */
 const MAX_ROUND_TRIP_MS = 2_000;
-/** TCP, TLS (two in version 1.2), WebSocket, greeting, proof and the request itself, and one to spare. */
+/**
+ * One round trip each for TCP, TLS (two in version 1.2), WebSocket, greeting, proof and the request, and one to spare.
+ */
 const REQUEST_ROUND_TRIPS = 8;
-/** For a peer that is busy, or a lost SYN. */
+/** Extra time for a busy peer or a lost SYN. */
 const SLACK_MS = 1_000;
 
 /**
@@ -42,8 +49,8 @@ export function peerTimeoutsFor(electionTimeoutMs = 0): PeerTimeouts {
     invitationMs: 4 * requestMs,
     changeMs: 5 * requestMs,
     additionMs: 7 * requestMs,
-    // Members redial within a second, and have named themselves after four round trips. Every new single node waits
-    // this long, so the default allows only for a near peer.
+    // Members redial within a second, and have sent their name after four round trips. Every new single node waits this
+    // long before it serves, so the default is only enough for a nearby peer.
     detectionMs: 1_200 + 5 * (roundTripMs - MIN_ROUND_TRIP_MS),
   };
 }

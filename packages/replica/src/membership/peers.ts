@@ -42,7 +42,7 @@ export function setPeerAddress(network: PeerNetwork, peer: NodeId, address: stri
   }
 }
 
-/** Whether a connection to the peer is open and has not fallen silent. False if the network does not tell. */
+/** Whether a connection to the peer is open and responsive. False if the network does not report on its links. */
 export function isConnected(network: PeerNetwork, peer: NodeId): boolean {
   return network.links?.().some((link) => link.peer === peer && link.state === 'open') === true;
 }

@@ -2,7 +2,7 @@ import type { NodeId, RaftError } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';
 
-/** Throws unless a majority of the voters answers without `id`. */
+/** Throws if removing `id` would leave no responsive majority among the remaining voters. */
 export function assertDispensable(
   id: NodeId,
   voters: readonly NodeId[],
@@ -45,7 +45,10 @@ export function refusalFor(error: RaftError): MembershipError {
   }
 }
 
-/** What a member tells a peer whose release does not know the cluster's level. A replica recognises it in a warning. */
+/**
+ * The rejection for a peer whose release does not support the cluster's level. A replica looks for this text in
+ * warnings, also in those that members of other releases cause.
+ */
 export function releaseTooOld(peer: string): string {
   return `the cluster uses what the release of ${peer} does not know; start ${peer} with a newer release`;
 }

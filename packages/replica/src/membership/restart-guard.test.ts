@@ -40,7 +40,7 @@ async function setUp(commit: number, restart: Restart = {}) {
   return { guard, view, saves };
 }
 
-it('holds back the entry after a bound until it is durable, and writes nothing for that', async () => {
+it('the guard holds back the entry after a bound until that entry is durable, without writing the record', async () => {
   const { guard, view, saves } = await setUp(5);
   expect(guard.isCurrent).toBe(true);
   Object.assign(view, { commit: 7, last: 7 });
@@ -53,9 +53,9 @@ it('holds back the entry after a bound until it is durable, and writes nothing f
 });
 
 it.each([
-  ['a write, which has made it void', WRITE, false],
-  ['housekeeping, which has not', TIME, true],
-])('tells the record whether it revokes the bound before %s', async (_, command, revokes) => {
+  ['a write, which has made the old bound void', WRITE, false],
+  ['housekeeping, which leaves the old bound valid', TIME, true],
+])('the guard tells the record whether the next bound revokes the old one after %s', async (_, command, revokes) => {
   const { guard, view, saves } = await setUp(5);
   Object.assign(view, { commit: 6, last: 6, durable: 6 });
   void guard.gate([entry(6, command)]);
@@ -63,7 +63,7 @@ it.each([
   expect([saves, guard.isSettled]).toMatchObject([[{ bound: { last: at(6) }, revokes }], false]);
 });
 
-it('removes a bound from the disk before it applies the entries that were uncommitted then', async () => {
+it('the guard removes a bound from the disk before it applies entries that were uncommitted when the bound was stored', async () => {
   const { guard, view, saves } = await setUp(3);
   view.commit = 5;
   expect(guard.gate(entries(3, 4, 5))).toBe(1);
@@ -74,7 +74,7 @@ it('removes a bound from the disk before it applies the entries that were uncomm
   expect(guard.gate(entries(4, 5))).toBe(2);
 });
 
-it('keeps a new bound from the moment at which its write begins', async () => {
+it('the guard enforces a new bound as soon as it begins to store it', async () => {
   const { guard, view } = await setUp(5);
   Object.assign(view, { commit: 6, durable: 6, last: 6 });
   guard.update(true);
@@ -82,7 +82,7 @@ it('keeps a new bound from the moment at which its write begins', async () => {
   expect(guard.gate(entries(6, 7))).toBe(1);
 });
 
-it('applies a housekeeping entry only when the next bound is stored', async () => {
+it('the guard lets a housekeeping entry be applied only once the next bound is stored', async () => {
   const { guard, view, saves } = await setUp(5);
   Object.assign(view, { durable: 6, last: 6 });
   guard.update(true);
@@ -95,7 +95,7 @@ it('applies a housekeeping entry only when the next bound is stored', async () =
   expect(guard.gate([entry(6, TIME)])).toBe(1);
 });
 
-it('trusts a bound that only housekeeping entries follow', async () => {
+it('a restarted member trusts a bound that only housekeeping entries follow', async () => {
   const { guard } = await setUp(5, { added: [TIME, TIME] });
   expect([guard.restored, guard.isCurrent]).toEqual([at(5), true]);
 });
@@ -109,7 +109,7 @@ it.each<Restart>([
   { added: [TIME], stored: {} },
   { isDurable: false },
   { isDamaged: true },
-])('neither trusts nor renews a bound with %j', async (options) => {
+])('a restarted member neither trusts nor renews a bound with %j', async (options) => {
   const { guard, view, saves } = await setUp(5, options);
   view.commit = view.last;
   guard.update(true);

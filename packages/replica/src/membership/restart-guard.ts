@@ -7,9 +7,11 @@ import type { MemberRecordStore } from './member-record-store.ts';
 import type { ApplyBound } from './member-record.ts';
 import type { MembershipOptions } from './types.ts';
 
-/** The housekeeping entries that may follow a bound: more than are written while its successor is stored. */
+/**
+ * How many housekeeping entries may follow a bound. This is more than are written while the next bound is being stored.
+ */
 const HOUSEKEEPING_ENTRIES = 4;
-/** Housekeeping entries are far smaller. */
+/** The limit for reading the entries after a bound. Housekeeping entries are far smaller than this. */
 const READ_BYTES = 65_536;
 
 type GuardedNode = Pick<RaftNode<unknown>, 'inspect' | 'propose'>;
@@ -62,7 +64,7 @@ export class RestartGuard {
     return this.#isCurrent;
   }
 
-  /** Whether another {@link update} can make a difference only after the node has changed. */
+  /** Whether a further {@link update} is pointless until the node's state changes. */
   get isSettled(): boolean {
     return this.isCurrent && this.#saving === null && !this.#hasSaveFailed;
   }
@@ -94,7 +96,8 @@ export class RestartGuard {
     const node = this.#node?.inspect();
     const { durable = 0, commit = 0 } = node?.view ?? {};
     const lastWrite = entries.findLast((entry) => entry.index <= durable && !this.#isHousekeeping(entry));
-    // An uncommitted end of the log may be replaced and come back, so only a committed one is passed for ever.
+    // Uncommitted entries may be truncated, so that the bound holds again. The log has therefore passed a bound for
+    // good only once the bound's end is committed.
     const isVoid = (bound: ApplyBound): boolean =>
       (durable > endOf(bound) && commit >= endOf(bound)) || (lastWrite?.index ?? 0) > bound.last.index;
     this.#inForce = this.#inForce.filter((bound) => !isVoid(bound));
@@ -102,7 +105,8 @@ export class RestartGuard {
     const limit = Math.min(...this.#inForce.map((bound) => bound.commit.index));
     const count = Math.min(entries.length, limit + 1 - first.index);
     if (count > 0) return count;
-    // The entry is durable and has not made the bound void, and perhaps no further one will come.
+    // The entry is durable but has not made the bound void, and no further entry may come. So replace or remove the
+    // bound.
     if (node !== undefined && first.index <= durable && this.#saving === null && !this.#hasSaveFailed) {
       const last = Math.min(commit, durable) as LogIndex;
       this.#save(this.#isHousekeeping(first) ? this.#boundOf(node, last) : undefined);
@@ -116,13 +120,16 @@ export class RestartGuard {
     this.#resume = null;
   };
 
-  /** Stores a bound if one `isWanted` and would delay no write that is under way. Removes one that is void or unwanted. */
+  /**
+   * Stores a bound if one `isWanted` and storing it would delay no write in progress. Removes a bound that is void or
+   * unwanted.
+   */
   update(isWanted: boolean): void {
     if (this.#node === null || this.#saving !== null) return;
     const node = this.#node.inspect();
     const { durable, commit, last, leader } = node.view;
     const isIdle = durable === last && (commit === last || leader === null);
-    // The entry that is under way may be housekeeping.
+    // The entry in progress may be a housekeeping entry, which leaves the bound valid.
     const mayBeValid = this.#inForce.length > 0 && this.isCurrent && !this.#hasSaveFailed;
     if (isWanted && isIdle) this.#save(this.#boundOf(node));
     else if (!isWanted || !mayBeValid) this.#save(undefined);
@@ -138,24 +145,30 @@ export class RestartGuard {
   readonly #isHousekeeping = ({ kind, data }: Entry): boolean =>
     kind === 'command' && this.#options.housekeeping?.includes(data) === true;
 
-  /** Undefined while an earlier process may have applied more than this one knows to be committed. */
+  /**
+   * The bound for the node's current state. Undefined while an earlier process may have applied more than this one
+   * knows to be committed.
+   */
   #boundOf(node: NodeInspection, last: LogIndex = node.view.last): ApplyBound | undefined {
     const commit = Math.min(node.view.commit, last) as LogIndex;
     const known = this.isCurrent ? commit : this.#restored?.index;
     if (known === undefined || !this.#options.isDurable) return undefined;
     const at = (index: LogIndex): LogPosition => ({ term: node.termAt(index) as Term, index });
     const bound = { commit: at(known > commit ? known : commit), last: at(last) };
-    // A bound that outlasts housekeeping needs a disk that takes the next one.
+    // A bound may cover housekeeping entries only if the disk is able to store the next bound.
     if (this.#options.housekeeping === undefined || this.#hasSaveFailed) return bound;
     return { ...bound, housekeeping: HOUSEKEEPING_ENTRIES };
   }
 
-  /** Makes the bounds void by entries in the log, which has its space in advance, so that a full disk does not stop applying. */
+  /**
+   * Makes the bounds void by appending entries to the log. The log's space is preallocated, so applying continues even
+   * if the disk is too full to write the record.
+   */
   #voidThroughLog(): void {
     const { housekeeping } = this.#options;
     if (this.#node === null || housekeeping === undefined) return;
     const end = Math.max(...this.#inForce.map(endOf));
-    // After a refusal, the next failed save tries again.
+    // If a proposal is refused, this is tried again after the next failed save.
     for (let { last } = this.#node.inspect().view; last <= end; last++)
       this.#node.propose(housekeeping.noOp, () => undefined);
   }
@@ -168,7 +181,7 @@ export class RestartGuard {
     if (!this.#inForce.some((each) => isDeepStrictEqual(each, bound))) this.#inForce.push(...next);
     const end = (isSaved: boolean): void => {
       if (isSaved) this.#inForce = next;
-      // A full disk may have room at the next update; a failed one ends the node at the next write of its log.
+      // A full disk may have room at the next update. A broken disk stops the node at the next write of its log.
       this.#hasSaveFailed = !isSaved;
       this.#saving = null;
       if (!isSaved && this.#resume !== null) this.#voidThroughLog();

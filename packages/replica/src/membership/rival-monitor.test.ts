@@ -62,7 +62,7 @@ it.each([
 it.each([
   ['stops', 'a'],
   ['warns', 'c'],
-])('a restored node %s beside the restored %s if both await further members', async (expected, rival) => {
+])('a restored node %s if the node %s was restored too and both await further members', async (expected, rival) => {
   const awaited = ['unstarted-voter..00000001', 'unstarted-voter..00000002'];
   const { monitor, appear, reaction } = setUp(['b', ...awaited]);
   await monitor.start();
@@ -70,7 +70,7 @@ it.each([
   expect(await reaction()).toBe(expected);
 });
 
-it('a restored node does not start beside a rival that prevails', async () => {
+it('a restored node refuses to start if a rival that takes precedence is running', async () => {
   const { monitor, appear } = setUp();
   appear('a', ['a']);
   await expect(monitor.start()).rejects.toMatchObject({ code: 'contradiction' });
@@ -79,7 +79,7 @@ it('a restored node does not start beside a rival that prevails', async () => {
 it.each([
   ['has other members', ['b', 'd'], {}],
   ['was recovered from the rival', ['b'], { succeeds: { identity: 'other', term: 1, index: 1 } }],
-])('a node that %s only warns', async (_, voters, more) => {
+])('a node that %s only warns of a rival, and keeps running', async (_, voters, more) => {
   const { monitor, appear, reaction } = setUp(voters, more);
   appear('a', ['a', 'c']);
   await monitor.start();
@@ -87,7 +87,7 @@ it.each([
   expect(monitor.problem).toContain('a at a:1');
 });
 
-it('looks for a rival again once a listed member has been removed', async () => {
+it('the monitor looks for a rival again once a listed member has been removed', async () => {
   const voters = ['a', 'b', 'c'];
   const { monitor, appear, reaction } = setUp(voters);
   let emit = (_: NodeEvent): void => undefined;

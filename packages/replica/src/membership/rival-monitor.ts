@@ -12,7 +12,7 @@ import type { MembershipOptions } from './types.ts';
 export interface RivalMonitorOptions
   extends Pick<MembershipOptions, 'listed' | 'clock' | 'onRefused'>, Pick<StaleDataCheckOptions, 'send'> {
   readonly identity: MemberIdentity;
-  /** Null while the founders are the members. */
+  /** Returns null while the log has no configuration, so that the founders are the members. */
   readonly configuration: () => Configuration | null;
   /** Called when a rival appears for which this node does not stop. */
   readonly onRival: (message: string) => void;
@@ -21,9 +21,11 @@ export interface RivalMonitorOptions
 const PERIOD_MS = 2_000;
 
 /**
- * Keeps asking the listed nodes that are not members whether they run another cluster, as they do when one backup was
- * restored on each. Clients that know all addresses would write to both. The only member of a restored or recovered
- * cluster then stops if the rival is larger, or as small and first by name. Any other node warns.
+ * Keeps asking the listed nodes that are not members whether they run another cluster, a rival. That happens when one
+ * backup was restored on each node, and clients that know all addresses would then write to both clusters.
+ *
+ * If this node is the only member of a restored or recovered cluster, it stops when the rival has more members, or is a
+ * single node whose name sorts first. Any other node only warns.
  */
 export class RivalMonitor {
   readonly #options: RivalMonitorOptions;
@@ -36,12 +38,15 @@ export class RivalMonitor {
     this.#options = options;
   }
 
-  /** What is wrong while a rival runs; otherwise null. */
+  /** A description of the problem while a rival is running; otherwise null. */
   get problem(): string | null {
     return this.#problem;
   }
 
-  /** Rejects with a {@link MembershipError} if this node must not start: a supervisor may have restarted one that stopped. */
+  /**
+   * Rejects with a {@link MembershipError} if this node must not start. The check comes first because a supervisor may
+   * have restarted a node that stopped for a rival.
+   */
   async start(): Promise<void> {
     const { clock, onRefused } = this.#options;
     if (this.#mayStop) await this.#check();
@@ -53,7 +58,7 @@ export class RivalMonitor {
     });
   }
 
-  /** Call once Raft runs, from when on the members can change. */
+  /** Call once Raft runs, because the members can change from then on. */
   attach(node: Pick<RaftNode<unknown>, 'subscribe'>): void {
     this.#poll?.follow(node).wake();
   }
@@ -92,18 +97,21 @@ export class RivalMonitor {
     if (winner !== undefined)
       throw new MembershipError(
         'contradiction',
-        `${describe([winner])}, so this node stops. A backup is restored on one member only. Move this directory away, ` +
+        `${describe([winner])}, so this node stops. A backup must be restored on one member only. Move this directory away, ` +
           'and start with an empty one to join that cluster. Writes that this node has accepted exist only in this directory',
       );
     const problem =
       rivals.length === 0
         ? null
-        : `${describe(rivals)}, and both accept writes. Stop one of them, keep its directories, and let its nodes join the other with empty ones`;
+        : `${describe(rivals)}, and both accept writes. Stop one of the clusters, keep its data directories, and let its nodes join the other cluster with empty directories`;
     if (problem !== null && this.#problem === null) onRival(problem);
     this.#problem = problem;
   }
 
-  /** A node without a leader accepts no writes: it may be a leftover of the cluster that this one replaces. */
+  /**
+   * Ignores nodes without a leader. They accept no writes, and may be left over from the cluster that this one
+   * replaces.
+   */
   async #findRivals(): Promise<readonly PeerInfo[]> {
     const { identity, send } = this.#options;
     const found = await Promise.all(
@@ -116,7 +124,10 @@ export class RivalMonitor {
   }
 }
 
-/** A restored server has a member for each node that it awaits, which holds no data and has no vote. */
+/**
+ * Leaves out the placeholders that a restored server has for the nodes that it awaits. They hold no data and have no
+ * vote.
+ */
 function started(members: readonly string[]): readonly string[] {
   return members.filter((id) => roleOfUnstarted(id) === null);
 }

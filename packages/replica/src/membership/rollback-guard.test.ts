@@ -59,7 +59,7 @@ async function setUp() {
   return { guard, record, note, send, onPeriod, isSettled, view, pass, commit, stored };
 }
 
-it('has no period while idle, and stores in place and sends within a second of a commit', async () => {
+it('the guard runs no timer while idle, and stores the marks in place and sends them within a second of a commit', async () => {
   const { note, send, onPeriod, pass, commit, stored } = await setUp();
   await pass(5_000);
   expect(onPeriod).not.toHaveBeenCalled();
@@ -70,7 +70,7 @@ it('has no period while idle, and stores in place and sends within a second of a
   expect(note.write).not.toHaveBeenCalled();
 });
 
-it('stores a mark whose entry becomes durable long after the last event', async () => {
+it('the guard stores a mark whose entry becomes durable long after the last event', async () => {
   const { view, pass, commit, stored } = await setUp();
   commit(2, 1);
   await pass(5_000);
@@ -79,7 +79,7 @@ it('stores a mark whose entry becomes durable long after the last event', async 
   expect((await stored())?.committed.index).toBe(2);
 });
 
-it('stores the marks that a peer reports', async () => {
+it('the guard stores the marks that a peer reports', async () => {
   const { guard, pass, stored } = await setUp();
   const b = { term: 1, index: 9 } as CommitMarks['committed'];
   guard.check(nodeId('b'), { ...NO_MARKS, stored: { b } });
@@ -87,7 +87,7 @@ it('stores the marks that a peer reports', async () => {
   expect((await stored())?.stored['b']).toEqual(b);
 });
 
-it.each(['update', 'send'] as const)('repeats a failed %s without a further event', async (what) => {
+it.each(['update', 'send'] as const)('the guard retries a failed %s without a further event', async (what) => {
   const { note, send, pass, commit } = await setUp();
   const call = what === 'send' ? send : note.update;
   for (let count = 0; count < 3; count++) call.mockRejectedValueOnce(new Error('not now'));
@@ -96,7 +96,7 @@ it.each(['update', 'send'] as const)('repeats a failed %s without a further even
   expect(call).toHaveBeenCalledTimes(4);
 });
 
-it('goes on while other work of the period is left, until it is stopped', async () => {
+it('the guard keeps its timer running while other periodic work is left, until it is stopped', async () => {
   const { guard, onPeriod, isSettled, pass, commit } = await setUp();
   isSettled.mockReturnValue(false);
   commit(2);
@@ -106,7 +106,7 @@ it('goes on while other work of the period is left, until it is stopped', async 
   expect(onPeriod).toHaveBeenCalledTimes(5);
 });
 
-it('writes the record in full until the revocation of a bound is stored', async () => {
+it('the member record is written in full until the revocation of a bound is stored', async () => {
   const { record, note } = await setUp();
   note.write.mockRejectedValueOnce(new Error('full'));
   await expect(

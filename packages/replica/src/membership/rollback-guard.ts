@@ -12,7 +12,10 @@ export interface RollbackGuardOptions {
   readonly record: MemberRecordStore;
   readonly clock: Clock;
   readonly remedies: Remedies;
-  /** The last entry of this node's log. Undefined if the node may lack entries without a rollback. */
+  /**
+   * The last entry of this node's log. Undefined if entries may be missing for another reason than a rollback, such as
+   * damage or unsynced writes.
+   */
   readonly endOfLog: () => LogPosition | undefined;
   /** Sends the marks to a member. */
   readonly send: (member: NodeId, marks: CommitMarks) => Promise<unknown>;
@@ -28,10 +31,11 @@ const PERIOD_MS = 1_000;
 const PROGRESS_DELAY_MS = 200;
 
 /**
- * Rollback detection that outlives restarts and elections. Every member stores its {@link CommitMarks}, sends them in
- * each handshake, and gets the leader's while entries are committed. A node compares them with its own log, which only
- * grows, so a late message cannot accuse it wrongly. It stops if it lacks entries that it once stored, or if it has
- * committed entries that the others have replaced.
+ * Rollback detection that works across restarts and elections. Every member stores its {@link CommitMarks} and sends
+ * them in each handshake, and the leader sends its marks to the members while entries are being committed. A node
+ * compares the marks that it receives with its own log. That log only grows, so a delayed message cannot cause a false
+ * alarm. The node stops if it lacks entries that it once stored, or if it has committed entries that the others have
+ * replaced.
  */
 export class RollbackGuard {
   readonly #options: RollbackGuardOptions;
@@ -43,7 +47,7 @@ export class RollbackGuard {
   #marks: CommitMarks;
   #saved: CommitMarks;
   #isSaving = false;
-  /** The marks that each member has got from this leader, or is being sent. */
+  /** The marks that this leader last sent to each member, or `sending` while a message is on its way. */
   readonly #sent = new Map<NodeId, CommitMarks | 'sending'>();
   /** The last committed entry that each peer has reported. */
   readonly #committedOn = new Map<NodeId, LogPosition>();
@@ -89,7 +93,7 @@ export class RollbackGuard {
     // The digest follows what is applied, so it may change after the marks.
     if (!this.#isSaving) void Promise.all([this.save(), record.saveDigest(false)]);
     this.#distribute(node);
-    // No event tells that a write has ended, or has failed.
+    // Keep polling, because no event reports that a write has finished or failed.
     const { durable, last, commit } = node.view;
     if (this.#isSaving || durable < last || node.applied < commit || isSettled?.() === false)
       this.#schedule();
@@ -107,7 +111,7 @@ export class RollbackGuard {
     void this.save();
   }
 
-  /** Takes the marks of a peer of the same cluster. Returns the reason if this node must stop. */
+  /** Checks and merges the marks of a peer of the same cluster. Returns the reason if this node must stop. */
   check(peer: NodeId, theirs: CommitMarks): MembershipError | null {
     const { record, endOfLog, remedies } = this.#options;
     const last = endOfLog();
@@ -136,7 +140,7 @@ export class RollbackGuard {
       await this.#options.record.saveMarks(marks);
       this.#saved = marks;
     } catch {
-      // A full disk may have room in the next period; a failed one ends the node at the next write of its log.
+      // A full disk may have room in the next period. A broken disk stops the node at the next write of its log.
     } finally {
       this.#isSaving = false;
     }
@@ -162,7 +166,7 @@ export class RollbackGuard {
   }
 }
 
-/** Why a node stops whose committed entries `peer` has replaced. */
+/** The error with which a node stops when `peer` has replaced entries that the node has committed. */
 export function historyConflict(peer: string, remedies: Remedies): MembershipError {
   return new MembershipError(
     'history_conflict',

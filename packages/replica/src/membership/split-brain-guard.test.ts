@@ -10,7 +10,7 @@ import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
 const [A, B] = [nodeId('a'), nodeId('b')];
 
 describe('a leader', () => {
-  it('claims the members that are silent, and only while it leads', async () => {
+  it('sends claims to unresponsive members, and only while it leads', async () => {
     const clock = new VirtualClock();
     const received: unknown[] = [];
     let role = 'leader';
@@ -36,7 +36,7 @@ describe('a leader', () => {
   });
 });
 
-describe('a node that is claimed', () => {
+describe('a node that receives a claim', () => {
   const claim = { ask: 'claim', id: B, by: A, identity: 'x' } as const;
   const place = (identity: string): MemberIdentity => ({ id: B, identity }) as MemberIdentity;
 

@@ -18,9 +18,9 @@ export interface SplitBrainGuardOptions {
 const PERIOD_MS = 2000;
 
 /**
- * Split-brain guard. A node that was wiped, or started without its list of members, may have formed its own
- * cluster, and clients that know all addresses would write to both. So the leader sends a claim to the
- * address of each unresponsive member.
+ * A node that was wiped, or started without its list of members, may have formed a cluster of its own, and clients that
+ * know all addresses would write to both clusters. So the leader sends a claim to the address of each unresponsive
+ * member. The claim tells the node there that the leader's cluster counts it as a member.
  */
 export class SplitBrainGuard {
   readonly #options: SplitBrainGuardOptions;
@@ -53,8 +53,9 @@ export class SplitBrainGuard {
 }
 
 /**
- * Why a claimed node must stop: it runs alone while another cluster counts it as a member. Otherwise null. A
- * node that an operator recovered from a lost cluster has a suffixed id, and keeps running.
+ * Returns the reason why a node that receives a claim must stop, or null. It must stop if it runs alone while another
+ * cluster counts it as a member. A node that an operator recovered from a lost cluster has a suffixed id, and keeps
+ * running.
  */
 export function checkClaim(
   { id, by, identity }: Extract<PeerRequest, { ask: 'claim' }>,

@@ -57,7 +57,7 @@ const memory = (more: Partial<PeerRecord>): PeerRecord => ({
 });
 
 describe('a member that is about to start', () => {
-  it('starts when no peer answers, and when all records match its data', async () => {
+  it('starts if no peer answers, or if the records of all peers match its data', async () => {
     await call({});
     await call({ 'remember a:1': memory({}), 'remember c:1': memory({ seen: null, committed: 0 }) });
     await call({ 'remember a:1': memory({ seen: { count: 1, start: FIRST } }) });
@@ -75,21 +75,21 @@ describe('a member that is about to start', () => {
     await expect(call(further)).rejects.toMatchObject(outdated);
     const underEarlierLeader = { 'remember a:1': memory({ stored: { term: term(1), index: logIndex(11) } }) };
     await expect(call(underEarlierLeader)).rejects.toMatchObject(outdated);
-    // A node that knows of its damage gets the entries again.
+    // A node that knows that its log is damaged may start, because it fetches the lost entries again.
     await call(underEarlierLeader, { endOfLog: undefined });
     await call(further, { logState: undefined });
     // A record from another cluster is about another node.
     await call({ 'remember a:1': memory({ identity: 'y', committed: 11 }) });
   });
 
-  it('does not start when its log is longer than it acknowledged, but of an earlier term', async () => {
+  it('does not start if its log is longer than the one it acknowledged, but ends in an earlier term', async () => {
     const acknowledged = { term: 2, lastIndex: 8, lastTerm: 2 };
     const answers = { 'remember a:1': memory({ committed: 8, acknowledged }) };
     await expect(call(answers)).rejects.toMatchObject({ code: 'outdated' });
     await call(answers, { logState: { term: 2, lastIndex: 10, lastTerm: 2 } });
   });
 
-  it('does not where it is already running, at its old address or where the others reach it', async () => {
+  it('does not start if it is already running, at its old address or at one that its peers know', async () => {
     const taken = (address: string) => ({
       code: 'contradiction',
       message: expect.stringContaining(`b is already running at ${address}`) as string,
@@ -108,7 +108,7 @@ describe('a member that is told to join others', () => {
     throw new Error('unreachable');
   };
 
-  it('refuses to start when they belong to another cluster', async () => {
+  it('refuses to start if those nodes belong to another cluster', async () => {
     const id = nodeId('a');
     await checkJoinTarget({ id, identity: 'x', send, remedies }, ['b:1', 'c:1']);
     await checkJoinTarget({ id, identity: 'y', send, remedies }, ['c:1']);

@@ -22,9 +22,12 @@ export interface StaleDataCheckOptions {
   readonly identity: string;
   readonly directoryId: string;
   readonly starts: IncarnationHistory;
-  /** Undefined where some of the log was lost to damage. */
+  /** Undefined if part of the log was lost to damage. */
   readonly logState: LogState | undefined;
-  /** The last entry of the log. Undefined if the node may lack entries without a rollback. */
+  /**
+   * The last entry of the log. Undefined if entries may be missing for another reason than a rollback, such as damage
+   * or unsynced writes.
+   */
   readonly endOfLog: LogPosition | undefined;
   /** Possible addresses of the other members. */
   readonly others: readonly string[];
@@ -36,10 +39,11 @@ export interface StaleDataCheckOptions {
 }
 
 /**
- * Rollback and clone detection before a member starts: asks the peers what they have seen of it, and whether
- * it is already running. Without this, a node on an old directory would be rejected by well-informed peers
- * but accepted as the newest by the rest, which would then reject the right one. Rejects with a {@link
- * MembershipError}.
+ * Detects a rolled-back or cloned directory before a member starts, by asking the peers what they have seen of the
+ * member and whether it is already running. Rejects with a {@link MembershipError}.
+ *
+ * The check in the handshake is not enough. Well-informed peers would reject a node on an old directory, but the other
+ * peers would record it as the newest incarnation, and would later reject the right directory.
  */
 export async function checkStaleData(options: StaleDataCheckOptions): Promise<void> {
   const { id, identity, starts, logState, endOfLog, others, own, remedies } = options;
@@ -86,8 +90,9 @@ export async function checkJoinTarget(
 }
 
 /**
- * Rejects with a {@link MembershipError} if the listed nodes are of another cluster than the data directory. Where the
- * list may name nodes that are yet to join, only they can tell.
+ * Rejects with a {@link MembershipError} if the listed nodes belong to another cluster than the data directory. This is
+ * for programs whose list may name nodes that have yet to join. An unknown name proves nothing there, so the nodes
+ * themselves must be asked.
  */
 export async function checkListedNodes(
   {
@@ -111,8 +116,9 @@ export async function checkListedNodes(
 }
 
 /**
- * Rejects with a {@link MembershipError} if this is the only member of a restored or recovered cluster, and a listed node
- * is of another. Call it once this node answers `who`: of two such nodes that start together, at least one then sees the other.
+ * Rejects with a {@link MembershipError} if this node is the only member of a restored or recovered cluster, and a
+ * listed node belongs to another cluster. Call it once this node answers `who`, so that if two such nodes start
+ * together, at least one sees the other.
  */
 export async function checkRivals(
   {
@@ -130,8 +136,9 @@ export async function checkRivals(
 }
 
 /**
- * Rejects with a {@link MembershipError} unless the other listed nodes run and have no data. It is for the only member
- * of a cluster: it needs no peer to accept writes, so nodes that each ran alone before would go on as separate clusters.
+ * Rejects with a {@link MembershipError} unless each newly listed node is running, and has no data or belongs to this
+ * cluster. The check is for the only member of a cluster. Such a member accepts writes without any peer, so nodes that
+ * each ran alone before would continue as separate clusters.
  */
 async function checkNewcomers(
   { id, identity, send }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send'>,
@@ -147,7 +154,7 @@ async function checkNewcomers(
   if (doubtful.length === 0) return;
   throw new MembershipError(
     'contradiction',
-    `this directory contains a cluster whose only member is ${id}, but \`cluster\` also lists ${doubtful.join(', ')}, which may have data of another. ` +
+    `this directory contains a cluster whose only member is ${id}, but \`cluster\` also lists ${doubtful.join(', ')}, which may have data of another cluster. ` +
       'To add them, start them first, with empty directories. If they already form a cluster, start this node with an empty directory to join it',
   );
 }
@@ -157,7 +164,7 @@ export function outdated(witness: string, remedies: Remedies): MembershipError {
     'outdated',
     `${witness} has seen newer data of this node than this directory contains: an old copy of the directory was restored, or ` +
       'another process uses a copy of it. Use the newest directory. If it is lost, start with an empty one: ' +
-      `the node then rejoins as a new member. If a majority is refused, ${remedies.recover}`,
+      `the node then rejoins as a new member. If a majority of the members is refused in this way, ${remedies.recover}`,
   );
 }
 
@@ -172,7 +179,10 @@ async function requestRecord(
   }
 }
 
-/** Cannot match this process itself, which does not answer `who` yet. */
+/**
+ * Whether this member is already running at `address`. This process cannot match itself, because it does not answer
+ * `who` yet.
+ */
 async function runsAt({ id, directoryId, send }: StaleDataCheckOptions, address: string): Promise<boolean> {
   const who = await requestInfo(send, address).catch(() => null);
   return who?.life === directoryId && who.place?.id === id;

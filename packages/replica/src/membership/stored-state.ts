@@ -14,12 +14,12 @@ export interface StoredState {
   /** Whether the directory never had a term, a log or a snapshot. */
   readonly isBlank: boolean;
   readonly hasSnapshot: boolean;
-  /** Whether there is nothing but what a repair of the log has left. */
+  /** Whether the log was repaired and is now empty, and there is no snapshot. */
   readonly isRepairedToNothing: boolean;
   /** The newest configuration in log or snapshot; null where neither has one. */
   readonly configuration: Configuration | null;
   readonly votedFor: NodeId | null;
-  /** Undefined if part of the log was lost to damage, which the node knows and repairs. */
+  /** Undefined if part of the log was lost to damage. The node knows of that loss, and fetches the entries again. */
   readonly logState: LogState | undefined;
 }
 

@@ -6,7 +6,7 @@ import type { BootstrapMode, BootstrapOptions } from './bootstrap.ts';
 import type { MembershipError } from './errors.ts';
 import type { PeerTimeouts } from './peer-timeouts.ts';
 
-/** The commands that a program writes although no client does anything. */
+/** The commands that a program writes even while no client is active. */
 export interface Housekeeping {
   readonly includes: (command: Uint8Array) => boolean;
   /** A command that changes nothing, and that any member may propose. */
@@ -29,7 +29,10 @@ export interface ProgramTraits {
   readonly listAddsMembers: boolean;
   /** Whether a log without a member record is taken for data of release 0.1.0. Otherwise it is refused. */
   readonly adoptsLegacyData: boolean;
-  /** Whether the program answers reads without a leader, and so must know after a crash that its state is current. */
+  /**
+   * Whether the program answers reads without a leader. If so, it must know after a crash when its state is as recent
+   * as before.
+   */
   readonly servesLocalReads?: boolean;
   /** This node's memory for the replicated state, in bytes. Default: unknown. */
   readonly stateMemory?: number | undefined;
@@ -44,9 +47,9 @@ export interface MembershipOptions extends ProgramTraits {
   readonly clusterId: string;
   /** Where peers reach this node. */
   readonly address: () => string;
-  /** The address on which it listens for peers; null if it is configured to advertise another one. */
+  /** The address on which this node listens for peers; null if the node is configured to advertise another address. */
   readonly listening: (() => Address) | null;
-  /** What `--cluster` lists, by names; this node alone without it. */
+  /** The peer addresses that `--cluster` lists, by name. Without that flag, only this node is listed. */
   readonly listed: ReadonlyMap<string, string>;
   /** How the node finds or forms its cluster if it has no data. */
   readonly mode: BootstrapMode;
@@ -60,7 +63,7 @@ export interface MembershipOptions extends ProgramTraits {
   readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
   readonly random: Random;
-  /** Receives messages on what the node waits for, and on its progress. */
+  /** Receives messages about what the node is waiting for, and about its progress. */
   readonly onWaiting: (what: string) => void;
   /** Called when the node must stop. */
   readonly onRefused: (error: MembershipError) => void;

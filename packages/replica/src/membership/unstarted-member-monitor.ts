@@ -56,7 +56,7 @@ export class UnstartedMemberMonitor {
     const { place: memberIdentity, party } = parsePeerInfo(
       unlessRefused(await send(address, { ask: 'who' })),
     );
-    // The node has already joined by itself, under another address, so the placeholder can go.
+    // The node has already joined on its own, under another address, so the placeholder can be removed.
     if (memberIdentity?.identity === identity()) await execute({ type: 'remove', id });
     else if (memberIdentity === null && party === null)
       await execute({ type: 'add', address, role, replaces: id });

@@ -18,7 +18,10 @@ export interface DepartureOptions {
 /** A single survey can miss voters that are only slow. */
 const SURVEYS_WITHOUT_MAJORITY = 3;
 
-/** Decides when a node that was told to stop may do so. A node that was scaled away first leaves the members. */
+/**
+ * Decides when a node that was told to stop may do so. A node that was scaled away, which means that the orchestrator
+ * no longer wants it, first removes itself from the cluster.
+ */
 export class Departure {
   readonly #options: DepartureOptions;
   #surplus: readonly NodeId[] = [];
@@ -28,7 +31,7 @@ export class Departure {
     this.#options = options;
   }
 
-  /** Finds out which members were scaled away. If the orchestrator does not answer, its last answer holds. */
+  /** Finds out which members were scaled away. If the orchestrator does not answer, its last answer is used. */
   async refresh(): Promise<void> {
     const { node, orchestrator } = this.#options;
     const wanted = await orchestrator?.wanted().catch(() => undefined);
@@ -49,7 +52,7 @@ export class Departure {
     return this.#surplus.includes(this.#options.node.id);
   }
 
-  /** One attempt. Resolves with what the node must wait for, or with null if it may stop. */
+  /** Checks once whether the node may stop. Resolves with null if it may, and otherwise with what it must wait for. */
   async attempt(): Promise<string | null> {
     if (this.#options.membership.memberIdentity?.removed === true) return null;
     const refusal = this.isScaledAway ? await this.#leave() : undefined;
@@ -57,12 +60,15 @@ export class Departure {
     const { verdict, missing } = await this.#judge();
     this.#surveysWithoutMajority = verdict === 'no-majority' ? this.#surveysWithoutMajority + 1 : 0;
     if (this.#surveysWithoutMajority >= SURVEYS_WITHOUT_MAJORITY) return null;
-    if (refusal !== undefined) return `was scaled away, and waits to leave the members: ${refusal}`;
+    if (refusal !== undefined) return `was scaled away, and waits to be removed from the cluster: ${refusal}`;
     if (verdict === 'harmless' || verdict === 'all-stopping') return null;
-    return `delays its stop, because the majority needs it until more of these are ready: ${missing.join(', ')}`;
+    return `delays its stop, because the cluster needs it for a majority until more of these members are ready: ${missing.join(', ')}`;
   }
 
-  /** Resolves with the reason if this node is still a member. */
+  /**
+   * Tries to remove this node from the cluster. Resolves with null on success, and otherwise with the reason for the
+   * refusal.
+   */
   async #leave(): Promise<string | null> {
     const { node, membership } = this.#options;
     try {

@@ -31,7 +31,7 @@ function recovered(term: number, index: number, leader: string | null = 'kv-3'):
 const WITHOUT_SELF = { index: 9, addresses: { 'kv-0': null } };
 
 describe('the data of a node without a leader', () => {
-  it('are obsolete once the leader of their cluster has committed members without it', () => {
+  it('are obsolete once the leader of their cluster has committed a configuration without the node', () => {
     const leader = member('kv-0', 'old', { leader: 'kv-0', members: WITHOUT_SELF });
     expect(judgeData(SELF, [leader])).toEqual({ reason: 'removed', identity: 'old', member: 'kv-4' });
   });
@@ -89,11 +89,11 @@ describe('a node without a majority', () => {
     expect(judgeData(SELF, [...lost, later])).toMatch(/3 of the 5 voters.*latest log is on kv-3 \(term 3/);
   });
 
-  it('asks for a silent survivor to be started before a recovery', () => {
+  it('advises starting an unresponsive survivor before a recovery', () => {
     expect(judgeData(SELF, lost)).toMatch(/Start kv-3 first.*Of the nodes that answer/);
   });
 
-  it('advises no recovery while the silent voters would make a majority', () => {
+  it('advises no recovery if the unresponsive voters would restore the majority by returning', () => {
     expect(judgeData({ ...SELF, surplus: ['kv-3'] }, lost.slice(1))).toBe(
       'waits for a majority of the 5 voters; no answer from kv-0, kv-3. Scale up again: kv-3 stopped without leaving the members',
     );

@@ -6,7 +6,10 @@ type Position = NonNullable<PeerInfo['log']>;
 
 /** A data directory that its cluster no longer needs, so that the node may join again without it. */
 export interface ObsoleteData {
-  /** `removed`: the cluster works without this member. `recovered`: a cluster made by `recover` has its whole log. */
+  /**
+   * `removed` means that the cluster works without this member. `recovered` means that a cluster made by `recover` has
+   * this member's whole log.
+   */
   readonly reason: 'removed' | 'recovered';
   /** The id of the cluster that the data belong to. */
   readonly identity: string;
@@ -25,12 +28,15 @@ export interface Leaderless {
   readonly surplus: readonly string[];
 }
 
-/** Whether the data of a node are obsolete, given what the other nodes say; else what it waits for, or null. */
+/**
+ * Judges from the answers of the other nodes whether this node's data are obsolete. If they are not, returns what the
+ * node is waiting for, or null if there is nothing to report.
+ */
 export function judgeData(self: Leaderless, others: readonly PeerInfo[]): ObsoleteData | string | null {
   const { id, identity, since, removed } = self.member;
   const leader = others.find((who) => who.place?.identity === identity && who.leader === who.place.id);
   const members = leader?.members ?? null;
-  // A leader has every committed entry, and this one has committed members without this node.
+  // A leader has every committed entry, so if its committed configuration lacks this node, the node was removed.
   if (members !== null && members.index >= since && !Object.hasOwn(members.addresses, id))
     return { reason: 'removed', identity, member: id };
   if (leader !== undefined) return null;
@@ -47,7 +53,7 @@ export function judgeData(self: Leaderless, others: readonly PeerInfo[]): Obsole
   }
   const stranger = others.find(({ place, leader }) => leader !== null && place?.identity !== identity);
   if (stranger !== undefined)
-    return `has data of another cluster than ${stranger.name}, and keeps them. To join that cluster, empty its directory`;
+    return `has data of a different cluster than ${stranger.name} belongs to, and keeps them. To join that cluster, empty its directory`;
   if (removed) return 'was removed from its cluster, and keeps its data until that cluster has a leader';
   return whyNoMajority(self, others);
 }
@@ -67,7 +73,7 @@ function whyNoMajority(self: Leaderless, others: readonly PeerInfo[]): string | 
     const remedy =
       scaledAway.length === 0
         ? ''
-        : `. Scale up again: ${scaledAway.join(', ')} stopped without leaving the members`;
+        : `. Scale up again: ${scaledAway.join(', ')} stopped without being removed from the cluster`;
     return `waits for a majority of the ${voters.length} voters; no answer from ${silent.join(', ')}${remedy}`;
   }
   const [best] = [self, ...survivors]
@@ -82,7 +88,7 @@ function whyNoMajority(self: Leaderless, others: readonly PeerInfo[]): string | 
   ].join('. ');
 }
 
-/** Raft's order of logs (§5.4.1): the later one has every committed entry of the other. */
+/** Orders logs as Raft does (§5.4.1): the more up-to-date log has every committed entry of the other. */
 function compare(a: Position, b: Position): number {
   return a.term - b.term || a.index - b.index;
 }

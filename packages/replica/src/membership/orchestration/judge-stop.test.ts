@@ -10,7 +10,7 @@ function clustersOf(size: number): State[][] {
   return size === 0 ? [[]] : clustersOf(size - 1).flatMap((rest) => STATES.map((state) => [...rest, state]));
 }
 
-/** The verdicts of the stopping voters, which all judge at the same moment. */
+/** The verdicts of the stopping voters, if all of them decide at the same moment. */
 function verdictsIn(states: readonly State[]): string[] {
   const voters = states.map((_, at) => `n${at}`);
   const responding = new Map(
@@ -22,10 +22,10 @@ function verdictsIn(states: readonly State[]): string[] {
 const count = <Item>(items: readonly Item[], wanted: Item): number =>
   items.filter((it) => it === wanted).length;
 
-describe.each([3, 4, 5])('the stop of voters among %i', (size) => {
+describe.each([3, 4, 5])('stopping voters in a cluster of %i', (size) => {
   const majority = Math.floor(size / 2) + 1;
 
-  it('never takes a working majority away while some voter is to stay', () => {
+  it('never costs a working majority, as long as some voter is not stopping', () => {
     const broken = clustersOf(size).filter((states) => {
       const [ready, stopping] = [count(states, 'ready'), count(states, 'stopping')];
       return (
@@ -35,7 +35,7 @@ describe.each([3, 4, 5])('the stop of voters among %i', (size) => {
     expect(broken).toEqual([]);
   });
 
-  it('lets one go on whenever all voters work, so that none wait for each other', () => {
+  it('lets at least one voter stop if all voters work, so that they do not wait for each other', () => {
     const stuck = clustersOf(size).filter((states) => {
       const isWhole = states.every((state) => state === 'ready' || state === 'stopping');
       return isWhole && states.includes('stopping') && verdictsIn(states).every((it) => it === 'needed');
@@ -44,7 +44,7 @@ describe.each([3, 4, 5])('the stop of voters among %i', (size) => {
   });
 });
 
-describe('the stop of a voter', () => {
+describe('the verdicts on stopping voters', () => {
   it.each<[State[], string[]]>([
     [['stopping'], ['harmless']],
     [['ready', 'stopping'], ['harmless']],
@@ -55,7 +55,7 @@ describe('the stop of a voter', () => {
       ['stopping', 'stopping', 'stopping'],
       ['all-stopping', 'all-stopping', 'harmless'],
     ],
-  ])('among %j is %j', (states, verdicts) => {
+  ])('for the states %j are %j', (states, verdicts) => {
     expect(verdictsIn(states)).toEqual(verdicts);
   });
 });

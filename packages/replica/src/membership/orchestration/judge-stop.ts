@@ -3,14 +3,14 @@ import type { PeerInfo } from '../peer-requests.ts';
 /**
  * What the stop of a node would do to its cluster.
  *
- * - `harmless`: a majority stays, or the cluster cannot keep one through any stop.
+ * - `harmless`: a majority remains, or the cluster is so small that any stop costs its majority.
  * - `needed`: there is a majority only with this node.
  * - `all-stopping`: every voter that responds is stopping too.
  * - `no-majority`: too few voters respond, even with this node.
  */
 export type StopVerdict = 'harmless' | 'needed' | 'all-stopping' | 'no-majority';
 
-/** Judges the stop of `self`. `states`: those of the other voters that respond. */
+/** Judges what stopping `self` would do. `states` has the states of the other voters that respond. */
 export function judgeStop(
   self: string,
   voters: readonly string[],
@@ -21,7 +21,7 @@ export function judgeStop(
   const others = voters.filter((id) => id !== self && states.has(id));
   if (others.length + 1 < majority) return 'no-majority';
   if (voters.length === majority) return 'harmless';
-  // Of several nodes that stop at once, the one with the highest id goes first; else each would wait for the others.
+  // If several nodes stop at once, the one with the highest id goes first. Otherwise each would wait for the others.
   const staying = others.filter(
     (id) => states.get(id) === 'ready' || (states.get(id) === 'stopping' && id < self),
   );

@@ -6,17 +6,17 @@ describe('the members that were scaled away', () => {
   const members = ['kv-0', 'kv-1..k3f9x2ab', 'kv-2..k3f9x2ac', 'elsewhere'];
   const orchestrator = { manages: (name: string): boolean => name.startsWith('kv-') };
 
-  it('are those of the orchestrator that it does not want', () => {
+  it('are those that the orchestrator manages but no longer wants', () => {
     expect(surplusOf(members, ['kv-0', 'kv-1'], orchestrator)).toEqual(['kv-2..k3f9x2ac']);
   });
 
-  it('are none when it wants no node', () => {
+  it('are none if the orchestrator wants no nodes at all', () => {
     expect(surplusOf(members, [], orchestrator)).toEqual([]);
   });
 });
 
 describe('a new cluster under an orchestrator', () => {
-  it('waits while the wanted nodes are unknown, or none', async () => {
+  it('is not formed while the list of wanted nodes is unknown or empty', async () => {
     expect(await whoIsMissing(() => Promise.reject(new Error('status 503')), ['kv-0'])).toMatch(/status 503/);
     expect(await whoIsMissing(() => Promise.resolve([]), ['kv-0'])).not.toBeNull();
     expect(await whoIsMissing(() => Promise.resolve(['kv-0']), ['kv-0'])).toBeNull();

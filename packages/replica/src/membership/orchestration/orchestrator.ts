@@ -2,7 +2,10 @@ import { isNamed, nameOf } from '../member-id.ts';
 
 /** The system that starts and stops the nodes, such as a StatefulSet of Kubernetes. */
 export interface Orchestrator {
-  /** Whether it is in charge of the node of this name. Other members are never removed for it. */
+  /**
+   * Whether the orchestrator manages the node of this name. Scaling down never removes a member that it does not
+   * manage.
+   */
   readonly manages: (name: string) => boolean;
   /** The names of the nodes that it wants to run now. Rejects if that cannot be found out. */
   readonly wanted: () => Promise<readonly string[]>;
@@ -18,7 +21,10 @@ export function surplusOf<Id extends string>(
   return members.filter((id) => manages(nameOf(id)) && !wanted.some((name) => isNamed(id, name)));
 }
 
-/** Why the empty nodes that were `found` must not form a cluster yet: a wanted node may have data. Else null. */
+/**
+ * Why the empty nodes that were `found` must not form a cluster yet, or null if they may. They must wait for every
+ * wanted node, because a missing one may have data.
+ */
 export async function whoIsMissing(
   wanted: Orchestrator['wanted'],
   found: readonly string[],

@@ -22,7 +22,10 @@ export interface RejoinMonitorOptions {
 
 const PERIOD_MS = 1000;
 
-/** Runs on a node with data. While that has no leader, finds out whether its data are obsolete, or what it waits for. */
+/**
+ * Runs on a node with data. While the node has no leader, the monitor finds out whether the data are obsolete, and
+ * otherwise reports what the node is waiting for.
+ */
 export class RejoinMonitor {
   readonly #options: RejoinMonitorOptions;
   readonly #cancel: Cancel;

@@ -16,8 +16,8 @@ export interface ScaleDownMonitorOptions {
 const PERIOD_MS = 1000;
 
 /**
- * Runs on the leader: removes the members that were scaled away and do not respond. One that runs leaves by itself
- * once it has drained its clients; see `Departure`.
+ * Runs on the leader, and removes the members that were scaled away and do not respond. A member that still runs
+ * removes itself once it has drained its clients; see `Departure`.
  */
 export class ScaleDownMonitor {
   readonly #options: ScaleDownMonitorOptions;
@@ -40,7 +40,7 @@ export class ScaleDownMonitor {
     this.#isChecking = true;
     try {
       const wanted = await orchestrator.wanted();
-      // One removal for each answer of the orchestrator, which may want the next node again by then.
+      // Remove only one member per answer, because by the next removal the orchestrator may want that node again.
       const [id] = surplusOf(this.#unresponsive(), wanted, orchestrator);
       if (id !== undefined) {
         await execute({ type: 'remove', id });
