@@ -171,7 +171,7 @@ export function clientOptionsOf(
   warnOf(`${method}'s backoff`, backoff, ['initialMs', 'maxMs']);
   if (username === undefined || username === user) return options;
   if (user === undefined && password !== undefined) return { ...options, user: username };
-  const why = user === undefined ? 'without a password' : 'beside user';
+  const why = user === undefined ? 'without a password' : 'when user is given';
   warnOfIgnored(CLIENT_OPTIONS, `${method} ignores username ${why}`);
   return options;
 }
@@ -222,7 +222,7 @@ export function resolveOptions(options: ClientOptions): Settings {
 }
 
 function noRequestJson(): Promise<never> {
-  const text = 'members are reached through the option requestJson; it is needed where fetchJson is replaced';
+  const text = 'calls on members need the option requestJson when fetchJson is replaced';
   return Promise.reject(new SeaworthyError('unsupported', text));
 }
 
@@ -233,7 +233,7 @@ export function isSerializable({ consistency = 'linearizable', endpoint }: GetOp
       `expected consistency to be linearizable or serializable, got ${JSON.stringify(consistency)}`,
     );
   if (consistency === 'linearizable' && endpoint !== undefined)
-    throw invalidArgument('only a serializable read can be sent to an endpoint of choice');
+    throw invalidArgument('only a serializable read can be sent to a specific endpoint');
   return consistency === 'serializable';
 }
 

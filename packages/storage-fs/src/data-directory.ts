@@ -112,7 +112,7 @@ export class DataDirectory {
       if (errno(error) === 'EEXIST') return this.#ensure(path);
       // Its parent is there, and yet nothing can be made in it: a file system of the kernel's own.
       if (errno(error) === 'ENOENT')
-        throw new StorageError('not_writable', `nothing can be made at ${path}`, { path, cause: error });
+        throw new StorageError('not_writable', `the directory ${path} cannot be created in this file system`, { path, cause: error });
       throw ioError('make the directory', path, error);
     }
     await syncParent(this.#options.fileSystem, path);
@@ -124,7 +124,7 @@ export class DataDirectory {
       return await this.#options.fileSystem.kind(path);
     } catch (cause) {
       if (errno(cause) !== 'ENOTDIR') throw ioError('look for', path, cause);
-      throw new StorageError('not_a_directory', `a part of ${path} is no directory`, { path, cause });
+      throw new StorageError('not_a_directory', `a part of ${path} is not a directory`, { path, cause });
     }
   }
 
@@ -142,7 +142,7 @@ export class DataDirectory {
     if (foreign.length > 0)
       throw new StorageError(
         'foreign_files',
-        `${this.path} holds no data of a node but other files (${foreign.slice(0, 3).join(', ')}); expected an empty directory, or one with a file "${IDENTITY}"`,
+        `${this.path} is not the data directory of a node, but contains other files (${foreign.slice(0, 3).join(', ')}); expected an empty directory, or one with a file "${IDENTITY}"`,
         { path: this.path },
       );
     return false;
@@ -159,7 +159,7 @@ export class DataDirectory {
       throw new StorageError('locked', whoHolds(this.path, path, cause), { path: this.path, cause });
     }
     if (lock.weak)
-      onWarning({ code: 'weak_lock', message: `${path} is guarded by a process id only; no "flock"`, path });
+      onWarning({ code: 'weak_lock', message: `${path} is guarded by a process id only, because "flock" is not available`, path });
     return lock;
   }
 

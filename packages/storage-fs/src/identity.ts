@@ -51,7 +51,7 @@ function decodeIdentity(bytes: Buffer, path: string): StorageIdentity {
   if (format > STORAGE_FORMAT) throw unknownFormat(path, format, STORAGE_FORMAT);
   const identity = parseIdentity(json);
   if (rest.length === 0 || identity === null || !bytes.equals(encodeIdentity(identity)))
-    throw new StorageError('corrupt_identity', `${path} is not what was written: its checksum differs`, {
+    throw new StorageError('corrupt_identity', `${path} is corrupt: its checksum differs`, {
       path,
     });
   return identity;

@@ -163,6 +163,6 @@ function decodeNote(bytes: Buffer, path: string): Uint8Array {
   if (format > NOTE_FORMAT) throw unknownFormat(path, format, NOTE_FORMAT);
   const content = bytes.subarray(HEAD.length, Math.max(HEAD.length, bytes.byteLength - CHECKSUM_BYTES));
   if (!bytes.equals(encodeNote(content)))
-    throw new StorageError('corrupt_note', `${path} is not what was written: its checksum differs`, { path });
+    throw new StorageError('corrupt_note', `${path} is corrupt: its checksum differs`, { path });
   return new Uint8Array(content);
 }

@@ -78,7 +78,7 @@ function checkKinds(options: unknown): void {
   if (!isObject(options)) throw invalid('expected an object of options');
   const { listen, peers, clock, random, secret, tls } = options;
   if (!isObject(listen))
-    throw invalid('expected listen to be { host, port }; parseAddress() makes that of a text');
+    throw invalid('expected listen to be { host, port }; parseAddress() converts a string to that form');
   if (!isObject(peers) || (Array.isArray(peers) && peers.length > 0))
     throw invalid('expected peers to be addresses by node id, such as { n2: "10.0.0.2:7001" }');
   if (!isObject(clock) || typeof clock['schedule'] !== 'function')
@@ -126,7 +126,7 @@ function checkFacts(facts: PeerFacts | PeerHooks['facts'], limits: TransportLimi
     try {
       told = facts();
     } catch (cause) {
-      throw invalid(`the facts to tell are not to be had: ${reasonOf(cause)}`, cause);
+      throw invalid(`facts() threw: ${reasonOf(cause)}`, cause);
     }
     return checked(told, maxBytes);
   };
@@ -134,7 +134,7 @@ function checkFacts(facts: PeerFacts | PeerHooks['facts'], limits: TransportLimi
 
 function checked(facts: PeerFacts, maxBytes: number): PeerFacts {
   for (const [name, value] of Object.entries(facts)) {
-    if (typeof value !== 'string') throw invalid(`expected a text as fact "${name}", got ${typeof value}`);
+    if (typeof value !== 'string') throw invalid(`expected a string as fact "${name}", got ${typeof value}`);
   }
   const bytes = Buffer.byteLength(JSON.stringify(facts));
   if (bytes > maxBytes) throw invalid(`expected at most ${maxBytes} bytes of facts, got ${bytes}`);

@@ -409,7 +409,7 @@ describe('createWebSocketTransport', () => {
     ['an empty secret', { secret: '' }, /expected a secret of at least one byte/],
     ['a peer address without a port', { peers: { b: 'host' } }, /expected an address like/],
     ['a peer with a bad name', { peers: { 'b b': 'host:1' } }, /expected node ids/],
-    ['facts that are no texts', { facts: { port: 5 } }, /expected a text as fact "port"/],
+    ['facts that are no texts', { facts: { port: 5 } }, /expected a string as fact "port"/],
     ['endless facts', { facts: { a: 'x'.repeat(20_000) } }, /expected at most \d+ bytes of facts/],
     ['an unknown limit', { limits: { maxFrames: 5 } }, /unknown limit "maxFrames"/],
     ['a limit of zero', { limits: { maxQueueBytes: 0 } }, /"maxQueueBytes": expected a number above 0/],

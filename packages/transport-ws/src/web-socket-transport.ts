@@ -108,7 +108,7 @@ export class WebSocketTransport implements Transport {
    */
   async start(handler: TransportHandler): Promise<void> {
     if (this.#handler !== null || this.#closed !== null)
-      throw new TransportError('closed', 'a transport can be started once');
+      throw new TransportError('closed', 'a transport can be started only once');
     this.#handler = handler;
     await this.open();
     for (const peer of this.#peers.peers()) this.#dial(peer);
@@ -116,7 +116,7 @@ export class WebSocketTransport implements Transport {
 
   /** Takes another id, before {@link start}: a node may learn from others which one is free. */
   rename(id: NodeId): void {
-    if (this.#handler !== null) throw new TransportError('closed', 'a started transport keeps its id');
+    if (this.#handler !== null) throw new TransportError('closed', 'the id of a started transport cannot be changed');
     if (!isNodeId(id))
       throw new TransportError('invalid_argument', `expected a node id, got ${JSON.stringify(id)}`);
     this.#resolved.me.id = id;
@@ -182,7 +182,7 @@ export class WebSocketTransport implements Transport {
   setPeers(peers: ReadonlyMap<NodeId, string | null>): void {
     const before = this.#peers.peers();
     for (const [peer, address] of this.#peers.tell(peers)) {
-      const message = `the configuration tells ${JSON.stringify(address)}, which is no address, for ${peer}`;
+      const message = `the configuration has an invalid address for ${peer}: ${JSON.stringify(address)}`;
       this.#options.onWarning(new TransportError('invalid_argument', message, { peer }));
     }
     for (const peer of before) if (!this.#peers.knows(peer)) this.#drop(peer);
@@ -268,7 +268,7 @@ export class WebSocketTransport implements Transport {
 
   #closedError(): TransportError {
     const { id } = this.#resolved.me;
-    return new TransportError('closed', this.#handler === null ? `${id} was not started` : `${id} closes`);
+    return new TransportError('closed', this.#handler === null ? `${id} was not started` : `${id} is closing`);
   }
 
   /** Fails when there is none. */
@@ -276,7 +276,7 @@ export class WebSocketTransport implements Transport {
     const address = this.addressOf(peer);
     if (address !== null) return address;
     throw this.#peers.knows(peer)
-      ? new TransportError('unreachable', `nobody has told the address of ${peer}`, { peer })
+      ? new TransportError('unreachable', `the address of ${peer} is unknown`, { peer })
       : this.#notAPeer(peer);
   }
 
@@ -395,7 +395,7 @@ function ownAddress(facts: PeerFacts | undefined): string | null {
 function cannotAnswer(peer: NodeId): TransportError {
   return new TransportError(
     'unreachable',
-    `${peer} is heard and cannot be answered, as nobody has told its address: name it in "peers", with setPeer(), or in the configuration of the cluster`,
+    `${peer} sends messages but cannot be answered, because its address is unknown: give the address in "peers", with setPeer(), or in the configuration of the cluster`,
     { peer },
   );
 }

@@ -185,12 +185,12 @@ function findAddresses(reports: readonly MemberReport[]): Finding[] {
     ...(relayed.length === 0
       ? []
       : [
-          `${names(relayed)}: examined through the endpoints, as the advertised address does not lead there from here. That is usual behind a balancer or outside of the cluster's network; otherwise set --advertise-clients`,
+          `${names(relayed)}: examined through the endpoints, because the advertised address cannot be used from here. That is normal behind a load balancer or outside the cluster's network; otherwise set --advertise-clients`,
         ]),
     ...(unseen.length === 0
       ? []
       : [
-          `${names(unseen)}: running, as the leader says, but not examined. Run this command where the advertised address can be reached`,
+          `${names(unseen)}: running according to the leader, but not examined. Run this command where the advertised address can be reached`,
         ]),
   ];
   return texts.map((text) => note('addresses', text));
@@ -205,7 +205,7 @@ function findNodes(reports: readonly MemberReport[]): Finding[] {
       member.name === ''
         ? `the member at ${member.peerAddress} was added and has not been started yet. Start it`
         : `${member.id} does not answer: ${failure}. Start it`;
-    const gone = member.name === '' ? 'it will never come' : 'it is gone for good';
+    const gone = member.name === '' ? 'it will never be started' : 'it is gone for good';
     return bad('nodes', canRemove ? `${what}; if ${gone}, run: seaworthy member remove ${member.id}` : what);
   });
 }
@@ -230,11 +230,11 @@ function findQuorum(reports: readonly MemberReport[]): Finding {
   if (voters.length === 1)
     return note('quorum', 'there is only one voter: if it stops, so does the cluster. Add two nodes');
   if (spare === 0)
-    return bad('quorum', `${of}: the next failure stops the cluster. Bring back what is down, or add a node`);
+    return bad('quorum', `${of}: the next failure stops the cluster. Restart the members that are down, or add a node`);
   const isEven = voters.length % 2 === 0;
   const text = `${of}: ${spare === 1 ? 'one failure does' : `${spare} failures do`} no harm`;
   return isEven
-    ? note('quorum', `${text}. ${voters.length - 1} voters would survive as many`)
+    ? note('quorum', `${text}. ${voters.length - 1} voters would survive as many failures`)
     : good('quorum', text);
 }
 
@@ -274,7 +274,7 @@ function findVersions(reports: readonly MemberReport[]): Finding {
     ),
   );
   const [first, ...others] = new Set(versions.values());
-  if (others.length === 0) return good('releases', `all run ${first ?? 'an unknown one'}`);
+  if (others.length === 0) return good('releases', `all run ${first ?? 'an unknown release'}`);
   const details = [...versions].map(([id, version]) => `${id} ${version}`).join(', ');
   return note('releases', `they differ (${details}). New features stay off until all nodes are upgraded`);
 }

@@ -153,7 +153,7 @@ export class BackupWriter {
     if (file === null) return null;
     try {
       const reader = await BackupReader.begin(file, passphrase);
-      if (reader.hasWeakKey) throw new BackupError('the backup was begun with a part of the key only');
+      if (reader.hasWeakKey) throw new BackupError('the backup was begun with only a part of the key');
       const hash = createHash('sha256');
       let count = 0;
       let end = reader.position;

@@ -93,7 +93,7 @@ class State {
     const later = (name: string, otherwise = 0): number => (version === 1 ? otherwise : field(name));
     this.#level = later('level', 1);
     if ((version !== 1 && version !== 2) || this.#level > NEWEST_LEVEL)
-      throw new BackupError('the backup is of a later release; verify it with the client of that release');
+      throw new BackupError('the backup was written by a later release; verify it with the client of that release');
     this.#revision = field('revision');
     this.#since = later('since', this.#revision);
     this.#logTime = time(logTime, 'logTime');
@@ -139,7 +139,7 @@ class State {
     const before = keys.get(key);
     if (type === RECORD.change) this.#checkChange({ version, modRevision }, before);
     else {
-      expectValid(before === undefined, 'a key is there twice');
+      expectValid(before === undefined, 'a key appears twice');
       const isPossible = createRevision >= 1 && createRevision <= modRevision && modRevision <= this.#since;
       expectValid(isPossible && version >= 1, 'a key has revisions that it cannot have');
     }
@@ -163,9 +163,9 @@ class State {
     const endsAt = numberAt(body, 2);
     if (loggedLeaseTime(numberAt(body, 1)) !== Infinity) {
       wholeAt(body, 1);
-      expectValid(!Number.isNaN(endsAt), `lease ${id} ends at no time`);
+      expectValid(!Number.isNaN(endsAt), `lease ${id} has no valid expiry time`);
     }
-    expectValid(!this.#leases.has(id) || id === loggedLeaseId(NaN), `lease ${id} is there twice`);
+    expectValid(!this.#leases.has(id) || id === loggedLeaseId(NaN), `lease ${id} appears twice`);
     this.#leases.add(id);
     this.#missing.leases--;
   }
@@ -173,7 +173,7 @@ class State {
   #addSession(body: Buffer): void {
     const id = wholeAt(body, 0);
     expectValid(this.#missing.answers === 0, 'a session lacks answers');
-    expectValid(!this.#sessions.has(id), `session ${id} is there twice`);
+    expectValid(!this.#sessions.has(id), `session ${id} appears twice`);
     expectValid(
       time(numberAt(body, 1), 'the last use of a session') <= this.#logTime,
       `session ${id} was used after the end of the log`,
@@ -210,7 +210,7 @@ class State {
 }
 
 function checkMarks(marks: unknown): void {
-  expectValid(Array.isArray(marks), 'marks is no list');
+  expectValid(Array.isArray(marks), 'marks is not a list');
   for (const mark of marks as readonly (Readonly<Record<string, unknown>> | null)[]) {
     time(mark?.['time'], 'the time of a mark');
     whole(mark?.['revision'], 'the revision of a mark');

@@ -226,7 +226,7 @@ export class Call extends Pending {
     this.indeterminateAttempts++;
     this.#lastError = error;
     if (!this.changes || this.#idempotencyKey !== undefined) return 'again';
-    this.#failUnknown('it is not retried without a session', error);
+    this.#failUnknown('it was not retried, because it was sent without a session', error);
     return 'settled';
   }
 

@@ -23,7 +23,7 @@ function toBytes(input: Bytes, name: string): Uint8Array {
     const ascii = input.length <= SHORT_TEXT ? asciiBytes(input) : undefined;
     if (ascii !== undefined) return ascii;
     if (!isWellFormed(input))
-      throw invalidArgument(`${name} as text has no lone surrogates; pass bytes instead`);
+      throw invalidArgument(`${name} must have no lone surrogates if it is a string; pass bytes instead`);
     return encoder.encode(input);
   }
   if (!(input instanceof Uint8Array))

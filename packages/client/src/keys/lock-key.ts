@@ -27,7 +27,7 @@ export async function untilLost(
   const replaced = backend.cluster();
   try {
     await untilChanged(backend, encoding, holder, signal);
-    const message = `the key ${holder.key} of the lock was deleted, or taken from its lease`;
+    const message = `the key ${holder.key} of the lock was deleted, or detached from its lease`;
     return isOver() ? null : new SeaworthyError('lease_not_found', message);
   } catch (error) {
     if (!isSeaworthyError(error)) throw error;

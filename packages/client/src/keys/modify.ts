@@ -80,5 +80,5 @@ async function modify(
     const put = await putKeys(backend, puts, { ...options, ...rest() });
     if (put.succeeded) return put;
   }
-  throw new SeaworthyError('busy', 'the key got no expiry, because writes without one keep changing it');
+  throw new SeaworthyError('busy', 'the expiry of the key could not be set, because writes without an expiry keep changing the key');
 }

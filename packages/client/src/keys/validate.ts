@@ -132,7 +132,7 @@ function errorFor(violation: Violation, path: Path): SeaworthyError {
 function checkRange(value: unknown, what = 'a range', fields = RANGE): boolean {
   const { key, prefix, from, to } = checkFields(value, what, fields, [], errorFor);
   const ways = [key, prefix, from ?? to].filter((each) => each !== undefined).length;
-  if (ways > 1) throw invalidArgument(`${what} has either a key, or a prefix, or from and to`);
+  if (ways > 1) throw invalidArgument(`${what} takes either a key, or a prefix, or from and to`);
   if (from !== undefined && to !== undefined) {
     const [first, end] = [valueBytes(from as Bytes), valueBytes(to as Bytes)];
     if (end.length > 0 && compareBytes(first, end) > 0)
@@ -154,7 +154,7 @@ export function checkWatch(options: unknown): void {
   const { initial, since } = options as { readonly initial?: boolean; readonly since?: number };
   if (initial === true && since !== undefined)
     throw invalidArgument(
-      'a watch begins either with the keys as they are (initial), or at a revision (since)',
+      'a watch takes either initial, to begin with the current keys, or since, to begin at a revision',
     );
 }
 
@@ -172,7 +172,7 @@ export function checkExpiry(options: { readonly lease?: unknown; readonly ttlMs?
   whole(lease, ['lease']);
   if (typeof ttlMs !== 'number' || !(ttlMs > 0) || (ttlMs > Number.MAX_SAFE_INTEGER && ttlMs !== Infinity))
     throw invalidArgument('expected ttlMs to be a number of milliseconds above 0');
-  if (lease !== 0 && ttlMs !== Infinity) throw invalidArgument('a key has either a lease or a ttlMs');
+  if (lease !== 0 && ttlMs !== Infinity) throw invalidArgument('a key can have a lease or a ttlMs, but not both');
   return { lease: lease as number, ttlMs: Math.ceil(ttlMs) };
 }
 

@@ -25,9 +25,9 @@ const oneOf = (...values: readonly unknown[]): Check =>
   optional(values.map((value) => JSON.stringify(value)).join(' or '), (value) => values.includes(value));
 
 // Digits in a string, as from the environment, are compared and subtracted like the number.
-const amount = optional('a number from 0 on', (value) => Number(value) >= 0);
+const amount = optional('a number of 0 or more', (value) => Number(value) >= 0);
 const count = optional(
-  'a whole number from 0 on',
+  'a whole number of 0 or more',
   (value) => Number(value) >= 0 && Math.floor(Number(value)) === Number(value),
 );
 const callback = optional('a function', (value) => typeof value === 'function');
@@ -91,7 +91,7 @@ export function checkOptions(options: Options): NodeWarning[] {
     const meant = Object.hasOwn(CHECKS, name)
       ? undefined
       : Object.keys(CHECKS).find((known) => isNear(name, known));
-    return meant === undefined ? [] : [`the option ${name} is unknown and has no effect; is ${meant} meant?`];
+    return meant === undefined ? [] : [`the option ${name} is unknown and has no effect; did you mean ${meant}?`];
   });
   const missing = whyNoSnapshots(options.stateMachine);
   if (missing !== null) messages.push(missing);

@@ -140,7 +140,7 @@ export class DataLossGuard {
     if (++seen.count < LEAST_REJECTIONS || now - seen.since < this.#electionMs || seen.isReported) return;
     seen.isReported = true;
     const message =
-      `${peer} had acknowledged entries up to ${match}, and has them only up to ${hint.index}: its disk was emptied, ` +
+      `${peer} had acknowledged entries up to ${match}, but now has entries only up to ${hint.index}: its disk was emptied, ` +
       `rolled back or damaged. ${REMEDY}`;
     this.#warn({ type: 'warning', code: 'data_lost', message, node: peer });
   }

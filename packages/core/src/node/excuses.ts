@@ -7,7 +7,7 @@ export class Excuses {
 
   set(peer: NodeId, forMs: number, now: number): void {
     if (!(Number.isFinite(forMs) && forMs >= 0))
-      throw new RaftError('invalid_argument', `expected milliseconds from 0 on, got ${forMs}`);
+      throw new RaftError('invalid_argument', `expected 0 or more milliseconds, got ${forMs}`);
     this.#until.set(peer, now + forMs);
   }
 

@@ -32,7 +32,7 @@ export class MembershipWaiters {
     if (isJoint(configuration) || configuration.target !== null) return;
     for (const { membership, resolve, reject } of this.#waiters.splice(0)) {
       if (sameMembership(membership, configuration)) resolve(configuration);
-      else reject(new RaftError('superseded', 'the members changed in another way than requested'));
+      else reject(new RaftError('superseded', 'the members changed, but not as requested'));
     }
   }
 

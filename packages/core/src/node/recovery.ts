@@ -33,7 +33,7 @@ export async function recover(
     const found = snapshot === null ? 'there is none' : `the newest is at ${snapshot.index}`;
     throw new RaftError(
       'corrupt_state',
-      `the log begins after ${base.index} and needs a snapshot from there on; ${found}`,
+      `the log begins after ${base.index} and needs a snapshot at that index or later; ${found}`,
     );
   }
   if (snapshot === null) return { ...stored, snapshot };

@@ -6,7 +6,7 @@ import { asError, isPromise } from './values.ts';
 
 const EMPTY =
   'the snapshot has 0 bytes. Unless the state was empty, snapshot() returned something other than bytes when it was taken, ' +
-  'and the state up to there is missing: correct snapshot(), and replace this node from a sound member or a backup';
+  'and the state up to the snapshot is missing: correct snapshot(), and rebuild this node from a healthy member or a backup';
 const READ_ALL = 'it must be async, and read them with `for await (const chunk of chunks)` before it returns';
 
 /**

@@ -23,7 +23,7 @@ function preVoteRequest(state: RaftState): PreVoteRequest {
 
 /** Stands for election in a new term (Raft §5.2). */
 export function campaign(state: RaftState, isTransfer: boolean): void {
-  invariant(state.mayCampaign, `${state.id} is no voter and cannot campaign`);
+  invariant(state.mayCampaign, `${state.id} is not a voter and cannot campaign`);
   state.timer.redraw();
   state.setHardState({ term: term(state.term + 1), votedFor: state.id });
   state.setRole({ role: 'candidate', votes: new Map(), ownVote: state.durability.next }, null);

@@ -37,7 +37,7 @@ export class RaftLog {
     for (const [offset, entry] of entries.entries()) {
       invariant(
         entry.index === this.#before.index + 1 + offset,
-        `entry ${entry.index} stands at ${this.#before.index + 1 + offset}`,
+        `entry ${entry.index} is at index ${this.#before.index + 1 + offset}`,
       );
     }
   }

@@ -223,6 +223,6 @@ describe('an excuse', () => {
     other.node?.excuse(follower.id, 60_000);
     await cluster.crash(leader);
     expect(await timeUntil(() => leads(follower) || leads(other))).toBeLessThan(2_000);
-    expect(() => follower.node?.excuse(other.id, Infinity)).toThrow('expected milliseconds');
+    expect(() => follower.node?.excuse(other.id, Infinity)).toThrow('expected 0 or more milliseconds');
   });
 });

@@ -50,7 +50,7 @@ export class HubTransport implements Transport {
   }
 
   async start(handler: TransportHandler): Promise<void> {
-    if (this.#handler !== null || this.#closed) throw new Error('a transport can be started once');
+    if (this.#handler !== null || this.#closed) throw new Error('a transport can be started only once');
     this.#hub.join(this);
     this.#handler = handler;
   }

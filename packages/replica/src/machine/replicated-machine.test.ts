@@ -158,7 +158,7 @@ describe('a replicated machine', () => {
     expect(to.machine.level).toBe(2);
     expect(to.machine.resultsChecksum?.stored).toEqual(from.machine.resultsChecksum?.stored);
     await expect(new Driver({ ...binary, level: 2 }).copy(from)).rejects.toThrow('did not read the snapshot');
-    await expect(new Driver(json).copy(from)).rejects.toThrow('keeps its kind');
+    await expect(new Driver(json).copy(from)).rejects.toThrow('cannot switch between JSON and bytes');
   });
 
   it('lets an async generator copy the state before later commands are applied', async () => {
@@ -258,7 +258,7 @@ describe('a replicated machine', () => {
     ['format 3 is unknown', [0xd3, 3, 1, 5]],
     ['format 3 is unknown', [0xd3, 1, 1, 6, 3]],
     ['type 9 with 4 bytes is unknown', [0xd3, 1, 1, 9]],
-    ['keeps its kind', [0xd3, 1, 2, 5]],
+    ['cannot switch between JSON and bytes', [0xd3, 1, 2, 5]],
   ])('stops at an entry that it cannot read with: %s', (words, bytes) => {
     expect(() => new Driver(json).apply(Uint8Array.from(bytes))).toThrow(words);
   });

@@ -347,7 +347,7 @@ export class MemberChanges {
     if (!handed)
       throw new MembershipError(
         'change_in_progress',
-        `${transferee ?? 'no other voter'} did not take over in time; ${node.id} remains the leader`,
+        `${transferee === undefined ? 'no other voter took' : `${transferee} did not take`} over in time; ${node.id} remains the leader`,
       );
     return { leader: await this.#nextLeader() };
   }

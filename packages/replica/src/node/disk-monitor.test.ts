@@ -68,7 +68,7 @@ describe('a leader', () => {
     has(FULL);
     await pass(20_000);
     expect(transferees).toEqual([]);
-    expect(said).toEqual([expect.stringMatching(/no other node has a better one$/)]);
+    expect(said).toEqual([expect.stringMatching(/no other node has a better disk$/)]);
     others['n3'] = FINE;
     await pass(15_000);
     expect(transferees).toEqual(['n3']);

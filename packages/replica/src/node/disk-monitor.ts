@@ -94,7 +94,7 @@ export class DiskMonitor {
     const what = own.isFull ? 'has no space for the log' : `takes ${Math.round(own.syncMs)} ms per write`;
     const transferee = await this.#findTransferee(own);
     const then =
-      transferee === null ? 'no other node has a better one' : `transferring leadership to ${transferee}`;
+      transferee === null ? 'no other node has a better disk' : `transferring leadership to ${transferee}`;
     onWarning({
       component: 'storage',
       code: 'poor_leader',

@@ -26,7 +26,7 @@ export async function openPeerCertificates(
   });
   if (certificates.current.context.ca === undefined)
     onWarning(
-      'no authority (ca) was given, so every server certificate of a public authority counts as that of a node',
+      'no authority (ca) was given, so any server certificate from a public authority is accepted as the certificate of a node',
     );
   return certificates;
 }

@@ -184,7 +184,7 @@ export class Calls<Machine extends AnyStateMachine> {
       ignoreRejection(value);
       throw new ReplicaError(
         'invalid_argument',
-        'the query of read() returned a promise, but must be synchronous: the state moves on while it waits. Return the data, and await afterwards',
+        'the query of read() returned a promise, but must be synchronous: the state may change while it waits. Return the data, and await afterwards',
       );
     } catch (error) {
       call.reject(error);
@@ -223,7 +223,7 @@ export class Calls<Machine extends AnyStateMachine> {
     if (this.#node === null) return 'this member does not belong to a cluster yet; are the others running?';
     const { leader, voters } = this.#node.status();
     if (leader !== null && this.#retrier.isThrottled)
-      return 'the sessions have no room for more answers; clients free it with `acknowledged` and closeSession()';
+      return 'the sessions have no room for more answers; clients free memory with `acknowledged` and closeSession()';
     return leader === null
       ? `no leader is known; a majority of ${voters.join(', ')} must be running and connected`
       : `the leader is ${leader}`;

@@ -303,7 +303,7 @@ export class ProposalRetrier {
     if (!isNamed && this.#session !== null) this.#session.kept = Math.min(this.#session.kept, id.sequence);
     const remedy =
       error.code === 'session_expired'
-        ? 'Only the state can tell'
+        ? 'Only the state can tell whether it ran'
         : 'propose(command, error.retry), on any member, runs it at most once and gives its result';
     return new ReplicaError(
       'outcome_unknown',
@@ -329,7 +329,7 @@ function isSpent({ isExpired, next, kept }: OwnSession): boolean {
 function levelNotReached(needed: number, level: number): ReplicaError {
   return new ReplicaError(
     'level_not_reached',
-    `the command needs level ${needed}, and the cluster is at level ${level}. It rises once every member runs a release that knows the higher one: upgrade or remove the others`,
+    `the command needs level ${needed}, and the cluster is at level ${level}. The cluster's level rises once every member runs a release that knows the higher level, so upgrade or remove the older members`,
   );
 }
 

@@ -73,7 +73,7 @@ async function replay(
   committed: number,
 ): Promise<void> {
   if ((snapshot?.index ?? 0) + entries.length !== kept.index)
-    throw new ReplicaError('not_recoverable', 'the log lacks its beginning, and no snapshot stands for that');
+    throw new ReplicaError('not_recoverable', 'the beginning of the log is missing, and no snapshot covers it');
   if (snapshot === null) await resetToInitialState(machine, storage);
   else await machine.restore(storage.snapshotStore.read(snapshot));
   const commands = entries.filter(({ kind }) => kind === 'command');
@@ -89,7 +89,7 @@ async function resetToInitialState(machine: ReplicatedMachine, { initialState }:
     if (!(cause instanceof StorageError) || cause.code !== 'corrupt_note') throw cause;
     throw new ReplicaError(
       'not_recoverable',
-      `${cause.message}. Remove that file, and recover with a state machine that is as it was before the first command`,
+      `${cause.message}. Remove that file, and recover with a state machine in its initial state, as it was before the first command`,
       { cause },
     );
   });
@@ -108,7 +108,7 @@ async function committedIn({ note }: Storage): Promise<number> {
 function cannotRestoreOwn(cause: unknown): ReplicaError {
   return new ReplicaError(
     'invalid_state_machine',
-    `the state machine cannot restore its own snapshot: ${messageOf(cause)}. The log is kept; correct it, and recover again`,
+    `the state machine cannot restore its own snapshot: ${messageOf(cause)}. The log is kept. Correct the state machine, and recover again`,
     { cause },
   );
 }

@@ -19,7 +19,7 @@ import type { DirectoryOptions } from './types.ts';
 const INDEXES_PER_TERM = 1_000;
 
 const AHEAD_OF_CLOCK =
-  'indexes go on ahead of the clock, because the clock of this machine is behind, or the cluster has used more than 100,000 indexes a second. ' +
+  'the new indexes are ahead of the clock, because the clock of this machine is behind, or the cluster has used more than 100,000 indexes a second. ' +
   'Until the clock has caught up, another restore or recovery of these data may repeat indexes, terms and session ids';
 
 /** The index at which the log of a new cluster begins, for data that reach `highest`. Throws `invalid_argument` for a wrong clock. */

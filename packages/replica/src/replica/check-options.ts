@@ -187,7 +187,7 @@ function membersOf(
     else if (entries.length > 1 && (address.port === 0 || isWildcard(address.host)))
       complain(
         `cluster.${name}`,
-        `the others cannot dial ${formatAddress(address)}; name the address that they reach, and set \`listen\` to bind another`,
+        `the others cannot dial ${formatAddress(address)}; give an address that they can reach, and set \`listen\` to bind a different one`,
       );
     else members.set(name, address);
   }

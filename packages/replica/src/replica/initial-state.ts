@@ -106,7 +106,7 @@ export class InitialState {
   /** A refusal would stop all programs whose state is in memory, and for which nothing is wrong. */
   #warnOfUnknown(why: string): void {
     this.#warn(
-      `the initial state is unknown, because ${why}. The log is applied to the state machine as it is, which is right unless that has kept its state on disk. This ends with the member's first snapshot; see takeSnapshot()`,
+      `the initial state is unknown, because ${why}. The log is applied to the state machine as it is, which is correct unless the machine keeps its state on disk. This warning ends with the member's first snapshot; see takeSnapshot()`,
     );
   }
 }

@@ -129,7 +129,7 @@ export class LeaderWork<Machine extends AnyStateMachine> {
         // A retry through `Replica.propose` would carry the command into a later term.
         throw new ReplicaError(
           'outcome_unknown',
-          'the command may have run, or may still run, but not after the work of a later term has started. That work sees in the state whether it did',
+          'the command may have run, or may still run, but not after the work of a later term has started. That work can tell from the state whether the command ran',
           { cause: error.cause },
         );
       }

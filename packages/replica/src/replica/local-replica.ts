@@ -268,7 +268,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     await (this.#stopped ??= this.#close());
     if (check === null) throw this.#failure as Error;
     return {
-      why: thrown ?? 'it has not given the state and the results that this member had',
+      why: thrown ?? 'it did not reproduce the state and the results that this member had',
       initial,
       machine: this.#machine,
       hold: this.#hold,
@@ -407,7 +407,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   /** A member that was down when the level rose never gets that entry: the others close its connections. */
   #onTooOld(): void {
     if (this.#stopped !== null) return;
-    const why = `the cluster's level is above ${this.#machine.newestLevel}, that of this state machine, so its members refuse this one. A level never goes back: start it with the release that they have`;
+    const why = `the cluster's level is above ${this.#machine.newestLevel}, the level of this state machine, so the other members refuse this member. A level never goes back: start this member with the release that they run`;
     this.#clock.defer(() => this.#fail(new ReplicaError('release_too_old', why)));
   }
 

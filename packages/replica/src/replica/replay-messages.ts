@@ -18,6 +18,6 @@ export function postponedReplay(why: string): ReplicaEvent {
 
 export function untrustedReplay(what: 'results' | 'state'): Error {
   return invalidMachine(
-    `the log was applied a second time, and the ${what} matched neither the stored digest nor the first replay. Either apply() is not deterministic, as with Date.now(), or restore() has not undone the first replay: it must replace the whole state. The data are intact, and with an option the log is applied only once. ${REMEDY}`,
+    `the log was applied a second time, and the ${what} matched neither the stored digest nor the first replay. Either apply() is not deterministic, as with Date.now(), or restore() has not undone the first replay: it must replace the whole state. The data are intact, and the log is applied only once if the option replay is set. ${REMEDY}`,
   );
 }

@@ -224,7 +224,7 @@ describe.concurrent('startReplica', () => {
     const directory = directoryOf('c');
     await (await openStorage({ directory, clusterId: 'default', nodeId: 'c', segmentBytes: 4096 })).close();
     const before = filesOf(directory);
-    await expect(start('c')).rejects.toThrow(/key-value server or of a program on startNode/);
+    await expect(start('c')).rejects.toThrow(/key-value server or to a program that uses startNode/);
     expect(filesOf(directory)).toEqual(before);
   });
 

@@ -14,6 +14,6 @@ export async function takeSnapshot(
   const isTaken = await node.takeSnapshot().finally(unsubscribe);
   if (isStopped()) throw new ReplicaError('stopped', 'this replica has stopped');
   if (isTaken) return;
-  const why = seen.cause?.message ?? 'the member is installing one from the leader, or cannot read its own';
+  const why = seen.cause?.message ?? 'the member is installing a snapshot from the leader, or cannot read its own snapshot';
   throw new ReplicaError('snapshot_failed', `no snapshot was taken, and the log is kept: ${why}`, seen);
 }

@@ -65,9 +65,9 @@ export class Revocations {
       const list = this.#lists.get(textOf(issuer));
       if (list === undefined) return null;
       if (list.serials.has(Buffer.from(serialNumber).toString('hex'))) return 'is revoked in ca.crl';
-      return list.endsAt < now ? 'is of an authority whose list in ca.crl has expired' : null;
+      return list.endsAt < now ? 'was issued by an authority whose list in ca.crl has expired' : null;
     } catch {
-      return 'cannot be read, and so not be looked up in ca.crl';
+      return 'cannot be read, so it cannot be looked up in ca.crl';
     }
   }
 }
@@ -116,7 +116,7 @@ function firstIn(der: Buffer): Element {
   const first = der.readUInt8(1);
   const start = first < 0x80 ? 2 : 2 + first - 0x80;
   const end = start + (first < 0x80 ? first : der.readUIntBE(2, start - 2));
-  if (end > der.length) throw new RangeError('an element is cut short');
+  if (end > der.length) throw new RangeError('an element is truncated');
   return { whole: der.subarray(0, end), content: der.subarray(start, end) };
 }
 

@@ -10,15 +10,15 @@ import { SERVER_REMEDIES, type Remedies } from '../util/remedies.ts';
 import { allows, CLIENT_AUTH, SERVER_AUTH, subjectOf } from './chain.ts';
 import { transportTls, type Credentials } from './credentials.ts';
 
-const RENEW = 'Renew it, or set the clock of this machine right';
+const RENEW = 'Renew it, or correct the clock of this machine';
 const COMPLETE_CHAIN =
-  'Put the authority that signed it into ca.crt, and intermediate authorities behind it in tls.crt';
+  'Put the authority that signed it into ca.crt, and append any intermediate authorities to tls.crt';
 
 /** What the errors of OpenSSL mean for the files. */
 const CAUSES: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: `tls.crt or one of its authorities has expired. ${RENEW}`,
   CERT_NOT_YET_VALID:
-    'tls.crt or one of its authorities is not valid yet. Wait, or set the clock of this machine right',
+    'tls.crt or one of its authorities is not valid yet. Wait, or correct the clock of this machine',
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: `no authority in ca.crt has signed tls.crt. ${COMPLETE_CHAIN}`,
   UNABLE_TO_GET_ISSUER_CERT_LOCALLY: `no authority in ca.crt has signed tls.crt. ${COMPLETE_CHAIN}`,
   SELF_SIGNED_CERT_IN_CHAIN: `no authority in ca.crt has signed tls.crt. ${COMPLETE_CHAIN}`,
@@ -67,7 +67,7 @@ export async function tryForPeers(
     host !== null &&
     (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) === undefined
   )
-    return `${subject} does not include ${host}, by which other nodes know this one. Have it issued for that, or set ${remedies.certificateName} to a name that the certificates of all nodes include`;
+    return `${subject} does not include ${host}, by which other nodes know this one. Have it issued for that host, or set ${remedies.certificateName} to a name that the certificates of all nodes include`;
   const { server, client } = transportTls(credentials, {});
   return await handshake(
     { ...server, rejectUnauthorized: false },

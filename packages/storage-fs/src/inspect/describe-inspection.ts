@@ -7,7 +7,7 @@ export function describeInspection(inspection: Inspection): string {
   const { path, identity, watermark, segments, log, remains, snapshots, note } = inspection;
   const { configuration, otherFiles, problems } = inspection;
   const owner =
-    identity === null ? 'nobody known' : `node ${identity.nodeId} of cluster ${identity.clusterId}`;
+    identity === null ? 'unknown node' : `node ${identity.nodeId} of cluster ${identity.clusterId}`;
   const lines = [
     `${path}: ${owner}`,
     ...section('log', [

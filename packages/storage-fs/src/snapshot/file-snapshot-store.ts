@@ -188,7 +188,7 @@ export class FileSnapshotStore implements SnapshotStore {
   async *read(meta: SnapshotMeta, offset = 0): AsyncGenerator<Uint8Array, void, undefined> {
     const name = snapshotName(meta);
     const path = `${this.#context.directory}/${name}`;
-    if (!Number.isSafeInteger(offset) || offset < 0) throw wrongOffset(offset, 'a whole one', path);
+    if (!Number.isSafeInteger(offset) || offset < 0) throw wrongOffset(offset, 'a whole number of 0 or more', path);
     const file = await this.#openStored(path, meta);
     try {
       const reader = new SnapshotReader(file, path);
@@ -200,7 +200,7 @@ export class FileSnapshotStore implements SnapshotStore {
         passed += chunk.byteLength;
         if (begin < chunk.byteLength) yield begin === 0 ? chunk : chunk.subarray(begin);
       }
-      if (passed < offset) throw wrongOffset(offset, `at most ${passed}, the number of its bytes`, path);
+      if (passed < offset) throw wrongOffset(offset, `at most ${passed}, the size of the snapshot`, path);
     } finally {
       await file.close();
     }

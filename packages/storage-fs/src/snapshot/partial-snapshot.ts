@@ -92,7 +92,7 @@ export class PartialSnapshot {
     if (!Number.isSafeInteger(offset) || offset < 0 || offset > there)
       throw new StorageError(
         'invalid_argument',
-        `expected to receive snapshot ${meta.id} from a byte from 0 to ${there} on, got ${offset}`,
+        `expected snapshot ${meta.id} to resume at an offset from 0 to ${there}, got ${offset}`,
         { path: this.#path },
       );
     return await attempt('open', this.#path, () => this.#context.fileSystem.open(this.#path, 'write'));

@@ -77,7 +77,7 @@ export function decodeSnapshotHeader(
   const { clusterId, ...meta } = value as { clusterId: unknown } & SnapshotMeta;
   const wrong = wrongMeta(meta);
   if (wrong !== null || typeof clusterId !== 'string')
-    throw corruptSnapshot(path, `its header says no ${wrong ?? 'cluster id'}`);
+    throw corruptSnapshot(path, `its header has no ${wrong ?? 'cluster id'}`);
   return { clusterId, meta, checksum };
 }
 
@@ -128,7 +128,7 @@ export function checkSnapshotFooter(bytes: Buffer, totals: SnapshotTotals, path:
   if (bytes.readUInt32LE(FOOTER_BYTES - 4) !== crc32(bytes.subarray(0, -4), totals.checksum))
     throw corruptSnapshot(path, 'its footer does not match its checksum');
   if (bytes.readUInt32LE(4) !== totals.chunks || readUint53(bytes, 8) !== totals.bytes)
-    throw corruptSnapshot(path, 'it holds more or less than its footer says');
+    throw corruptSnapshot(path, 'its size does not match its footer');
 }
 
 export function corruptSnapshot(path: string, what: string): StorageError {

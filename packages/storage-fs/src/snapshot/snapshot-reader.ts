@@ -98,7 +98,7 @@ export class SnapshotReader {
       yield data;
     }
     const footer = await this.#readAt(this.#at, FOOTER_BYTES + 1);
-    if (footer.byteLength > FOOTER_BYTES) throw corruptSnapshot(this.#path, 'more follows its footer');
+    if (footer.byteLength > FOOTER_BYTES) throw corruptSnapshot(this.#path, 'it has extra data after its footer');
     checkSnapshotFooter(
       footer,
       { chunks: this.#chunks, bytes: this.#bytes, checksum: this.#checksum },

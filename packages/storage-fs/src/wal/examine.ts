@@ -219,7 +219,7 @@ class Examiner {
     if (header.resumes !== null) this.#resumed = header;
     const scan = await this.#scan(reader, header, this.#replay, until);
     if (until !== Infinity && scan.end !== until)
-      throw corrupt(path, `ends at byte ${scan.end}, while the log goes on from byte ${until}`);
+      throw corrupt(path, `ends at byte ${scan.end}, but the log continues from byte ${until}`);
     if (isLast) {
       const { dirtyEnd } = await examineTail(reader, sealOf(header), scan);
       this.#live = { path, header, scan, dirtyEnd };
@@ -235,7 +235,7 @@ class Examiner {
     if (this.#previous.sequence !== (header.resumes?.sequence ?? sequence - 1))
       throw corrupt(path, `follows segment ${this.#previous.sequence}: the segments between are missing`);
     if (header.chain !== this.#previous.chain)
-      throw corrupt(path, 'does not continue the log: records are missing at the end of the segment before');
+      throw corrupt(path, 'does not continue the log: records are missing at the end of the previous segment');
   }
 
   async #scan(reader: SegmentReader, header: SegmentHeader, replay: Replay, until: number): Promise<Scan> {

@@ -55,7 +55,7 @@ export class FileLogStore implements LogStore {
   /** Reads and verifies everything that is stored; of entries up to `omitThrough`, none is put into memory. */
   async load(omitThrough: LogIndex = logIndex(0)): Promise<StoredLog> {
     if (this.#closing !== null) throw this.#closed();
-    if (this.#loading !== null) throw this.#invalid('load() is called once');
+    if (this.#loading !== null) throw this.#invalid('load() may be called only once');
     const loaded = this.#load(omitThrough);
     // A load that failed has told its caller.
     this.#loading = loaded.then(
@@ -160,7 +160,7 @@ export class FileLogStore implements LogStore {
   #atWork(): OpenLog | StorageError {
     if (this.#failure !== null) return this.#failure;
     if (this.#closing !== null) return this.#closed();
-    return this.#open ?? this.#invalid('load() comes before anything else');
+    return this.#open ?? this.#invalid('load() must be called before any other method');
   }
 
   #enqueue(

@@ -96,7 +96,7 @@ class Reading {
       if (expected++ === last || this.#isFull) scan.stop();
     });
     if (expected <= last && !this.#isFull)
-      throw corrupt(reader.path, `holds no good record at byte ${scan.end}, expected entry ${expected}`);
+      throw corrupt(reader.path, `holds no valid record at byte ${scan.end}, expected entry ${expected}`);
   }
 
   #keep(record: EntryRecord): void {

@@ -198,7 +198,7 @@ describe('recovery of a log', () => {
     const fileSystem = await killedAfter(80);
     const bytes = fileSystem.contents(FIRST);
     fileSystem.put(FIRST, bytes.fill(0, dataOf(fileSystem, 20)));
-    await expectCorrupt(fileSystem, /records are missing at the end of the segment before/);
+    await expectCorrupt(fileSystem, /records are missing at the end of the previous segment/);
   });
 
   it('refuses a segment that was cut short or exchanged', async () => {

@@ -120,7 +120,7 @@ export class Replay {
       return `holds no entries from ${needed} to ${this.#first - 1}`;
     const [first] = this.#terms.runs;
     if (first !== undefined && first.term < this.#base.term)
-      return `has entry ${first.first} of term ${first.term} behind a base of term ${this.#base.term}`;
+      return `has entry ${first.first} of term ${first.term} after a base of term ${this.#base.term}`;
     return null;
   }
 

@@ -65,7 +65,7 @@ export function danglingLog(path: string, base: number, snapshot: number): Stora
   const newest = snapshot === 0 ? 'there is none' : `the newest is at ${snapshot}`;
   return new StorageError(
     'corrupt_log',
-    `${path} begins after ${base} and needs a snapshot from there on; ${newest}`,
+    `${path} begins after ${base} and needs a snapshot at that index or later; ${newest}`,
     { path },
   );
 }

@@ -40,7 +40,7 @@ export function readJsonValue(what: string, body: Uint8Array, maxBytes: number, 
 export function stringField(what: string, fields: Fields, name: string, accept?: RegExp): string {
   const value = fields[name];
   if (typeof value !== 'string' || !(accept?.test(value) ?? true))
-    throw badFrame(`${what}: expected a valid text as "${name}"`);
+    throw badFrame(`${what}: expected a valid string as "${name}"`);
   return value;
 }
 

@@ -227,7 +227,7 @@ describe.each([
     await b.transport.start(handler(b));
     a.transport.setPeer(B, formatAddress(b.transport.address()));
     await a.transport.start(handler(a));
-    expect(() => a.transport.rename(A)).toThrow('keeps its id');
+    expect(() => a.transport.rename(A)).toThrow('id of a started transport cannot be changed');
     await until('the message', () => {
       a.transport.send(B, HEARTBEAT);
       return b.heard.length > 0;

@@ -53,7 +53,7 @@ async function answerFrame(
     const frame = buildValueFrame('answer', (await answer(question, from)) ?? null);
     if (frame.byteLength <= maxQuestionBytes) return frame;
     return refusal(
-      `the answer takes ${frame.byteLength} bytes, of which ${maxQuestionBytes} are allowed`,
+      `the answer takes ${frame.byteLength} bytes, but the limit is ${maxQuestionBytes}`,
       false,
     );
   } catch (error) {

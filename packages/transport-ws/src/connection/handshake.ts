@@ -240,7 +240,7 @@ function readFacts(value: unknown): PeerFacts {
   if (!isFields(value)) throw badFrame(`${WHAT}: expected an object as "facts"`);
   const facts = Object.entries(value);
   if (!facts.every((fact): fact is [string, string] => typeof fact[1] === 'string'))
-    throw badFrame(`${WHAT}: expected texts in "facts"`);
+    throw badFrame(`${WHAT}: expected strings in "facts"`);
   return Object.freeze(Object.fromEntries(facts));
 }
 
@@ -258,7 +258,7 @@ function checkProof(frame: Uint8Array, expected: Uint8Array, from: NodeId): void
   if (proof.byteLength !== PROOF_BYTES)
     throw badFrame(`expected a proof of ${PROOF_BYTES} bytes, got ${proof.byteLength}`);
   if (!timingSafeEqual(proof, expected))
-    throw new TransportError('unauthenticated', `${from} has another secret than this cluster`);
+    throw new TransportError('unauthenticated', `${from} has a different secret than this cluster`);
 }
 
 function bodyOf(frame: Uint8Array, expected: FrameKind): Uint8Array {

@@ -171,8 +171,8 @@ export class Listener {
     const waiting = entrance.queue.length;
     if (waiting >= this.#options.limits.maxPendingConnections) {
       refuseUpgrade(socket, 503);
-      const what = entrance.channel === 'question' ? 'an answer' : 'their introduction';
-      this.#options.onWarning(new TransportError('busy', `${waiting} connections wait for ${what} already`));
+      const what = entrance.channel === 'question' ? 'an answer' : 'their handshake';
+      this.#options.onWarning(new TransportError('busy', `${waiting} connections are already waiting for ${what}`));
       return;
     }
     const { remoteAddress = 'somebody', remotePort = 0 } = request.socket;

@@ -291,8 +291,8 @@ export class PeerLink {
 /** What keeps a message from fitting in any frame. */
 function whyTooLarge(bytes: number, items: number, { maxFrameBytes }: TransportLimits): string | null {
   if (bytes + PER_FRAME_BYTES > maxFrameBytes)
-    return `takes ${bytes} bytes, of which a frame holds ${maxFrameBytes}`;
+    return `takes ${bytes} bytes, but a frame holds at most ${maxFrameBytes}`;
   if (items > MAX_ITEMS_PER_FRAME)
-    return `has ${items - 1} entries or commands, of which a frame holds ${MAX_ITEMS_PER_FRAME - 1}`;
+    return `has ${items - 1} entries or commands, but a frame holds at most ${MAX_ITEMS_PER_FRAME - 1}`;
   return null;
 }

@@ -105,7 +105,7 @@ describe.each([
     const c = await open(world, C, { answer: () => Promise.resolve('x'.repeat(256 * 1024)) });
     await expect(a.transport.ask(c.address, 0)).rejects.toMatchObject({
       code: 'refused',
-      message: 'the answer takes 262147 bytes, of which 262144 are allowed',
+      message: 'the answer takes 262147 bytes, but the limit is 262144',
       retryable: false,
     });
   });

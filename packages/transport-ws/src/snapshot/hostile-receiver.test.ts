@@ -77,7 +77,7 @@ describe('a sender of snapshots, facing a hostile receiver', () => {
   it.each<[string, readonly Uint8Array[], RegExp]>([
     ['garbage', [new Uint8Array([0xff])], /unknown kind of frame/],
     ['nothing', [new Uint8Array(0)], /unknown kind of frame/],
-    ['two acceptances', [accepted(0), accepted(5)], /accepted once/],
+    ['two acceptances', [accepted(0), accepted(5)], /accepted only once/],
     ['an acceptance from 2^53 on', [hex('27 0020000000000000')], /below 2\^53/],
     ['a negative acceptance', [hex('27 ffffffffffffffff')], /below 2\^53/],
     ['a short acceptance', [hex('27 00')], /8 more bytes/],

@@ -85,7 +85,7 @@ export class OutgoingSnapshot {
   /** The receiver has the bytes before `offset` already. */
   #begin(offset: number): void {
     const read = this.#read;
-    if (read === null) throw badFrame('a snapshot is accepted once');
+    if (read === null) throw badFrame('a snapshot can be accepted only once');
     this.#read = null;
     if (!this.#over) void this.#pump(() => read(offset));
   }

@@ -117,7 +117,7 @@ describe('questions in memory', () => {
       ['nowhere:1', 0, { code: 'unreachable', retryable: true }],
       ['a:1', 0, { code: 'unsupported' }],
       ['b:1', 0, { code: 'refused', message: 'not now', retryable: true }],
-      ['c:1', 0, { code: 'refused', message: 'the answer takes 103 bytes, of which 100 are allowed' }],
+      ['c:1', 0, { code: 'refused', message: 'the answer takes 103 bytes, but the limit is 100' }],
       ['b:1', 'x'.repeat(100), { code: 'too_large' }],
       ['b:1', undefined, { code: 'invalid_argument' }],
       ['b', 0, { code: 'invalid_argument' }],
@@ -194,7 +194,7 @@ describe('places in memory', () => {
     expect(() => b.rename('-' as NodeId)).toThrow('expected a node id');
     expect(b.id).toBe(b2);
     await b.start(world.handler(b2));
-    expect(() => b.rename(B)).toThrow('keeps its id');
+    expect(() => b.rename(B)).toThrow('id of a started transport cannot be changed');
     const exchange = (): readonly string[] => {
       world.heard.length = 0;
       a.send(b2, heartbeat());

@@ -171,7 +171,7 @@ export class MemoryTransport implements Transport {
 
   async start(handler: TransportHandler): Promise<void> {
     if (this.#handler !== null || this.#closed)
-      throw new TransportError('closed', 'a transport can be started once');
+      throw new TransportError('closed', 'a transport can be started only once');
     if (!this.#isOpen) this.#network.open(this);
     this.#isOpen = true;
     this.#network.join(this);
@@ -183,7 +183,7 @@ export class MemoryTransport implements Transport {
    * the id of a first one.
    */
   rename(id: NodeId): void {
-    if (this.#handler !== null) throw new TransportError('closed', 'a started transport keeps its id');
+    if (this.#handler !== null) throw new TransportError('closed', 'the id of a started transport cannot be changed');
     if (!isNodeId(id))
       throw new TransportError('invalid_argument', `expected a node id, got ${JSON.stringify(id)}`);
     this.#id = id;

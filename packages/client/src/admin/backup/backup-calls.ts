@@ -134,7 +134,7 @@ export class BackupCalls {
     }
     throw new SeaworthyError(
       'unavailable',
-      `${endpoint}: the server that began the backup has stopped or given it up; take the backup again`,
+      `${endpoint}: the server that began the backup has stopped or abandoned it; take the backup again`,
     );
   }
 }

@@ -162,7 +162,7 @@ export class MemberCall {
       if (result !== undefined) return result;
       await this.#pause(POLL_MS);
     }
-    throw this.#lost ?? new Error('a change that was answered was looked for');
+    throw this.#lost ?? new Error('the list of members was polled for a change that already had its answer');
   }
 
   async #pause(ms: number): Promise<void> {

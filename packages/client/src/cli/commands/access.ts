@@ -62,11 +62,11 @@ function addUserCommands(program: Command, context: CommandContext): void {
     .option('--role <role>', 'a role of the user, replacing the current roles; can be repeated', collect)
     .option('--no-roles', 'remove all roles from the user')
     .addOption(new Option('--password', 'prompt for a new password, or read it from standard input'))
-    .option('--no-password', 'the user has no password, but tokens or a certificate')
+    .option('--no-password', 'give the user no password, so that only tokens or a certificate work')
     .action(setUser(context));
   user
     .command('delete')
-    .description('delete a user with its tokens')
+    .description('delete a user and the user\'s tokens')
     .argument('<name>', NAME)
     .action(async (name: string) => {
       await context.client().access.deleteUser(name, callOptions(context));
@@ -122,11 +122,11 @@ function addRoleCommands(program: Command, context: CommandContext): void {
     .description('create a role, or replace all of its permissions')
     .argument('<name>', NAME)
     .option('--read <prefix>', 'may read keys with this prefix; can be repeated', collect)
-    .option('--write <prefix>', 'may write them', collect)
-    .option('--readwrite <prefix>', 'may read and write them', collect)
+    .option('--write <prefix>', 'may write keys with this prefix; can be repeated', collect)
+    .option('--readwrite <prefix>', 'may read and write keys with this prefix; can be repeated', collect)
     .option('--read-key <key>', 'may read a single key', collect)
     .option('--write-key <key>', 'may write a single key', collect)
-    .addHelpText('after', '\nThe prefix "" is that of every key.')
+    .addHelpText('after', '\nThe empty prefix "" matches every key.')
     .action(async (name: string, flags: RoleFlags) => {
       const permissions = permissionsIn(flags);
       await context.client().access.setRole(name, permissions, callOptions(context));

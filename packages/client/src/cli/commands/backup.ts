@@ -40,16 +40,16 @@ interface BackupFlags {
 export function addBackupCommands(program: Command, context: CommandContext): void {
   const backup = program
     .command('backup')
-    .description('write everything that the cluster holds to a file')
+    .description('write a backup of the whole cluster to a file')
     .usage(
       '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> [--every 1h] [--keep 24]',
     )
     .argument('<file>', 'the file to write; with --every or --keep, a directory')
     .option('--key-file <file>', KEY_FILE)
-    .option('--serializable', 'back up one server, even without a majority; marked as possibly stale')
+    .option('--serializable', 'back up one server, even without a majority; the backup is marked as possibly stale')
     .option(
       '--every <time>',
-      'take a backup now and then again after this time, until Ctrl-C',
+      'take a backup now, and repeat at this interval until Ctrl-C',
       timeParser('--every', context.stderr),
     )
     .option(

@@ -39,7 +39,7 @@ export function addBench(program: Command, context: BenchContext): void {
     .option('--connections <count>', 'number of connections (default: 1)', parseNumber)
     .option(
       '--rate <count>',
-      'start this many operations per second, instead of one after another',
+      'start this many operations per second, instead of starting each when an earlier one ends',
       parseNumber,
     )
     .option('--warmup <time>', 'warm-up time before the first round (default: 2s)', parseSeconds)

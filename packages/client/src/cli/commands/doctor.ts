@@ -10,7 +10,7 @@ export function addDoctorCommand(program: Command, context: CommandContext): voi
   program
     .command('doctor')
     .description('examine the cluster and its machines, and say what to do')
-    .addHelpText('after', '\nExit codes: 0 nothing is bad; 1 something is.')
+    .addHelpText('after', '\nExit codes: 0 no finding is bad; 1 at least one finding is bad.')
     .action(() => doctor(context));
 }
 

@@ -76,11 +76,11 @@ function checkOtherField(name: string, value: unknown, line: number, warn: Warn)
   const field = `line ${line}: the field ${quoted(name)}`;
   if (FOREIGN.includes(name))
     throw new UsageError(
-      `${field} suggests an export of etcd or Consul; remove it, and rename what is base64 to keyBase64 or valueBase64`,
+      `${field} suggests an export of etcd or Consul; remove it, and rename the fields that hold base64 to keyBase64 or valueBase64`,
     );
   const meant = ['encoding', 'keyEncoding'].find((known) => editDistance(name, known) <= 1);
   if (meant !== undefined) throw new UsageError(`${field} is unknown; did you mean "${meant}"?`);
   if (MEANINGFUL.test(name) || name === 'op' || (isAction && value === 'delete'))
-    throw new UsageError(`${field} would change the meaning, but import only writes keys and values`);
+    throw new UsageError(`${field} would change the meaning of the line, but import only writes keys and values`);
   warn(`field ${name}`, `${field} is ignored`);
 }

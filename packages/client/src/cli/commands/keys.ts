@@ -18,9 +18,9 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .command('get')
     .description('print the value of a key')
     .argument('<key>')
-    .option('--serializable', 'local read of one server, which may be stale')
+    .option('--serializable', 'read the local state of one server, which may be stale')
     .option('--raw', 'print only the bytes of the value, without a line break')
-    .option('--revision <n>', 'the value at this revision', parsePositive)
+    .option('--revision <n>', 'print the value as it was at this revision', parsePositive)
     .action((key: string, options: GetFlags) => get(context, key, options));
   program
     .command('put')
@@ -46,10 +46,10 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
   program
     .command('del')
     .alias('delete')
-    .description('delete a key, or all that begin with a prefix')
+    .description('delete a key, or all keys with a prefix')
     .usage('<key>\n       seaworthy del --prefix <prefix>\n       seaworthy del --all')
     .argument('[key]')
-    .addOption(new Option('--prefix <prefix>', 'delete all keys that begin with it').conflicts('all'))
+    .addOption(new Option('--prefix <prefix>', 'delete all keys that begin with this prefix').conflicts('all'))
     .option('--all', 'delete every key of the store')
     .action((key: string | undefined, options: DeleteFlags) => del(context, key, options));
   program
@@ -162,7 +162,7 @@ async function del(context: CommandContext, key: string | undefined, flags: Dele
   if (key !== undefined) throw new UsageError('del takes either a key, --prefix or --all');
   // An empty prefix is probably a variable that a script forgot to set.
   if (prefix === '')
-    throw new UsageError('an empty prefix is that of every key; to delete them all: del --all');
+    throw new UsageError('an empty prefix matches every key; to delete all keys, use del --all');
   const range = prefix === undefined ? {} : { prefix };
   const { deleted, revision } = await context
     .client()

@@ -46,7 +46,7 @@ export function addLeaseCommands(program: Command, context: CommandContext): voi
     .action((id: number) => revoke(context, id));
   lease
     .command('show')
-    .description('print the time that is left, and the keys')
+    .description('print the remaining time and the keys of a lease')
     .argument('<id>', ID, parsePositive)
     .action((id: number) => show(context, id));
   lease

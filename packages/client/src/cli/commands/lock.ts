@@ -29,10 +29,10 @@ export function addLockCommands(program: Command, context: CommandContext): void
     .option('--ttl <time>', TTL, timeParser('--ttl', context.stderr))
     .addHelpText(
       'after',
-      '\nWaits until the lock is free, or for --timeout. The command gets SEAWORTHY_LOCK_KEY and\n' +
-        'SEAWORTHY_LOCK_TOKEN, a number that is higher for every later holder. It is ended if the lock is lost.\n' +
+      '\nWaits until the lock is free or --timeout has passed. The command gets SEAWORTHY_LOCK_KEY and\n' +
+        'SEAWORTHY_LOCK_TOKEN, a number that is higher for every later holder.\nThe command is stopped if the lock is lost.\n' +
         'The lock is freed when the command and all processes that it started have ended.\n' +
-        '\nExit codes: that of the command; 126 or 127 if it cannot be run; 1 no lock, or lost; 130 interrupted.\n' +
+        '\nExit codes: the exit code of the command; 126 or 127 if it cannot be run;\n1 if the lock was not acquired, or was lost; 130 if interrupted.\n' +
         'With --timeout 0 it does not wait, and exits with 3 if the lock is taken.',
     )
     .action((name: string, command: readonly string[], { ttl }: TtlFlag) =>
@@ -189,7 +189,7 @@ async function release(context: CommandContext, lock: Lock): Promise<void> {
   await lock.release({
     onError: (error) =>
       context.stderr.write(
-        `the lock could not be released, and ends by itself: ${printable(messageOf(error))}\n`,
+        `the lock could not be released, and will expire on its own: ${printable(messageOf(error))}\n`,
       ),
   });
 }

@@ -30,7 +30,7 @@ export function addMemberCommands(program: Command, context: CommandContext): vo
     .argument('<address>', ADDRESS)
     .option('--learner', 'add it as a learner, which has all data but no vote until it is promoted')
     .option('--replaces <id>', 'the member to remove once the new one votes')
-    .option('--unstarted', 'add it before it is started; it joins as soon as it is')
+    .option('--unstarted', 'add the node before it is started; it joins as soon as it starts')
     .option('--no-wait', 'do not wait until the new node votes')
     .action((address: string, { learner, replaces, unstarted, wait }: AddFlags) =>
       add(context, address, { role: learner === true ? 'learner' : 'voter', replaces, unstarted }, wait),

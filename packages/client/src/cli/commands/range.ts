@@ -15,14 +15,14 @@ import { hintAtWildcard } from './wildcard-hint.ts';
 export function addRangeCommands(program: Command, context: CommandContext): void {
   program
     .command('list')
-    .description('list keys in order, with their values; all, or those that begin with a prefix')
+    .description('list all keys, or those with a prefix, in order and with their values')
     .argument('[prefix]')
-    .option('--from <key>', 'the first key')
+    .option('--from <key>', 'start at this key')
     .option('--to <key>', 'end before this key')
     .option('--limit <n>', 'maximum number of keys', parsePositive)
-    .option('--reverse', 'last key first')
-    .option('--keys-only', 'without values')
-    .option('--revision <n>', 'keys as they were at this revision', parsePositive)
+    .option('--reverse', 'list the keys in reverse order')
+    .option('--keys-only', 'print the keys without their values')
+    .option('--revision <n>', 'list the keys as they were at this revision', parsePositive)
     .addOption(
       new Option('--count', 'print only the number of keys').conflicts(['limit', 'reverse', 'keysOnly']),
     )
@@ -35,8 +35,8 @@ export function addRangeCommands(program: Command, context: CommandContext): voi
   program
     .command('watch')
     .description('print changes of keys as they happen, until Ctrl-C')
-    .argument('[prefix]', 'only keys that begin with it')
-    .option('--key <key>', 'only this key')
+    .argument('[prefix]', 'watch only keys that begin with this prefix')
+    .option('--key <key>', 'watch only this key')
     .option('--since <revision>', 'begin with the changes of this revision', parsePositive)
     .option('--previous', 'also print the value before the change')
     .option(

@@ -28,16 +28,16 @@ interface ImportFlags {
 export function addTransferCommands(program: Command, context: CommandContext): void {
   program
     .command('export')
-    .description('print keys and values as JSON Lines; all, or those that begin with a prefix')
+    .description('print all keys, or those with a prefix, and their values as JSON Lines')
     .argument('[prefix]')
     .addHelpText(
       'after',
-      '\nAll lines are of one revision. A key or value that is not text is printed as keyBase64 or\nvalueBase64.',
+      '\nAll keys are read at one revision. A key or value that is not text is printed as keyBase64 or\nvalueBase64.',
     )
     .action((prefix: string | undefined) => exportKeys(context, prefix));
   program
     .command('import')
-    .description('write the keys of JSON Lines, as `export` prints them')
+    .description('write keys and values from JSON Lines, in the format that `export` prints')
     .argument('[file]', 'default: standard input')
     .option('--skip-existing', 'do not overwrite existing keys')
     .addOption(encodingOption())
@@ -140,7 +140,7 @@ async function writeItems(
     pendingBytes = 0;
     if (failure === null) return;
     context.stderr.write(
-      `stopped near line ${failure.line}; ${counts.written} keys are written. It is safe to import all again\n`,
+      `stopped near line ${failure.line}; ${counts.written} keys are written. It is safe to run the whole import again\n`,
     );
     throw failure.error;
   };

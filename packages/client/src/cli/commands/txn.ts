@@ -42,7 +42,7 @@ async function run(
   encoding: string | undefined,
 ): Promise<void> {
   if (transaction !== '-' && encoding !== undefined)
-    throw new UsageError('--encoding is that of standard input; an argument is always UTF-8');
+    throw new UsageError('--encoding applies only to standard input; an argument is always UTF-8');
   const json = transaction === '-' ? toUtf8(await context.readStdin(), encoding) : transaction;
   const plan = readTransaction(json);
   const result = await context.client().transaction(plan, { signal: context.signal() });

@@ -11,7 +11,7 @@ const UTF8_MARK = Buffer.from('\uFEFF');
 export function encodingOption(): Option {
   return new Option(
     '--encoding <name>',
-    'encoding of the input, such as windows-1252 (default: UTF-8, or UTF-16 if it begins so)',
+    'encoding of the input, such as windows-1252 (default: UTF-8, or UTF-16 if the input starts like UTF-16)',
   ).argParser((label) => {
     try {
       return new TextDecoder(label).encoding;

@@ -145,9 +145,9 @@ class Repl {
       client: () => this.#client,
       printer: () => this.#printer,
       stdin: () => {
-        throw new UsageError('name a file: the commands come from standard input');
+        throw new UsageError('name a file, because the commands come from standard input');
       },
-      newPassword: () => Promise.reject(new UsageError('passwords are set outside of the prompt')),
+      newPassword: () => Promise.reject(new UsageError('a password cannot be set at the prompt; run this command from the shell')),
       readStdin: () =>
         Promise.reject(
           new UsageError('`-` is not available here, because the commands come from standard input'),

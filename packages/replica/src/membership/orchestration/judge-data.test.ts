@@ -54,7 +54,7 @@ describe('the data of a node without a leader', () => {
       'another cluster runs',
       REMOVED,
       [member('kv-0', 'new', { leader: 'kv-0', members: WITHOUT_SELF })],
-      /another cluster/,
+      /a different cluster/,
     ],
     [
       'the leader is from before it joined',
@@ -95,7 +95,7 @@ describe('a node without a majority', () => {
 
   it('advises no recovery if the unresponsive voters would restore the majority by returning', () => {
     expect(judgeData({ ...SELF, surplus: ['kv-3'] }, lost.slice(1))).toBe(
-      'waits for a majority of the 5 voters; no answer from kv-0, kv-3. Scale up again: kv-3 stopped without leaving the members',
+      'waits for a majority of the 5 voters; no answer from kv-0, kv-3. Scale up again: kv-3 stopped without being removed from the cluster',
     );
   });
 });
