@@ -118,12 +118,12 @@ describe('mistakes in starting nodes', () => {
     const [twin] = await processCluster.machines('n2');
     twin.start('--join', n1.peers);
     expect(await twin.refusal()).toMatch(
-      /n2 is already a running member at .*; give the new node another --node-id/,
+      /n2 is already a running member at .*; give the new node a --node-id other than n2/,
     );
     // Or with the list of the others, and its own address in it.
     twin.start(...cluster(n1, twin, nodes[2]));
     expect(await twin.refusal()).toMatch(
-      /n2 is already a running member at .*; give the new node another --node-id/,
+      /n2 is already a running member at .*; give the new node a --node-id other than n2/,
     );
     expect((await n2.status())?.voters).toEqual(['n1', 'n2', 'n3']);
     await writer.write();

@@ -115,7 +115,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
   it('stay in use for clients if the new tls.crt lacks its intermediate authority', async () => {
     const { certificates, change } = await open('clients', files);
     await change({ cert: pem(node) });
-    expect(certificates.trouble).toMatch(/old ones stay.*intermediate authorities behind it/);
+    expect(certificates.trouble).toMatch(/old ones stay.*append any intermediate authorities to tls.crt/);
     expect(certificates.current.files.cert).toBe(files.cert);
   });
 
@@ -140,7 +140,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     ['an error page as ca.crl', () => ({ crl: '<html>' }), /ca.crl holds no list/],
     ['a list that is cut short', () => ({ crl: revoke(middle, gone).slice(0, 150) }), /ca.crl is damaged/],
     ['another authority', () => ({ ca: pem(stranger) }), /no authority in ca.crt has signed tls.crt/],
-    ['no intermediate', () => ({ cert: pem(node) }), /intermediate authorities behind it/],
+    ['no intermediate', () => ({ cert: pem(node) }), /append any intermediate authorities to tls.crt/],
     ['an expired certificate', () => own(issue('node', NODE, middle, -1)), /has expired/],
     ["a client's certificate", () => own(good), /lacks the extended key usage/],
     [
