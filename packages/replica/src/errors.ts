@@ -1,4 +1,4 @@
-/** Names a proposal, so that it takes effect at most once, however often and on whichever member it is tried. */
+/** Identifies a proposal, so that it takes effect at most once, however often and on whichever member it is tried. */
 export interface ProposalId {
   /** From `openSession`. */
   readonly session: number;

@@ -10,14 +10,16 @@ const LAST_RETRY_MS = 60_000;
 
 const report = z.object({
   member: z.string(),
-  /** The identity of its cluster: another cluster may have taken over a member's name and address. */
+  /**
+   * The identity of the sender's cluster. A node of another cluster may have taken over a member's name and address.
+   */
   identity: z.string(),
   digests: z
     .array(z.object({ index: z.int(), version: z.string(), value: z.string() }))
     .max(4 * KEPT_DIGESTS),
-  /** How long a digest takes there. */
+  /** How long a digest takes on the sender. */
   costMs: z.number().min(0),
-  /** The index that it has applied and has no digest for; 0 if there is none. */
+  /** An index that the sender has applied but has no digest for; 0 if there is none. */
   uncovered: z.int(),
 });
 
@@ -38,7 +40,7 @@ export interface DigestExchangeOptions {
 }
 
 interface Peer {
-  /** The index of the newest own digest that the peer was given. */
+  /** The index of the newest digest of this member that the peer has been given. */
   given: number;
   isAsked: boolean;
   retryMs: number;
@@ -51,7 +53,7 @@ export function isDigestRequest(question: unknown): boolean {
 
 /**
  * Push-pull exchange of digests. Of two members, the one that finishes a digest later brings both up to date, so
- * nothing is polled. A release without digests refuses the request, and is treated like a member that is down.
+ * neither has to poll. A member whose release has no digests refuses the request, and is treated as if it were down.
  */
 export class DigestExchange {
   readonly #options: DigestExchangeOptions;
@@ -61,7 +63,7 @@ export class DigestExchange {
     this.#options = options;
   }
 
-  /** Sends the own digests to those of `others` that lack the one at `index`, and forgets former members. */
+  /** Sends this member's digests to each of `others` that lacks the digest at `index`, and forgets former members. */
   spread(others: readonly NodeId[], index: number): void {
     for (const id of this.#peers.keys()) if (!others.includes(id as NodeId)) this.#peers.delete(id);
     for (const id of others) if (this.#peerOf(id).given < index) void this.send(id);
@@ -93,7 +95,9 @@ export class DigestExchange {
     return own;
   }
 
-  /** Takes a report that was exchanged for `own`. Returns its sender, or null if it is not valid. */
+  /**
+   * Processes a report that was received in exchange for `own`. Returns its sender, or null if the report is invalid.
+   */
   #receive(value: unknown, own: DigestReport): string | null {
     const { data } = report.safeParse(value);
     if (data === undefined || data.identity !== own.identity || data.member === own.member) return null;

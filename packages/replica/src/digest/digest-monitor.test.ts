@@ -116,7 +116,7 @@ class Cluster {
   }
 }
 
-it('tells every member once who differs and since when, and when they agree again', async () => {
+it('the monitor reports once on every member who has diverged and since when, and reports when they agree again', async () => {
   const cluster = new Cluster();
   await cluster.write(2);
   cluster.at('c').count += 4;
@@ -152,7 +152,7 @@ it('names all members if no majority agrees, after waiting for one that is down'
   expect([...cluster.at('a').monitor.diverged]).toEqual([['c', { index: 2, agreedAt: 0, isOutvoted: true }]]);
 });
 
-it('neither writes nor asks while idle, but compares a member that installed a snapshot', async () => {
+it('the monitor writes and sends nothing while idle, but compares a member that installed a snapshot', async () => {
   const cluster = new Cluster();
   await cluster.write(1);
   const { requests } = cluster;
@@ -177,7 +177,7 @@ it('raises no alarm for members that lag or replay, and digests no old checkpoin
   for (const { monitor } of cluster.members.values()) expect(monitor.comparedAt).toBe(cluster.log.length);
 });
 
-it('does not compare with another version or another cluster', async () => {
+it('the monitor does not compare digests of another version or from another cluster', async () => {
   const cluster = new Cluster('abcd');
   cluster.at('c').capture = () => ({ version: '2', value: 'other' });
   cluster.start('d', { member: Object.assign(new Member(), { identity: 'other', count: 7 }) });
@@ -221,7 +221,7 @@ it('does nothing with an interval of 0', async () => {
   expect([cluster.checkpoints, cluster.requests]).toEqual([0, 0]);
 });
 
-it('has running checksums restarted that cannot be compared, also in an idle cluster, and then rests', async () => {
+it('the monitor restarts checksums that cannot be compared, even in an idle cluster, and then goes idle', async () => {
   const cluster = new Cluster();
   cluster.at('c').capture = () => ({ version: cluster.restarts === 0 ? 'apart' : '1', value: 'wrong' });
   await cluster.write(2);
@@ -230,7 +230,7 @@ it('has running checksums restarted that cannot be compared, also in an idle clu
   expect(cluster.at('a').events).toMatchObject([{ type: 'diverged', members: ['c'] }]);
 });
 
-it('wraps only a digest that follows a slow one or a restart', async () => {
+it('the monitor calls wrapSlow only for a digest that follows a slow one or a restart', async () => {
   const cluster = new Cluster();
   const [a, b] = [cluster.at('a'), cluster.at('b')];
   b.capture = () => ((b.spentMs += 25), { version: '1', value: String(b.count) });

@@ -10,9 +10,15 @@ import type { CapturedDigest, ConvergedEvent, DivergedEvent } from './types.ts';
 
 export const DEFAULT_COMPARE_EVERY_MS = 1_000;
 
-/** Checkpoints are this many times as far apart as the slowest member's digest takes: 1 % of a core. */
+/**
+ * The interval between checkpoints, as a multiple of the time that the slowest member's digest takes. Digests thus use
+ * 1 % of a core.
+ */
 const PAUSE_PER_COST = 100;
-/** A member that catches up meets checkpoints closer together, and skips those within this multiple of the cost. */
+/**
+ * A member that is catching up reaches checkpoints in quick succession. It skips those that follow within this multiple
+ * of a digest's cost.
+ */
 const SKIP_PER_COST = 25;
 /** After a digest that took this long, the next one may be slow enough to need `wrapSlow`. */
 const SLOW_MS = 20;
@@ -36,7 +42,10 @@ export interface DigestMonitorOptions {
   readonly needsRestart?: (versions: readonly string[]) => boolean;
   /** Captures the digest of the state as it is now. May throw. */
   readonly capture: () => CapturedDigest;
-  /** Wraps a digest that follows a slow one or a restart. It may call `compute` later, if it keeps the state still. */
+  /**
+   * Wraps the computation of a digest that follows a slow one or a restart. It may call `compute` later, provided that
+   * it keeps the state from changing until then.
+   */
   readonly wrapSlow?: (compute: () => Promise<void>) => Promise<void>;
   /** Paces a digest that is computed in pieces. Default: the clock. */
   readonly scheduler?: SliceScheduler;
@@ -73,7 +82,10 @@ export class DigestMonitor {
   #coveredAt = 0;
   /** When the recent digests were finished, by index. */
   #finished: readonly { readonly index: number; readonly at: number }[] = [];
-  /** The last two costs. The lower counts, because a pause of the process inflates a single one. */
+  /**
+   * The costs of the last two digests. The lower one is used, because a pause of the process can inflate a single
+   * measurement.
+   */
   #costs: readonly [number, number] = [0, 0];
   /** How long `wrapSlow` delayed the latest digest. */
   #waitedMs = 0;
@@ -239,7 +251,7 @@ export class DigestMonitor {
     return applied > this.#covered ? applied : 0;
   }
 
-  /** Calls also wait while `wrapSlow` does, so that time counts towards the spacing of slow digests. */
+  /** Calls are also blocked while `wrapSlow` waits, so that time counts towards the spacing of slow digests. */
   get #ownCostMs(): number {
     const costMs = Math.min(...this.#costs);
     return costMs < SLOW_MS ? costMs : costMs + this.#waitedMs;

@@ -27,17 +27,17 @@ it("prefers the machine's own digest, and keeps it short", () => {
   expect(digestOf({ digest: () => 'x'.repeat(100_000) }).value).toHaveLength(32);
 });
 
-it('gives another version to a release of another level, or with another kind of digest', () => {
+it('the digest has a different version for a release of another level, or with another kind of digest', () => {
   const versions = [{}, { level: 2 }, { digest: () => 1 }].map((parts) => digestOf(parts).version);
   expect(new Set(versions).size).toBe(3);
 });
 
-it('is not compared with the default digest of a release that hashed texts', () => {
+it('the digest is not compared with the default digest of a release that hashed the text of results', () => {
   expect(digestOf({}).version).not.toBe('level 1');
   expect(digestOf({ digest: () => 1 }).version).toBe('level 1, own');
 });
 
-it('asks for a restart only where members of one level count results from different indexes', () => {
+it('checksums are restarted only if members of one level count results from different indexes', () => {
   const { version } = digestOf({});
   expect(resultsBeginApart([version, version, 'level 1', 'level 2, results since 9'])).toBe(false);
   expect(resultsBeginApart([version, 'level 1, results since 9'])).toBe(true);
@@ -47,6 +47,6 @@ it.each([
   [() => undefined, 'undefined'],
   [() => ({}), 'object'],
   [() => Promise.reject(new Error('late')), 'a promise'],
-])('names a digest of the wrong type', (digest, type) => {
+])('a digest() that returns the wrong type causes an error that names the type', (digest, type) => {
   expect(() => digestOf({ digest: digest as never })).toThrow(`and returned ${type}`);
 });

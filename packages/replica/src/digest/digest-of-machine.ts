@@ -21,9 +21,10 @@ export interface MachineFacts {
 }
 
 /**
- * The digest of a user's state machine: its own `digest()`; without one, the checksum of its results, and for a JSON
- * machine also that of its snapshot as a value. The bytes of a snapshot never count, since equal states may differ in them.
- * Throws if `digest()` does, or if it returns another type than it may.
+ * The digest of a user's state machine. If the machine has a `digest()`, that is used. Otherwise the digest is the
+ * checksum of its results, and for a JSON machine also the checksum of its snapshot as a value. The bytes of a snapshot
+ * are never used, since equal states may have different bytes. Throws if `digest()` throws or returns an unsupported
+ * type.
  */
 export function digestOfMachine(
   machine: AnyStateMachine,
@@ -40,8 +41,8 @@ export function digestOfMachine(
 }
 
 /**
- * Whether members that could be compared have counted their results from different indexes. A member begins anew when it
- * restores a snapshot of an earlier release.
+ * Whether members that are otherwise comparable began their checksums of results at different indexes. A member
+ * restarts that checksum when it restores a snapshot of an earlier release.
  */
 export function resultsBeginApart(versions: readonly string[]): boolean {
   const levels = [...new Set(versions)].flatMap((version) => WITH_RESULTS.exec(version)?.[1] ?? []);

@@ -14,7 +14,10 @@ interface Row {
   digests: readonly Digest[];
   /** The newest index at which the member was judged. */
   judgedAt: number;
-  /** The last two indexes at which it agreed: late digests may overturn the verdict on the newer one. */
+  /**
+   * The last two indexes at which the member agreed. Two are kept because late digests may overturn the verdict on the
+   * newer one.
+   */
   agreed: readonly [number, number];
   divergence: Divergence | null;
 }
@@ -54,8 +57,8 @@ export class DigestTable {
   }
 
   /**
-   * Compares the digests of `members`, and returns what has changed. Up to the index `overdue`, it no longer waits for
-   * the digests that are missing.
+   * Compares the digests of `members`, and returns what has changed. For indexes up to `overdue`, missing digests are
+   * no longer waited for.
    */
   judge(members: readonly string[], overdue: number): readonly (DivergedEvent | ConvergedEvent)[] {
     for (const member of this.#rows.keys())
@@ -85,7 +88,8 @@ export class DigestTable {
     if (values.size < Math.min(2, members.length)) return null;
     let right = majorityOf([...values.values()], values.size + missing);
     if (right === null && missing > 0 && !isOverdue) return null;
-    // Members that are known to differ have no say; else the absence of a sound member would put the blame on all.
+    // Members that are known to differ do not count towards the majority. Otherwise all members would be blamed while a
+    // healthy one is absent.
     const { diverged } = this;
     const trusted = [...values].filter(([member]) => !diverged.has(member)).map(([, value]) => value);
     right ??= majorityOf(trusted, trusted.length);

@@ -30,7 +30,7 @@ class Counter {
   }
 }
 
-it('tells replicas that answer 4, 4 and 8 who differs, with the default options', async () => {
+it('with the default options, replicas that answer 4, 4 and 8 learn which of them differs', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-diverged-'));
   const replicas = new Map<string, Replica<Counter>>();
   onTestFinished(async () => {
@@ -82,7 +82,7 @@ class Jobs {
   }
 }
 
-it('compares a large state that keeps changing by its values, and still finds one that differs', async () => {
+it('replicas compare a large, changing state by its values, and still find the member that differs', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-diverged-'));
   const replicas = new Map<string, Replica<Jobs>>();
   onTestFinished(async () => {

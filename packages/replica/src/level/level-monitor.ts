@@ -22,7 +22,10 @@ export interface LevelMonitorOptions {
   readonly memberLevel: () => number;
   /** The entry that raises the level. */
   readonly levelEntry: (level: number) => Uint8Array;
-  /** The entry that puts this leader's settings in force, which goes first; null if they are in force. */
+  /**
+   * The entry that puts this leader's settings in force, which is proposed before the level is raised; null if they are
+   * already in force.
+   */
   readonly settingsEntry?: () => Uint8Array | null;
   /** Interval for checking the settings once the newest level is reached. Default: they are not checked again. */
   readonly recheckMs?: number | null;
@@ -34,7 +37,7 @@ export interface LevelMonitorOptions {
  */
 export class LevelMonitor {
   readonly #options: LevelMonitorOptions;
-  /** The node, as long as it leads. */
+  /** The node while it is the leader; otherwise null. */
   #node: Leader | null = null;
   #cancel: Cancel = () => undefined;
   #isPending = false;

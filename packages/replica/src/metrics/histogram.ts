@@ -2,7 +2,7 @@
 export class Histogram {
   /** The upper bounds of the buckets, in seconds, ascending. */
   readonly bounds: readonly number[];
-  /** The count of each bucket alone; the last one has no upper bound. */
+  /** The count of each bucket, not cumulative. The last bucket has no upper bound. */
   readonly counts: number[];
   sumSeconds = 0;
 

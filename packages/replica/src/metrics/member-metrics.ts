@@ -7,7 +7,7 @@ import type { LeaderChanges } from './leader-changes.ts';
 import { add, addCounter, addGauge, type MetricRegistry } from './metric-registry.ts';
 import type { TimedLogStore } from './timed-log-store.ts';
 
-/** What the metrics of a member are read from at each scrape. Whatever is null has not started yet. */
+/** The sources from which a member's metrics are read at each scrape. A source is null until it has started. */
 export interface MemberMetricSources {
   readonly status: () => NodeStatus | null;
   readonly monitor: {

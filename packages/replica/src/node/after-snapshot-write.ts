@@ -1,6 +1,6 @@
 import type { SnapshotStore } from '@seaworthy/core';
 
-/** `store`, which calls `listener` once a snapshot is written, and so before the node compacts its log. */
+/** Wraps `store` so that it calls `listener` once a snapshot is written, which is before the node compacts its log. */
 export function afterSnapshotWrite(store: SnapshotStore, listener: () => void): SnapshotStore {
   const write: SnapshotStore['write'] = async (meta, chunks) => {
     await store.write(meta, chunks);

@@ -62,7 +62,7 @@ describe('a leader', () => {
     expect(said).toEqual([expect.stringMatching(/no space .*: transferring leadership to n3$/)]);
   });
 
-  it('stays if no peer reports free space, and tries again later', async () => {
+  it('keeps its leadership if no peer reports free space, and tries again later', async () => {
     const others: Record<string, unknown> = { n2: FULL };
     const { transferees, said, pass, has } = lead(others);
     has(FULL);
@@ -90,7 +90,7 @@ describe('a leader', () => {
     expect(transferees).toEqual(['n3']);
   });
 
-  it('stays where all disks are slow; and a follower does nothing', async () => {
+  it('keeps its leadership if all disks are slow, and a follower does nothing', async () => {
     const slow = { isFull: false, syncMs: 300 };
     const all = lead({ n2: slow, n3: slow });
     all.has(slow);
@@ -103,7 +103,7 @@ describe('a leader', () => {
   });
 });
 
-it('a node answers for its disk, and everything else as before', async () => {
+it('a node answers the request for its disk report, and passes other requests on', async () => {
   const hooks = withDiskReport(
     {
       facts: () => ({}),

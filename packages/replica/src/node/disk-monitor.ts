@@ -17,7 +17,10 @@ export type Disk = Readonly<z.infer<typeof disk>>;
 
 const DISK_REQUEST = 'disk';
 const CHECK_MS = 1_000;
-/** A disk is slow from this sync latency on; a transferee's must be this many times faster. */
+/**
+ * A disk counts as slow from this sync latency on. Leadership moves only to a node whose disk is faster by the factor
+ * below.
+ */
 const SLOW_MS = 200;
 const TIMES_SLOWER = 5;
 /** Consecutive checks that must find the disk slow: a single sync may take long for many reasons. */

@@ -17,7 +17,7 @@ export const RAFT_OPTIONS = [
   'watchSteps',
 ] as const satisfies readonly (keyof NodeOptions<unknown>)[];
 
-/** The same for the storage. */
+/** Storage options that a server passes through unchanged. */
 export const LOG_OPTIONS = [
   'sync',
   'segmentBytes',

@@ -49,8 +49,8 @@ export interface Orchestration {
 }
 
 /**
- * How long a node without data and without peers listens before it forms a cluster of its own. It may be an emptied
- * member of another cluster, unless its port is chosen by chance.
+ * How long a node without data and without peers listens before it forms a cluster of its own. It waits because it may
+ * be a wiped member of another cluster. A node on a random port cannot be one.
  */
 export function peerDetectionMsAt(listenPeers: Address, electionTimeoutMs?: number): number {
   return listenPeers.port === 0 ? 0 : peerTimeoutsFor(electionTimeoutMs).detectionMs;

@@ -41,7 +41,10 @@ import { PreloadedLogStore } from './preloaded-log-store.ts';
 import type { Scrubber } from './scrubber.ts';
 import { startScrubber } from './start-scrubber.ts';
 
-/** The longest request, and the short ones that may share its entry. Peers take frames of 16 MiB. */
+/**
+ * Enough for the longest request together with the short ones that may share its entry. Peers accept frames of up to 16
+ * MiB.
+ */
 const MAX_ENTRY_BYTES = 12 * 1_048_576;
 /** Time limits for the phases of a graceful stop, in milliseconds. */
 const TRANSFER_MS = 2000;
@@ -54,11 +57,11 @@ export interface MemberStart {
   readonly stored: StoredState;
   readonly identity: MemberIdentity;
   readonly network: PeerNetwork;
-  /** Those of the other members, as far as they are known. */
+  /** The peer addresses of the other members, as far as they are known. */
   readonly peerAddresses: readonly string[];
 }
 
-/** What the program around a member gives to it, and hears from it. */
+/** What the program that embeds a member provides to it, and the callbacks through which the member reports back. */
 export interface MemberProgram<Result> {
   readonly stateMachine: StateMachine<Result> & { readonly housekeeping?: Housekeeping };
   readonly applyGate?: NodeOptions<Result>['applyGate'];
@@ -91,8 +94,8 @@ interface Ports {
 }
 
 /**
- * One Raft node on disk and network, from opening its directory to the clean end. To stop it gracefully, call
- * `handOver`, `stopTasks` and `close`, in this order; after a failed `open`, the last two.
+ * One Raft node with its disk and network, from opening its directory to shutting down. To stop it gracefully, call
+ * `handOver`, `stopTasks` and `close`, in this order. After a failed `open`, call only the last two.
  */
 export class Member<Result> {
   readonly #options: MemberOptions;
@@ -149,7 +152,7 @@ export class Member<Result> {
     return (this.#storedDigest?.index ?? 0) > (marked?.index ?? 0) ? this.#storedDigest : marked;
   }
 
-  /** The last digest before this start, if the log reaches as far. */
+  /** The last digest that was stored before this start, if the log reaches its index. */
   get storedDigest(): AppliedDigest | undefined {
     return this.#storedDigest;
   }
@@ -159,7 +162,7 @@ export class Member<Result> {
     return this.#storage?.snapshotStore ?? null;
   }
 
-  /** What is wrong while a listed node runs another cluster; otherwise null. */
+  /** A description of the problem while a listed node runs another cluster; otherwise null. */
   get rival(): string | null {
     return this.#rivalMonitor?.problem ?? null;
   }
@@ -206,7 +209,10 @@ export class Member<Result> {
     await this.#findIdentity(ports, membership, transport);
   }
 
-  /** Lets the peers know that this node will stop. Null if it is no member, and so need not wait for anything. */
+  /**
+   * Lets the peers know that this node will stop. Returns null if the node is not a member, and so need not wait for
+   * anything.
+   */
   depart(): Departure | null {
     const { node, membership, network } = this;
     this.#rejoinMonitor?.stop();
@@ -348,7 +354,7 @@ export class Member<Result> {
       maxCommandBytes: MAX_ENTRY_BYTES,
       // The program decides for each write whether to forward it.
       forwardProposals: true,
-      // The callbacks are the program's own, and it cannot go on after one of them broke off.
+      // The callbacks belong to the program itself, which cannot continue safely after one of them has thrown.
       callbackErrors: 'fail',
       clock,
       random,
@@ -386,7 +392,10 @@ export class Member<Result> {
       });
   }
 
-  /** The warnings that are left out advise callers of `startNode`; a member has its own checks of lost and stale data. */
+  /**
+   * Passes on only some warnings. The others are advice for callers of `startNode`, and a member has its own checks for
+   * lost and stale data.
+   */
   #onNodeWarning({ code, message, node }: NodeWarning): void {
     const { onWarning } = this.#options;
     const { remedies } = this.#program.traits;
@@ -415,7 +424,7 @@ export class Member<Result> {
     const report = (): void => this.#program.onRefused(error);
     const isConflict = error instanceof MembershipError && error.code === 'history_conflict';
     if (!isConflict || this.#membership === null) return report();
-    // The program may end the process at once, and the next start must find the conflict again.
+    // Save the marks first. The program may end the process at once, and the next start must find the conflict again.
     void within(this.#options.clock, SAVE_MARKS_MS, this.#membership.rollbackGuard.save()).then(report);
   }
 

@@ -13,7 +13,7 @@ import { transportTls } from '../tls/credentials.ts';
 import type { Remedies } from '../util/remedies.ts';
 import type { MemberOptions } from './member-options.ts';
 
-/** WebSockets to the other nodes. `certificates`: null where they are not encrypted. */
+/** Creates the WebSocket transport to the other nodes. `certificates` is null if the connections are not encrypted. */
 export function createPeerTransport(
   { id, clusterId, listenPeers, secret, clock, random, peerTls, electionTimeoutMs, onWarning }: MemberOptions,
   hooks: PeerHooks | null,

@@ -41,7 +41,7 @@ class Disk {
 }
 
 describe('Scrubber', () => {
-  it('scrubs periodically, and does nothing where all is well', async () => {
+  it('scrubs periodically, and rewrites nothing if it finds no damage', async () => {
     const disk = new Disk();
     expect(await disk.pass(999)).toEqual([]);
     expect(await disk.pass(1)).toEqual(['scrubbed']);
@@ -58,7 +58,7 @@ describe('Scrubber', () => {
     expect(disk.counts).toEqual([2, 0, 2]);
   });
 
-  it('goes on when a scrub fails', async () => {
+  it('keeps running after a scrub fails', async () => {
     const disk = new Disk();
     disk.fails = new Error('no more files');
     expect(await disk.pass(1000)).toEqual(['scrubbed', 'failed: no more files']);
@@ -66,7 +66,7 @@ describe('Scrubber', () => {
     expect(disk.counts).toEqual([0, 2, 0]);
   });
 
-  it('stops', async () => {
+  it('scrubs no more once it is stopped', async () => {
     const disk = new Disk();
     disk.scrubber.stop();
     expect(await disk.pass(5000)).toEqual([]);

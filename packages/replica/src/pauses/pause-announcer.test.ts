@@ -39,7 +39,7 @@ it('announces a pause before the work, renews it meanwhile, and ends it after th
   expect(seen.slice(seen.lastIndexOf('work'))).toEqual(['work', 'b 5000', 'b 1000']);
 });
 
-it('excuses only members, and for a limited time', async () => {
+it('a node tolerates an announced pause only from members, and only for a limited time', async () => {
   const { pauses, seen } = setUp();
   const { answer } = pauses.extend({ answer: () => Promise.resolve('other') } as unknown as PeerHooks);
   await answer({ ask: 'pause', forMs: 1e9 }, nodeId('b'));

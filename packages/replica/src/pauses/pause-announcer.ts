@@ -5,10 +5,10 @@ import { membersOf } from '../membership/member-reconciler.ts';
 import { isConnected, type PeerHooks, type PeerNetwork } from '../membership/peers.ts';
 import { every } from '../util/every.ts';
 
-/** How long an announcement is valid. That is also how much later a member is missed that fails during its work. */
+/** How long an announcement is valid. If a member fails during its work, the others notice it up to this much later. */
 const PAUSE_MS = 5_000;
 const RENEW_MS = 1_000;
-/** The most time for a connection to come back that a peer gave up during the pause. */
+/** The longest time allowed for restoring a connection that a peer closed during the pause. */
 const RECONNECT_MS = 1_000;
 
 const request = z.object({ ask: z.literal('pause'), forMs: z.number().min(0) });
@@ -19,15 +19,19 @@ export interface PausingMember {
 }
 
 /**
- * Tells the other members before work that may block the event loop, so that they start no election over it. The user's
- * `snapshot()` and `digest()` cannot be divided into slices, and neither can listing the keys of one large object.
+ * Warns the other members before work that may block the event loop, so that they do not start an election because of
+ * it. The user's `snapshot()` and `digest()` cannot be divided into slices, and neither can listing the keys of one
+ * large object.
  */
 export class PauseAnnouncer {
   readonly #clock: Clock;
   #member: PausingMember | null = null;
   #works = 0;
   #cancelRenewal: Cancel = () => undefined;
-  /** A peer gets one request at a time, so that they arrive in order; of those that wait, only the newest. */
+  /**
+   * A peer gets one request at a time, so that requests arrive in order. Of the requests that are waiting, only the
+   * newest is sent.
+   */
   readonly #asking = new Map<NodeId, Promise<void>>();
   readonly #untold = new Map<NodeId, number>();
 

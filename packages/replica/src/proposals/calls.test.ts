@@ -55,7 +55,7 @@ describe('propose', () => {
     );
   });
 
-  it('times out with certainty where nothing was sent', async () => {
+  it('fails with a timeout, and not an unknown outcome, if nothing was sent', async () => {
     const cluster = await TestCluster.start();
     cluster.hub.cut.add(cluster.at(0).id);
     const error = await cluster.failure(cluster.at(0).calls.propose(1, { timeoutMs: 900 }));
@@ -83,7 +83,7 @@ describe('propose', () => {
     expect(await cluster.items()).toEqual(['a', 'b', 'c']);
   });
 
-  it('refuses more bytes than may wait', async () => {
+  it('refuses a command if too many bytes are already waiting', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const bytes = { apply: () => [0], snapshot: () => new Uint8Array(0), restore: () => Promise.resolve() };
     await cluster.restart(0, bytes);
@@ -98,7 +98,7 @@ describe('propose', () => {
 });
 
 describe('the calls of a replica', () => {
-  it('refuse wrong arguments, and the node goes on', async () => {
+  it('refuse invalid arguments without stopping the node', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const { calls } = cluster.at(0);
     const wrong: [() => Promise<unknown>, string][] = [
@@ -133,7 +133,7 @@ describe('the calls of a replica', () => {
     expect(await inFlight).toMatchObject({ count: 1 });
   });
 
-  it('add nothing to the log where the state machine is of another kind', async () => {
+  it('add nothing to the log if the state machine is of the wrong kind', async () => {
     const cluster = await TestCluster.start();
     const [leader, follower] = await cluster.byRole();
     await cluster.run(leader.calls.propose(1));
@@ -150,7 +150,7 @@ describe('the calls of a replica', () => {
 });
 
 describe('the level', () => {
-  it('is there for the first command of a new cluster', async () => {
+  it('is already reached for the first command of a new cluster', async () => {
     const cluster = await TestCluster.start({ levels: [2, 2, 2] });
     cluster.knowsLevels = false;
     await cluster.byRole();
@@ -159,7 +159,7 @@ describe('the level', () => {
     expect((await cluster.run(results)).map(({ level }) => level)).toEqual([2, 2, 2]);
   });
 
-  it('rises with the last member, and then stops an old release', async () => {
+  it('rises when the last member is upgraded, and then stops a member on an old release', async () => {
     const cluster = await TestCluster.start({ levels: [2, 2, 1] });
     const { calls } = cluster.at(0);
     expect((await cluster.failure(calls.propose('early', { level: 2 }))).code).toBe('level_not_reached');
@@ -188,7 +188,7 @@ describe('the time of a command', () => {
   }
 
   it.each([1, 3])(
-    'is right at once, and after all clocks have moved a day, with %i members',
+    'is correct from the start, and after all clocks have moved by a day, with %i members',
     async (size) => {
       const cluster = await TestCluster.start({ size });
       expect(await errorOf(cluster, 0)).toBeLessThan(500);
@@ -199,7 +199,7 @@ describe('the time of a command', () => {
   );
 
   it.each([50_000, 5_000, -50_000])(
-    'moves on for all members while one clock is off by %i ms',
+    'advances for all members while one clock is off by %i ms',
     async (ms) => {
       const cluster = await TestCluster.start();
       cluster.skews[2] = ms;

@@ -30,14 +30,17 @@ export interface CallsOptions<Machine extends AnyStateMachine> {
 /** One try of a call that may be repeated freely. It settles the call, or calls `again`. */
 type Attempt = (node: CallNode, call: Call, again: () => void) => void;
 
-/** The calls of a `Replica`, which has their contract. They may be made before there is a node, and wait for it. */
+/**
+ * Implements the calls of a `Replica`, whose interface documents them. Calls may be made before the node exists, and
+ * then wait for it.
+ */
 export class Calls<Machine extends AnyStateMachine> {
   readonly #machine: ReplicatedMachine<Machine>;
   readonly #clock: Clock;
   readonly #pending: PendingCalls;
   readonly #retrier: ProposalRetrier;
   readonly #memberFormat: CallsOptions<Machine>['memberFormat'];
-  /** They raise the library's format and the state machine's level. */
+  /** The monitors that raise the library's format and the state machine's level. */
   readonly #monitors: readonly LevelMonitor[];
   /** Calls that wait for the node, or for their next try. */
   readonly #delayed = new Map<Call, Attempt>();
@@ -80,7 +83,7 @@ export class Calls<Machine extends AnyStateMachine> {
     this.#tryDelayed();
   }
 
-  /** `fence` runs right before the node takes each try, and keeps it out of the log by throwing. */
+  /** `fence` runs right before the node accepts each attempt, and can keep the attempt out of the log by throwing. */
   async propose(
     command: CommandOf<Machine>,
     given?: ProposeOptions,
@@ -110,7 +113,8 @@ export class Calls<Machine extends AnyStateMachine> {
 
   async openSession(options?: CallOptions): Promise<number> {
     return await this.#repeat(checkCallOptions('openSession', options), (node, call, again) =>
-      // The read stops a state machine of the wrong kind before it adds to the log.
+      // Read first, so that a state machine of the wrong kind (JSON or binary) fails on the existing log before it adds
+      // an entry.
       node.read(({ ok }) => {
         if (!ok || this.#isFormatDue()) return again();
         node.propose(this.#machine.openSessionEntry(false, this.#clock.wallNow()), (outcome) =>
@@ -162,7 +166,10 @@ export class Calls<Machine extends AnyStateMachine> {
     else if (event.type === 'role') this.#lead(event.role === 'leader' ? node : null);
   }
 
-  /** Whether the leader is about to raise the format from 1. Sessions wait for that: until then, every cluster has the same ids. */
+  /**
+   * Whether the leader is about to raise the format from 1. New sessions wait for that, because in format 1 every
+   * cluster issues the same session ids.
+   */
   #isFormatDue(): boolean {
     if (this.#machine.format > 1 || this.#memberFormat(NEWEST_FORMAT) === 1) return false;
     return this.#gate?.isCurrent(-Infinity) !== true;
@@ -176,7 +183,7 @@ export class Calls<Machine extends AnyStateMachine> {
     }
   }
 
-  /** Runs within the node's step, which nothing that the query does may fail. */
+  /** Runs within the node's step, so an error in the query must not escape. */
   #query(call: Call, query: (stateMachine: Machine) => unknown): void {
     try {
       const value = query(this.#machine.user);

@@ -10,9 +10,15 @@ import type { CallNode } from './types.ts';
 const REFRESH_MS = MAX_LEAD_MS / 2;
 /** Commands wait for the others' clocks if the last reading is older than this. */
 const VALID_MS = MAX_LEAD_MS * 0.75;
-/** A wall clock that is further from the others' is not used. The log's time waits this long for a clock that was ahead. */
+/**
+ * A wall clock that differs from the other members' clocks by more than this is not used. A clock that was ahead by
+ * less can stall the log's time for up to this long.
+ */
 const TOLERANCE_MS = 1_000;
-/** A request that is in the log and unanswered is repeated after this long, up to `MAX_REQUESTS` times; then commands go on without. */
+/**
+ * A request that is in the log but unanswered is repeated after this long, up to `MAX_REQUESTS` times. After that,
+ * commands proceed without an answer.
+ */
 const REPEAT_MS = 250;
 const MAX_REQUESTS = 8;
 
@@ -30,10 +36,16 @@ export class ClockExchange {
   readonly #lastAtStart: number;
   /** The highest clock of the others minus the local monotonic time; Infinity if none is known. */
   #offset = Infinity;
-  /** The same for each member that has answered, but dated to when the answer was applied, so that it is never too high. */
+  /**
+   * The offset of each member that has answered. It is computed from the time at which the answer was applied, so that
+   * it is never too high.
+   */
   readonly #leastOffsets = new Map<number, number>();
   #confirmedAt = -Infinity;
-  /** When the first unanswered request was made. An answer is dated to then, since it may be applied here much later. */
+  /**
+   * When the first unanswered request was made. An answer counts as a reading from that time, since it may be applied
+   * here much later.
+   */
   #requestedAt = 0;
   /** Requests that are in the log and unanswered. */
   #requests = 0;
@@ -71,7 +83,7 @@ export class ClockExchange {
     return now < this.#nextRequestAt && this.#leastOffsets.size < 2 ? null : this.#stampOf(others);
   }
 
-  /** Replaces a wall clock that two other members agree is behind. */
+  /** Corrects the wall clock if two other members agree that it is behind. */
   #atLeastOthers(wall: number, now: number): number {
     if (this.#leastOffsets.size < 2) return wall;
     const confirmed = now + ([...this.#leastOffsets.values()].sort((a, b) => b - a)[1] as number);

@@ -5,7 +5,10 @@ import type { CallNode } from './types.ts';
 /** A leader gets this long to raise the level before a command is refused for it. */
 const GRACE_MS = 2_000;
 
-/** Decides when a command whose level is not reached here is refused, so that neither lag nor a new leader is taken for an old member. */
+/**
+ * Decides when to refuse a command that needs a higher level than this member has applied. A lagging member or a new
+ * leader must not be mistaken for a member on an old release.
+ */
 export class LevelGate {
   readonly #node: CallNode;
   readonly #clock: Clock;
@@ -21,7 +24,10 @@ export class LevelGate {
     this.#clock = clock;
   }
 
-  /** Whether the local level is that of the cluster at `calledAt` or later, and the leader had time to raise it. If not, ask again. */
+  /**
+   * Whether the local level is at least as recent as the cluster's level at `calledAt`, and the leader has had time to
+   * raise it. If not, the caller should ask again later.
+   */
   isCurrent(calledAt: number): boolean {
     if (this.#readAt >= Math.max(calledAt, this.#leaderSince + GRACE_MS)) return true;
     if (!this.#isReading) this.#read();

@@ -14,7 +14,7 @@ export interface Call {
   isDone: boolean;
   resolve(value: unknown): void;
   reject(error: unknown): void;
-  /** Called for a deadline, a signal or the end of the replica; gives the error for the caller. */
+  /** Called when the deadline passes, the signal fires or the replica stops. Returns the error for the caller. */
   onInterrupt: ((error: ReplicaError) => ReplicaError) | null;
 }
 

@@ -29,7 +29,7 @@ interface Proposal {
   readonly level: number;
   readonly acknowledged: number;
   readonly calledAt: number;
-  /** Runs right before the node takes an attempt, and keeps it out of the log by throwing. */
+  /** Runs right before the node accepts an attempt, and can keep the attempt out of the log by throwing. */
   readonly fence: (() => void) | undefined;
   /** Whether the caller gave the id. */
   readonly isNamed: boolean;
@@ -40,12 +40,15 @@ interface Proposal {
   isInDoubt: boolean;
   /** Whether an attempt reached the log before its predecessor. */
   hasOvertaken: boolean;
-  /** The delay after the last attempt that the sessions had no room for, and when it ends; 0 if there was none. */
+  /**
+   * The backoff after the last attempt for which the sessions had no room, and the time at which it ends; 0 if there
+   * was no such attempt.
+   */
   backoffMs: number;
   notBefore: number;
 }
 
-/** The session in which a replica names proposals itself. */
+/** The session that a replica uses for proposals to which the caller gave no id. */
 interface OwnSession {
   readonly id: number;
   next: number;
@@ -56,12 +59,13 @@ interface OwnSession {
 }
 
 /**
- * Sends proposals until each is answered, exactly once by sessions (thesis §6.3). Those that it names itself run in the order of
- * the calls: each names its predecessor, and is sent again if it overtook it.
+ * Retries each proposal until it is answered, and uses sessions to run it exactly once (thesis §6.3). Proposals without
+ * an id from the caller run in the order of the calls. Each of them names its predecessor, and is sent again if it
+ * reached the log first.
  */
 export class ProposalRetrier {
   readonly #options: ProposalRetrierOptions;
-  /** Both in the order of the calls. */
+  /** Both sets are in the order of the calls. */
   readonly #waiting = new Set<Proposal>();
   readonly #active = new Set<Proposal>();
   #activeBytes = 0;
@@ -73,7 +77,7 @@ export class ProposalRetrier {
   #throttledAt = -Infinity;
   /** Set while nothing is sent, after a refusal. */
   #cancelPause: Cancel | null = null;
-  /** Set while the time, the level or room in the sessions is waited for. */
+  /** Set while proposals wait for the time, for the level, or for room in the sessions. */
   #cancelPoll: Cancel | null = null;
 
   constructor(options: ProposalRetrierOptions) {
@@ -170,7 +174,8 @@ export class ProposalRetrier {
       if (session !== null) proposal.id ??= { session: session.id, sequence: session.next++ };
       if (proposal.id === null) continue;
       floor = Math.min(floor, proposal.id.sequence);
-      // An earlier attempt may be lost. Until the node says so, this one would only overtake it again.
+      // The attempt of an earlier proposal may be lost. Until the node reports that, this proposal would only overtake
+      // it again.
       if (proposal.hasOvertaken && isEarlierSent && !proposal.isSent) return;
       if (proposal.isSent) isEarlierSent = true;
       else this.#attempt(link.node, proposal, { stamp, floor, after });
@@ -192,7 +197,10 @@ export class ProposalRetrier {
     this.#wake();
   }
 
-  /** A state machine of the wrong kind must stop at the log before it adds to it, or its entries would stop all other members. */
+  /**
+   * Catches up with the log first. A state machine of the wrong kind (JSON or binary) must fail on the existing entries
+   * before it adds its own, which would stop all other members.
+   */
   #catchUp(node: CallNode): void {
     if (this.#log === 'reading') return;
     this.#log = 'reading';
@@ -219,8 +227,9 @@ export class ProposalRetrier {
   }
 
   /**
-   * The session for proposals that have no id yet. One that keeps an answer for a `retry` keeps all later ones too, so it is
-   * left after a while. The next is opened only when its proposals have ended, which preserves their order.
+   * The session for proposals that have no id yet. A session that keeps an answer for a `retry` keeps all later answers
+   * too, so it is replaced after a while. The next session is opened only once the proposals of the old one have ended,
+   * which preserves their order.
    */
   #usableSession(node: CallNode): OwnSession | null {
     const session = this.#session;
@@ -289,13 +298,13 @@ export class ProposalRetrier {
     (this.#session as OwnSession).isExpired = true;
     if (proposal.isInDoubt && reason === 'expired')
       return proposal.call.reject(this.#giveUp(proposal, error));
-    // It has certainly not run under this id, so it may get another.
+    // The command has certainly not run under this id, so it may get a new id.
     proposal.id = null;
     proposal.isInDoubt = false;
     this.#wake();
   }
 
-  /** Ends the attempts, and gives `error` if the command certainly will not run. */
+  /** Stops retrying. Returns `error` if the command will certainly not run. */
   #giveUp(proposal: Proposal, error: ReplicaError): ReplicaError {
     const { id, isSent, isInDoubt, isNamed } = proposal;
     this.#remove(proposal);

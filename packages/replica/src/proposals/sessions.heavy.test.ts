@@ -41,7 +41,7 @@ describe('a client with a session', () => {
     await expect(calls.propose('c', { acknowledged: 1 })).rejects.toThrow('session must be');
   });
 
-  it('closes it on any member, once all of them know how', async () => {
+  it('can close the session on any member, once all members support that', async () => {
     const cluster = await TestCluster.start({ format: 1 });
     const [{ calls }, other] = [cluster.at(0), cluster.at(1)];
     const session = await cluster.run(calls.openSession());
@@ -57,8 +57,8 @@ describe('a client with a session', () => {
   });
 });
 
-describe('at the limit of answers', () => {
-  it('departed clients lose theirs before one that is at work', async () => {
+describe('at the memory limit for answers', () => {
+  it('clients that have left lose their answers before an active client does', async () => {
     const { cluster, calls } = await start();
     const departed = await cluster.run(times(MANY, () => calls.openSession()));
     await cluster.run(
@@ -74,7 +74,7 @@ describe('at the limit of answers', () => {
     await cluster.run(calls.propose('again', { ...quiet, sequence: 2 }));
   });
 
-  it('a client that acknowledges nothing waits and keeps its recent answers, while others go on', async () => {
+  it('a client that acknowledges nothing waits and keeps its recent answers, while other clients continue', async () => {
     const { cluster, calls } = await start();
     const session = await cluster.run(calls.openSession());
     const propose = (sequence: number, timeoutMs = 10_000): Promise<{ count: number }> =>
@@ -96,7 +96,7 @@ describe('at the limit of answers', () => {
   });
 });
 
-it('opens a session beyond the limit only once the oldest is idle', async () => {
+it('a session beyond the limit is opened only once the oldest session is idle', async () => {
   const { cluster, calls } = await start();
   await cluster.run(times(MAX_SESSIONS - 1, () => calls.openSession()));
   expect((await cluster.failure(calls.openSession({ timeoutMs: 1_000 }))).code).toBe('timeout');

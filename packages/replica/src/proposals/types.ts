@@ -10,7 +10,10 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Without `session` and `sequence`, the replica names the proposal itself; an unknown outcome has them as `retry`. */
+/**
+ * Without `session` and `sequence`, the replica gives the proposal an id itself. An `outcome_unknown` error has that id
+ * as `retry`.
+ */
 export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
   /** With `session`: the client has the answers up to this sequence number, so the cluster may forget them. Default 0. */
   readonly acknowledged?: number;
@@ -20,7 +23,7 @@ export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
 
 /** The options of `propose`, checked. */
 export interface Proposed {
-  /** Null if the replica is to name the proposal. */
+  /** Null if the replica should choose the id. */
   readonly id: ProposalId | null;
   readonly acknowledged: number;
   readonly level: number;
@@ -31,5 +34,5 @@ export type CallNode = Pick<RaftNode<Outcome>, 'propose' | 'read' | 'status' | '
 
 /** Delay before the node is asked again after it has refused. */
 export const RETRY_MS = 25;
-/** The longest delay before an entry is written again that the sessions had no room for. */
+/** The longest delay before proposing an entry again for which the sessions had no room. */
 export const MAX_BACKOFF_MS = 400;

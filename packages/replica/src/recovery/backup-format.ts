@@ -6,8 +6,9 @@ import { ReplicaError } from '../errors.ts';
 import { describe } from '../machine/check-machine.ts';
 
 /*
- * A backup is a line that names the format, and frames: a header in JSON, the bytes of a snapshot, and an empty one at the
- * end. A frame begins with its length and a CRC-32 that continues the one before, so none can be left out or moved.
+ * A backup is a line that names the format, followed by frames: a header in JSON, the bytes of a snapshot, and an empty
+ * frame at the end. Each frame begins with its length and a CRC-32 that continues the previous frame's, so that a
+ * missing or moved frame is detected.
  */
 const FORMAT = 1;
 const START = 'seaworthy-replica-backup ';
@@ -17,7 +18,7 @@ const FRAME_HEADER_BYTES = 8;
 const MAX_FRAME_BYTES = 1_048_576;
 
 export interface BackupHeader {
-  /** The last entry that the snapshot stands for. */
+  /** The index of the last entry that the snapshot covers. */
   readonly index: number;
 }
 
@@ -26,7 +27,7 @@ const headerSchema: z.ZodType<BackupHeader> = z.object({ index: z.int().min(0) }
 /** A backup whose header is read. */
 export interface OpenBackup {
   readonly header: BackupHeader;
-  /** Throws `invalid_backup`, at the latest in place of its end. */
+  /** Throws `invalid_backup` if the backup is damaged. That may become clear only after the last chunk. */
   readonly snapshot: AsyncIterable<Uint8Array>;
 }
 
@@ -43,7 +44,8 @@ export async function* encodeBackup(
     frame.set(data, FRAME_HEADER_BYTES);
     return frame;
   };
-  // The start waits for the first chunk: only an open snapshot outlives its pruning, however slow the reader is.
+  // Hold back the start of the backup until the first chunk is read. The snapshot is then open, and stays readable if
+  // it is pruned, however slow the reader is.
   let start: Buffer | null = Buffer.concat([
     Buffer.from(FIRST_LINE),
     frameOf(Buffer.from(JSON.stringify(header))),
@@ -100,7 +102,7 @@ async function* framesOf(reader: ByteReader): AsyncGenerator<Buffer, void, undef
 /** Covers the length at the start of `frame`, and the data. */
 function checksumOf(frame: Buffer, data: Uint8Array, before: number): number {
   const ofLength = crc32(frame.subarray(0, 4), before);
-  // zlib answers 0 for an empty buffer that has no memory.
+  // zlib returns 0 for an empty buffer that has no backing memory.
   return data.length === 0 ? ofLength : crc32(data, ofLength);
 }
 

@@ -10,7 +10,7 @@ export interface Founder {
   readonly name: string;
   /** The node's member id in the old cluster. */
   readonly member: NodeId;
-  /** Names that the list of members may still have. */
+  /** Names that the configured list of members may still contain. */
   readonly names: readonly string[];
   /** The id of the lost cluster, whose other survivors may then find out that they are not needed. */
   readonly predecessor?: string | undefined;

@@ -15,7 +15,7 @@ export interface KeptLog {
   readonly snapshot: SnapshotMeta | null;
   /** The entries after the snapshot. */
   readonly entries: readonly Entry[];
-  /** The last position of both. */
+  /** The last position in the snapshot or the entries. */
   readonly kept: LogPosition;
   /** A term above any in which entries were lost to damage, so that the node does not wait for peers to repair them. */
   readonly nextTerm: Term;
@@ -53,8 +53,8 @@ function holds({ base, omitted, entries }: StoredLog, { index, term: ofTerm }: S
 }
 
 /**
- * The entries salvaged from behind damage that continue the log without a gap. They equal the original
- * entries (see `salvaged` in core).
+ * The entries salvaged from beyond the damage that continue the log without a gap. They equal the original entries (see
+ * `salvaged` in core).
  */
 function savedBehind(stored: StoredLog): readonly Entry[] {
   const { salvaged = [] } = stored;

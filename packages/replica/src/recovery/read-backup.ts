@@ -4,8 +4,8 @@ import { ReplicaError } from '../errors.ts';
 import { encodeBackup } from './backup-format.ts';
 
 /**
- * The newest stored snapshot as a backup, which must reach `applied`. As it is read from the disk, a slow reader holds no
- * state in memory, and the state machine is never asked for two snapshots at once.
+ * Streams the newest stored snapshot as a backup. The snapshot must cover `applied`. Since it is read from the disk, a
+ * slow reader holds no state in memory, and the state machine is never asked for two snapshots at once.
  */
 export async function* readBackup(
   store: SnapshotStore,

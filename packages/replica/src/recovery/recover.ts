@@ -11,7 +11,7 @@ import { dropOldLog, firstIndexAfter, succeed, verifySnapshot } from './successi
 import { survivorOf, type Survivor } from './survivor.ts';
 import type { DirectoryOptions } from './types.ts';
 
-/** How many entries are applied at a time, so that their results do not add up. */
+/** How many entries are applied at a time, so that their results do not pile up in memory. */
 const REPLAY_ENTRIES = 1_024;
 
 /** Inspects the directory of the member that the options name, and changes nothing. */

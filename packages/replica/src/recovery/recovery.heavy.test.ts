@@ -154,7 +154,7 @@ describe('a restored cluster', () => {
     for (const refusal of refusals) expect(refusal).toContain('different cluster');
   });
 
-  it('goes on with one member if the backup was restored on all, and they meet only after their starts', async () => {
+  it('continues with one member if the backup was restored on all, and they meet only after their starts', async () => {
     const { backup } = await stoppedMember();
     const [cluster, real, disk] = [await threeAddresses(), await threeAddresses(), new SimulatedFileSystem()];
     const failures = new Map<string, string>();
@@ -176,7 +176,7 @@ describe('a restored cluster', () => {
     expect(Object.fromEntries(failures)).toEqual({ b: refusal, c: refusal });
   });
 
-  it('is not made of a backup with any byte changed, missing or added, and no file stays', async () => {
+  it('cannot be made from a backup with any byte changed, missing or added, and no file is left behind', async () => {
     const { backup } = await stoppedMember();
     const spoiled: Uint8Array[] = [Buffer.concat([backup, Buffer.of(0)])];
     for (let at = 0; at < backup.length; at++)
@@ -193,7 +193,7 @@ describe('a restored cluster', () => {
     expect((await sellOn(disk)).buyers).toEqual(['x', 'z']);
   });
 
-  it("is not made of the server's backup, over data, or with a clock that is decades ahead", async () => {
+  it('cannot be made from a backup of the server, over existing data, or with a clock that is decades ahead', async () => {
     const { disk, backup } = await stoppedMember();
     const before = contentsOf(disk);
     const elsewhere = optionsOn(disk, { dataDirectory: '/new' });
@@ -209,7 +209,7 @@ describe('a restored cluster', () => {
     expect(await disk.kind('/new')).toBe(null);
   });
 
-  it('is not made of a backup that the state machine cannot restore, and no file stays', async () => {
+  it('cannot be made from a backup that the state machine cannot restore, and no file is left behind', async () => {
     const { backup } = await stoppedMember();
     const disk = new SimulatedFileSystem();
     const stateMachine = (): Tickets =>
@@ -220,7 +220,7 @@ describe('a restored cluster', () => {
     expect(contentsOf(disk)).toEqual({});
   });
 
-  it('goes on above its backup, and warns, if the clock is behind', async () => {
+  it('continues above the indexes of its backup, with a warning, if the clock is behind', async () => {
     const { backup, index } = await stoppedMember();
     const disk = new SimulatedFileSystem();
     const events: ReplicaEvent[] = [];
@@ -232,7 +232,7 @@ describe('a restored cluster', () => {
     expect((await sellOn(disk)).index).toBeGreaterThan(index);
   });
 
-  it('is complete, or can be restored again, wherever the power goes', async () => {
+  it('is complete, or can be restored again, after a power failure at any point', async () => {
     const { backup, index } = await stoppedMember();
     const random = new SeededRandom(1);
     for (let isDone = false, calls = 1; !isDone; calls++) {
@@ -253,7 +253,7 @@ describe('a restored cluster', () => {
 });
 
 describe('a cluster that begins empty', () => {
-  it('takes no session of another for one of its own, also right after its start', async () => {
+  it('does not mistake a session of another cluster for its own, even right after its start', async () => {
     const cluster = await threeAddresses();
     const sessions: number[] = [];
     for (let round = 0; round < 2; round++) {
@@ -296,7 +296,7 @@ describe('a recovered cluster', () => {
     expect(replica.stateMachine.buyers).toEqual(['x', 'y']);
   });
 
-  it("has the survivor's writes, goes on above the lost ones, and keeps former members out", async () => {
+  it("has the survivor's writes, continues above the indexes of the lost writes, and keeps former members out", async () => {
     const cluster = await threeAddresses();
     const disk = new SimulatedFileSystem();
     const optionsOf = (id: string): Options => optionsOn(disk, { id, cluster });
@@ -336,7 +336,7 @@ describe('a recovered cluster', () => {
     expect(second.stateMachine.buyers).toEqual(['x', 'z']);
   });
 
-  it('loses nothing and reuses no index, wherever the power goes', async () => {
+  it('loses nothing and reuses no index after a power failure at any point', async () => {
     const { disk: sound, index } = await stoppedMember();
     const { note } = await inspectStorage('/a', sound);
     const random = new SeededRandom(1);
@@ -386,7 +386,7 @@ describe('a recovered cluster', () => {
     expect((await sellOn(disk)).buyers).toEqual(['x', 'y', 'z']);
   });
 
-  it('is not made of the directory of another program or member, which stays as it is', async () => {
+  it('cannot be made from the directory of another program or member, and leaves that directory unchanged', async () => {
     const { disk, backup } = await stoppedMember();
     const storage = await openStorage({
       directory: '/other',

@@ -15,8 +15,8 @@ import type { DirectoryOptions } from './types.ts';
 type MakeMachine = (() => ReplicatedMachine) | null;
 
 /**
- * Makes a directory without data that of the only member of a new cluster, which has the state of the backup. With
- * `makeMachine`, it keeps only a backup that such a machine can restore.
+ * Turns a directory without data into the only member of a new cluster that has the state of the backup. With
+ * `makeMachine`, the backup is kept only if such a machine can restore it.
  */
 export async function restoreDirectory(
   backup: AsyncIterable<unknown>,
@@ -52,7 +52,7 @@ async function restore(
       await dropOldLog(storage, meta);
     } catch (error) {
       await storage.logStore.close().catch(() => undefined);
-      // What stays after a failure here is refused at the start, and accepted by the next restore.
+      // If this cleanup fails, `startReplica` refuses the leftovers, and the next restore accepts them.
       await removeFiles(directory, fileSystem).catch(() => undefined);
       throw error;
     }
@@ -62,7 +62,7 @@ async function restore(
 }
 
 async function assertNoData(directory: string, { fileSystem }: DirectoryOptions): Promise<void> {
-  // The storage refuses whatever else has no identity and is not empty.
+  // The storage itself refuses a directory that has no identity file and is not empty.
   if ((await fileSystem.kind(`${directory}/identity`).catch(() => null)) === null) return;
   if (isUnused(await inspectStorage(directory, fileSystem))) return;
   throw new ReplicaError(
@@ -71,7 +71,7 @@ async function assertNoData(directory: string, { fileSystem }: DirectoryOptions)
   );
 }
 
-/** Whether no more has happened in the directory than a wait for a cluster, or a restore that was interrupted. */
+/** Whether the directory was used only to wait for a cluster, or for a restore that was interrupted. */
 function isUnused(inspection: Inspection): boolean {
   const { log, snapshots, problems } = inspection;
   if (problems.length > 0 || snapshots.length > 0 || log?.last.index !== 0) return false;
@@ -79,7 +79,10 @@ function isUnused(inspection: Inspection): boolean {
   return place === null || isHalfRecovered(place, 0, null);
 }
 
-/** The order leaves a valid directory at each step. The port cannot remove folders, and empty ones do not count. */
+/**
+ * Removes the files in an order that leaves a valid directory after each step. `FileSystem` cannot remove folders, but
+ * empty folders do no harm.
+ */
 async function removeFiles(directory: string, fileSystem: FileSystem): Promise<void> {
   if ((await fileSystem.list(`${directory}/snapshots`)).length > 0) return;
   const ofLog = (await fileSystem.list(`${directory}/wal`)).map(({ name }) => `wal/${name}`);

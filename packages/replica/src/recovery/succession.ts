@@ -10,12 +10,15 @@ import type { KeptLog } from './keep-log.ts';
 import type { DirectoryOptions } from './types.ts';
 
 /*
- * A replica's numbers, `context.index` and the session ids, are indexes of its log. So the log of a restored or recovered
- * cluster itself begins at the floor, with a snapshot of the old state. That snapshot also holds the new configuration,
- * so the new cluster exists from the moment at which it is stored.
+ * The numbers that a replica issues, `context.index` and session ids, are indexes of its log. To avoid reusing them,
+ * the log of a restored or recovered cluster begins at the floor (see util/floor.ts), with a snapshot of the old state.
+ * That snapshot also holds the new configuration, so the new cluster exists as soon as the snapshot is stored.
  */
 
-/** Terms are fencing tokens too, so they also jump: to 100 for each second, which stays below the 2^40 that peers accept. */
+/**
+ * Terms are fencing tokens too, so they also jump ahead. They grow by 100 per second of the clock, which stays below
+ * the limit of 2^40 that peers accept.
+ */
 const INDEXES_PER_TERM = 1_000;
 
 const AHEAD_OF_CLOCK =
@@ -66,7 +69,9 @@ export async function verifySnapshot(
   }
 }
 
-/** Lets the log begin at the snapshot of {@link succeed}. After a crash before this, the next start does it. */
+/**
+ * Makes the log begin at the snapshot of {@link succeed}. If the process crashes before this, the next start does it.
+ */
 export async function dropOldLog({ logStore }: Storage, meta: SnapshotMeta): Promise<void> {
   await logStore.append({ hardState: { term: meta.term, votedFor: null }, entries: [] });
   await logStore.reset({ index: meta.index, term: meta.term });

@@ -23,7 +23,7 @@ export interface Survivor {
   readonly snapshot: LogPosition | null;
   /** Reasons why data may be missing; empty if the directory is intact. */
   readonly damage: readonly string[];
-  /** An earlier recovery of this directory was cut short. */
+  /** Whether an earlier recovery of this directory was interrupted. */
   readonly isHalfDone: boolean;
 }
 

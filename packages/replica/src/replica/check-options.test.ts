@@ -49,7 +49,7 @@ it.each([
   expect(() => check(changes)).toThrow(message);
 });
 
-it('listens beyond loopback only if that is secured or meant', () => {
+it('an address other than loopback requires secret, tls or insecure', () => {
   const listen = '0.0.0.0:1';
   expect(() => check({ listen })).toThrow(/listen: 0.0.0.0:1 is reachable from other machines/);
   expect(() => check({ cluster: { a: 'a.example:1' }, secret: undefined })).toThrow(/is reachable/);

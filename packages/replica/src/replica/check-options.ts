@@ -15,7 +15,7 @@ import type { ReplicaOptions, ReplicaTls } from './types.ts';
 type Options = ReplicaOptions<AnyStateMachine>;
 type Complain = (option: string, mistake: string) => void;
 
-/** What an option must be, and the words for it. */
+/** The schema of an option, and its description for error messages. */
 type Rule = readonly [schema: z.ZodType, expected: string];
 
 const NAME =
@@ -141,7 +141,7 @@ export function checkOptions<Machine extends AnyStateMachine>(
   };
 }
 
-/** The options that are set and keep to their rule. */
+/** The options that are set and valid. */
 function validOptions(options: Partial<Options>, complain: Complain): Partial<Options> {
   for (const name of Object.keys(options))
     if (!Object.hasOwn(RULES, name)) complain(name, `unknown option; ${suggestionFor(name)}`);
@@ -212,7 +212,7 @@ function peerTlsOf(tls: ReplicaTls, complain: Complain): PeerTls {
   try {
     const files = read();
     contextOf(files);
-    // Without an authority of its own, Node would admit every server certificate of a public one.
+    // Without a configured authority, Node.js would accept any server certificate from a public authority.
     if (isBlank(files.ca))
       complain('tls', 'the authority (ca.crt) is missing or empty; it is needed to verify the other members');
   } catch (error) {

@@ -50,7 +50,7 @@ it('runs queries and the work of a leader in the contexts of their callers', asy
   expect(seen).toEqual(['ann', 'bob', 'job']);
 });
 
-it('has the state with which it stopped as soon as it has started again, even without a majority', async () => {
+it('a restarted replica has its previous state as soon as it has started, even without a majority', async () => {
   const start = await clusterOf('a', 'b');
   const [a, b] = await Promise.all([start('a'), start('b')]);
   await Promise.all([1, 2, 3].map((command) => a.propose(command, { timeoutMs: 60_000 })));

@@ -14,7 +14,7 @@ function warningsOf(listener?: () => void): unknown[] {
   return warn.mock.calls.map(([message]) => message);
 }
 
-it('warns of what is grave if there is no listener', () => {
+it('serious events become process warnings if there is no listener', () => {
   expect(warningsOf()).toEqual([
     'replica a: first',
     'replica a: b differs',
@@ -22,11 +22,11 @@ it('warns of what is grave if there is no listener', () => {
   ]);
 });
 
-it('leaves all to a listener', () => {
+it('no event becomes a process warning if there is a listener', () => {
   expect(warningsOf(() => undefined)).toEqual([]);
 });
 
-it('loses no failure to a listener that throws', () => {
+it('a failure is still reported if the listener throws', () => {
   expect(warningsOf(() => expect.unreachable())).toContain('replica a: has stopped: no disk');
 });
 

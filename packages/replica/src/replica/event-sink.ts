@@ -16,7 +16,7 @@ const ROUTINE: ReadonlySet<string> = new Set([
   'weak_lock',
 ]);
 
-/** Hands events to the user's listener. Without one, those that must not go unnoticed become warnings of the process. */
+/** Passes events to the user's listener. If there is no listener, important events become process warnings. */
 export class EventSink {
   readonly #id: string;
   readonly #listener: ((event: ReplicaEvent) => unknown) | undefined;
@@ -29,7 +29,7 @@ export class EventSink {
     this.#listener = listener;
   }
 
-  /** Keeps all events from now on, until {@link release}. */
+  /** Buffers all events from now until {@link release}. */
   hold(): void {
     this.#held = [];
   }
@@ -50,7 +50,7 @@ export class EventSink {
     if (this.#listener === undefined) return this.#warnOf(event);
     try {
       const returned = this.#listener(event);
-      // All members hear some events at once, and an unhandled rejection would end them all.
+      // Some events reach all members at once, so an unhandled rejection would end all their processes.
       if (isPromise(returned)) returned.then(undefined, (error) => this.#onListenerError(event, error));
     } catch (error) {
       this.#onListenerError(event, error);

@@ -23,7 +23,7 @@ function inFile(path: string): BinaryStateMachine {
   };
 }
 
-it('resets a machine that keeps its state in a file, whatever has become of the data directory', async ({
+it('a start resets a machine that keeps its state in a file, whatever happened to the data directory', async ({
   onTestFinished,
 }) => {
   const root = mkdtempSync(join(tmpdir(), 'seaworthy-replica-'));

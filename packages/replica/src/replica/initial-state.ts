@@ -9,21 +9,21 @@ import type { Note } from '../membership/member-record-store.ts';
 import type { PeerHooks } from '../membership/peers.ts';
 
 const REQUEST = 'initial-state';
-/** In Base64, a part fits the transport's limit for an answer. */
+/** Small enough that a part in Base64 fits the transport's limit for an answer. */
 const PART_BYTES = 128 * 1024;
 /** How many times each peer is asked before a member goes on without an answer. */
 const ROUNDS = 3;
 
 const requestSchema = z.object({ ask: z.literal(REQUEST), identity: z.string(), offset: z.int().min(0) });
-/** Null from a member that has none. */
+/** A member that has no initial state answers null. */
 const partSchema = z.object({ hash: z.string(), length: z.int(), bytes: z.base64() }).nullable();
 
 type Machine = Pick<StateMachine<unknown>, 'snapshot' | 'restore'>;
 
 /**
  * The snapshot of a cluster's state machine before the first command. A member without a later snapshot applies the log
- * from its beginning, but a machine that keeps its state in a file is not empty then. So the founders store this snapshot,
- * members that join fetch it, and each such start resets the machine to it.
+ * from its beginning, but a machine that keeps its state in a file is not empty at a restart. So the founders store
+ * this snapshot, members that join fetch it, and each start without a later snapshot resets the machine to it.
  */
 export class InitialState {
   readonly #machine: Machine;
@@ -88,7 +88,7 @@ export class InitialState {
     return { hash, length: bytes.length, bytes: bytes.toString('base64', offset, end) };
   }
 
-  /** Null if no peer has it: in a cluster that an earlier release or a restore has formed. */
+  /** Null if no peer has the initial state, as in a cluster that was formed by an earlier release or by a restore. */
   async #fetch(start: MemberStart, own: Buffer): Promise<Uint8Array | null> {
     const silent = new Set(start.peerAddresses);
     for (let round = 0; round < ROUNDS; round++) {
@@ -103,7 +103,10 @@ export class InitialState {
     return null;
   }
 
-  /** A refusal would stop all programs whose state is in memory, and for which nothing is wrong. */
+  /**
+   * Only warns, because refusing to start would also stop the programs whose state is in memory, for which nothing is
+   * wrong.
+   */
   #warnOfUnknown(why: string): void {
     this.#warn(
       `the initial state is unknown, because ${why}. The log is applied to the state machine as it is, which is correct unless the machine keeps its state on disk. This warning ends with the member's first snapshot; see takeSnapshot()`,

@@ -82,7 +82,7 @@ describe('the work of a leader', () => {
     expect(await cluster.items()).toEqual(['a', 'b']);
   });
 
-  it('passes on a failure of the work, but not one after its signal', async () => {
+  it('rejects whileLeader if it fails, unless its signal had already fired', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const work = workOn(cluster, cluster.at(0));
     const signals: AbortSignal[] = [];

@@ -115,8 +115,8 @@ export class LeaderWork<Machine extends AnyStateMachine> {
   }
 
   /**
-   * The signal ends the retries. The node takes a try a moment after it gets it, and would forward it if it had become a
-   * follower by then; so the signal is checked once more at that point.
+   * The signal ends the retries. The node accepts an attempt a moment after it receives it, and would forward the
+   * attempt if it had become a follower by then. So the signal is checked again at that point.
    */
   #proposeUntil(signal: AbortSignal): Leadership<Machine>['propose'] {
     const fence = (): void => signal.throwIfAborted();

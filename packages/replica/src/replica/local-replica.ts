@@ -80,7 +80,10 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   #settleClosed: () => void = () => undefined;
   #cancelWarning: Cancel = () => undefined;
 
-  /** With `first`, it takes over the state machine of that start; call {@link replayLater} then. */
+  /**
+   * With `first`, the replica takes over the state machine of that earlier start. Call {@link replayLater} in that
+   * case.
+   */
   constructor(settings: ReplicaSettings<Machine>, first?: DoubtfulReplay<Machine>) {
     const { nodeId: id, compareEveryMs = DEFAULT_COMPARE_EVERY_MS } = settings;
     const events = new EventSink(id, settings.onEvent);
@@ -131,7 +134,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#failure === null ? resolve() : reject(this.#failure));
     });
-    // A program need not await it: the failure is also an event.
+    // A program need not await `closed`, because the failure is also reported as an event.
     this.closed.catch(() => undefined);
   }
 
@@ -249,8 +252,9 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   /**
-   * Applies what this member knew to be committed, for a program that has not got the replica yet. Its listener may need the
-   * replica, so it hears of these events afterwards. If the replay must be repeated, the replica is closed without an event.
+   * Applies what this member knew to be committed, before the program has received the replica. The program's listener
+   * may need the replica, so these events are delivered afterwards. If the replay must be repeated, the replica is
+   * closed without an event.
    */
   async replayNow(): Promise<DoubtfulReplay<Machine> | null> {
     const [check, initial] = [this.#check, this.#initial];
@@ -260,7 +264,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     const comparison = isBehind && (thrown ?? this.#failure) === null ? await check?.compare() : undefined;
     if (comparison === 'uncovered') this.#events.emit(UNVERIFIED_REPLAY);
     if (thrown === null && comparison !== 'differs') {
-      // The task that the replay has left for this may have run too early, on a test's clock or during the comparison.
+      // The replay has already scheduled the release of the events, but that task may have run too early, on a test's
+      // clock or during the comparison.
       if (isBehind) this.#releaseEventsSoon();
       this.#gate.open();
       return null;
@@ -292,7 +297,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#events.hold();
     const stopIntercepting = this.#check && interceptUncaught((message) => (why ??= message));
     if (await isAdvancing(this.#clock)) await this.#untilReplayed();
-    // By then, the process has reported the promises that were rejected.
+    // Once this has settled, the process has reported any unhandled rejections.
     const settled = new Promise<void>((resolve) => systemClock.defer(resolve));
     // This task directly follows the one in which the program gets the replica, so the node answers no call before it.
     this.#releaseEventsSoon();
@@ -316,7 +321,10 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     });
   }
 
-  /** Applies the log once the program has had the time to set itself up. `why`: what was wrong with a first replay. */
+  /**
+   * Applies the log once the program has had time to set itself up. `why` says what was wrong with the first replay, if
+   * there was one.
+   */
   replayLater(why?: string): this {
     const { electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = this.#settings;
     const hasEnded = (): boolean => this.#isClosing;
@@ -370,7 +378,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
         // A member that joins in the background replays nothing.
         if (this.#isOpen || gate.opened === null || this.#settings.replay === 'after') return;
         const { committed, storedDigest } = this.#member;
-        // What the member had not applied yet, no digest can verify, so it is applied once the program has the replica.
+        // No digest can verify the entries that the member had not applied yet, so they are applied only once the
+        // program has the replica.
         gate.limit = ((check && storedDigest) ?? committed)?.index ?? 0;
         this.#initial = snapshot;
         if (gate.limit > 0) check?.beforeReplay(storedDigest);
@@ -394,17 +403,17 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   #onEvent(event: NodeEvent): void {
     this.#metrics.leaderChanges.see(event);
     if (event.type === 'failed') this.#fail(event.error);
-    // The program has heard of the start whose replay is repeated.
+    // If the replay is being repeated, the program has already received the `started` event.
     else if (event.type !== 'started' || this.#postponed === null) this.#events.emit(event);
   }
 
   #onWarning(code: string, message: string): void {
     this.#events.emit({ type: 'warning', code, message });
-    // Peers up to 0.4.0 say it only in words.
+    // Peers of releases up to 0.4.0 report this only in the text of their rejection.
     if (message.includes(releaseTooOld(this.node?.id ?? this.#settings.nodeId))) this.#onTooOld();
   }
 
-  /** A member that was down when the level rose never gets that entry: the others close its connections. */
+  /** A member that was down when the level rose never receives that entry, because the others close its connections. */
   #onTooOld(): void {
     if (this.#stopped !== null) return;
     const why = `the cluster's level is above ${this.#machine.newestLevel}, the level of this state machine, so the other members refuse this member. A level never goes back: start this member with the release that they run`;
@@ -414,7 +423,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   #fail(error: Error): void {
     if (this.#failure !== null) return;
     this.#failure = error;
-    // Before that, `open` closes the replica and throws the error.
+    // While the replica is still opening, `open` closes it and throws the error.
     if (!this.#isOpen) return;
     this.#leaderWork.close();
     this.#calls.close(error);

@@ -36,7 +36,7 @@ export async function restoreReplica<Machine extends AnyStateMachine>(
   const directory = directoryOptionsOf(options, 'restoreReplica');
   try {
     const { stateMachine } = options;
-    // A machine that is given as an object is for the start, and must stay as it is.
+    // A machine that is given as an object is meant for the later start, and must not be changed here.
     const makeMachine = typeof stateMachine === 'function' ? () => new ReplicatedMachine(stateMachine) : null;
     await restoreDirectory(chunksOf(backup), makeMachine, directory);
   } catch (cause) {
@@ -71,7 +71,7 @@ function directoryOptionsOf(options: ReplicaOptions<AnyStateMachine>, caller: st
   return { ...member, fileSystem: member.fileSystem ?? new NodeFileSystem() };
 }
 
-/** A misspelled option must not turn a look into a recovery. */
+/** Strict, because a misspelled option must not turn a dry run into a real recovery. */
 function isDryRun(how: unknown): boolean {
   const parsed = z.strictObject({ dryRun: z.boolean().optional() }).safeParse(how);
   if (parsed.success) return parsed.data.dryRun === true;

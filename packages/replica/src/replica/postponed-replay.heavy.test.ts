@@ -126,7 +126,7 @@ it.each([false, true])(
 );
 
 it.each([{ hasSnapshot: true }, { hasSnapshot: false }])(
-  'hands out the first replay of a machine with other results, and then repeats it (%o)',
+  'a replica exposes the first replay of a machine whose results differ, and then repeats the replay (%o)',
   async (variant) => {
     const start = await withThreeItems(variant);
     const list = jsonList(quiet);
@@ -198,7 +198,7 @@ const timedList = (list: Pick<ReturnType<typeof catchingList>, 'items' | 'apply'
   restore: ({ items = [] }: { items?: number[] }) => list.restore(items),
 });
 
-it('takes a snapshot that holds the time as no evidence of a wrong replay', async () => {
+it('a snapshot that contains the current time is not treated as evidence of a wrong replay', async () => {
   const start = await withThreeItems();
   const convert = vi.fn((item: number) => item);
   await using replica = await start('a', timedList(catchingList(convert)));
@@ -214,7 +214,7 @@ it('accepts a second replay although the snapshot holds the time', async () => {
   expect(await replica.read(() => list.items, LONG)).toEqual([1, 2, 3]);
 });
 
-it('stops if no digest covers the log, and the second replay gives other results than the first began with', async () => {
+it("a member stops if no digest covers the log, and the second replay does not repeat the first replay's results", async () => {
   const start = await withThreeItems({ hasDigest: false });
   let nextId = 1;
   const list = jsonList(() => void replica.status());
@@ -238,7 +238,7 @@ it('replays once if the member had committed more than it had applied', async ()
   expect(convert).toHaveBeenCalledTimes(4);
 });
 
-it('keeps no digest that a start with the option has outdated', async () => {
+it('a member drops a digest that a start with the option replay has made outdated', async () => {
   const start = await withThreeItems();
   const declared = await start('a', jsonList(quiet), { replay: 'before' });
   await declared.propose(4, LONG);
@@ -264,7 +264,7 @@ it.each([
   expect(seen).toEqual([emit, emit]);
 });
 
-it('rejects a start whose machine throws in the replay that it has asked for', async () => {
+it('startReplica rejects if the machine throws in a replay that the program asked for', async () => {
   const start = await withThreeItems();
   await expect(
     start(
@@ -322,7 +322,7 @@ it.each<[string, (use: () => void) => void]>([
   ['a promise', (use) => void Promise.resolve().then(use)],
   ['a microtask', queueMicrotask],
   ['the next tick', (use) => process.nextTick(use)],
-])('keeps from the process the use of a later constant in %s', async (_, later) => {
+])('the use of a not yet initialized constant in %s does not end the process', async (_, later) => {
   const start = await withThreeItems();
   const emit: unknown = Reflect.get(process, 'emit');
   const machine = jsonList(() => later(() => void told.push(machine.items.length)), true);
@@ -333,7 +333,7 @@ it.each<[string, (use: () => void) => void]>([
   await until('the reset and three commands', () => told.length === 4);
 });
 
-it('repeats a reset that may have hidden its use of a later constant', async () => {
+it('a reset is repeated if it may have hidden the use of a not yet initialized constant', async () => {
   const start = await withThreeItems();
   const machine = {
     ...jsonList(() => void replica.status()),
@@ -350,7 +350,7 @@ it('repeats a reset that may have hidden its use of a later constant', async () 
   expect(await replica.read(({ items }) => items, LONG)).toEqual([1, 2, 3]);
 });
 
-it('regains its state without a majority', async () => {
+it('a member with a postponed replay regains its state without a majority', async () => {
   const start = await clusterOf('a', 'b');
   const [a, b] = await Promise.all([start('a', jsonList(quiet)), start('b', jsonList(quiet))]);
   for (const item of [1, 2, 3]) await a.propose(item, LONG);
@@ -362,7 +362,7 @@ it('regains its state without a majority', async () => {
   await until('the replay', () => machine.items.join() === '1,2,3');
 });
 
-it('stops a member whose machine throws again', async () => {
+it('a member stops if its machine throws in the second replay too', async () => {
   const start = await withThreeItems();
   const machine = jsonList(() => {
     throw new Error('a bug');
@@ -371,7 +371,7 @@ it('stops a member whose machine throws again', async () => {
   await expect(replica.closed).rejects.toMatchObject({ code: 'apply_failed' });
 });
 
-it('tells the events of the replay to a listener that uses the replica', async () => {
+it('the events of the replay reach a listener that uses the replica', async () => {
   const start = await clusterOf('a');
   const first = await start('a', { ...jsonList(quiet), level: 2 });
   await first.propose(1, { ...LONG, level: 2 });
@@ -383,7 +383,7 @@ it('tells the events of the replay to a listener that uses the replica', async (
   expect(levels).toEqual([2]);
 });
 
-it('tells the events of the replay before any task that could answer a call', async () => {
+it('the events of the replay are delivered before any task that could answer a call', async () => {
   const start = await clusterOf('a');
   const first = await start('a', { ...jsonList(quiet), level: 2 });
   await first.propose(1, { ...LONG, level: 2 });

@@ -17,7 +17,7 @@ import { isRepeatable, stateDigestOf } from './state-digest.ts';
 
 const CHECK_MS = 5;
 
-/** What a start leaves behind whose replay must be repeated. */
+/** What is left of a start whose replay must be repeated. */
 export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachine> {
   readonly why: string;
   readonly machine: ReplicatedMachine<Machine>;
@@ -32,12 +32,14 @@ export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachin
   readonly hasThrown: boolean;
   /** False if an error ended that replay. */
   readonly isComplete: boolean;
-  /** The checksum of that replay's results, as far as it came. */
+  /** The checksum of that replay's results, up to the point where it ended. */
   readonly results: number;
   readonly stored: StoredOutcome | undefined;
 }
 
-/** Leaves the state of the first replay to the program until {@link reset}, after which the node applies the log again. */
+/**
+ * Lets the program see the state of the first replay until {@link reset}, after which the node applies the log again.
+ */
 export class PostponedReplay implements StateMachine<Outcome> {
   readonly #machine: ReplayCheck;
   readonly #first: DoubtfulReplay;
@@ -148,8 +150,8 @@ export class PostponedReplay implements StateMachine<Outcome> {
 }
 
 /**
- * Resolves once a leader tells `node` what is committed, since a program must expect commands from then on; or after
- * `limitMs`, so that a member without a majority regains its state too; or once it `hasEnded`.
+ * Resolves once a leader tells `node` what is committed, since a program must expect commands from then on. It also
+ * resolves after `limitMs`, so that a member without a majority regains its state too, and when the node `hasEnded`.
  */
 export async function untilLed(
   node: Pick<RaftNode<unknown>, 'status'>,

@@ -13,7 +13,10 @@ import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.t
 import type { AppliedDigest } from '../membership/member-record.ts';
 import { isRepeatable, stateDigestOf } from './state-digest.ts';
 
-/** A digest blocks the event loop, so that of a state which is larger, or slower twice in a row, is taken only at a stop. */
+/**
+ * A digest blocks the event loop. If the state is larger than this, or its digest was slower than this twice in a row,
+ * the digest is taken only at a stop.
+ */
 const SMALL = { bytes: 1_048_576, ms: 20 };
 
 /** What a member had when it stored an {@link AppliedDigest}. */
@@ -25,7 +28,10 @@ export interface StoredOutcome {
   readonly state: string | undefined;
 }
 
-/** Follows what the node applies, gives the digests that the member stores, and compares a replay with the last of them. */
+/**
+ * Tracks what the node applies, produces the digests that the member stores, and compares a replay with the last stored
+ * digest.
+ */
 export class ReplayCheck implements StateMachine<Outcome> {
   /** The index of the last entry that the machine was given. */
   through = 0;
@@ -108,7 +114,7 @@ export class ReplayCheck implements StateMachine<Outcome> {
     if (!this.#hasCommands) return 'agrees';
     if (stored?.index !== this.through) return 'uncovered';
     if (machine.ownResults !== stored.results) return 'differs';
-    // A binary machine has no digest of its state at any start, and the warning is not meant to come back.
+    // A binary machine has no digest of its state at any start, and should not get the warning at every start.
     if (stored.state === undefined)
       return this.#hasResults || machine.kind === 'binary' ? 'agrees' : 'uncovered';
     const { state } = outcomeOf(this.capture(true) as AppliedDigest);

@@ -1,6 +1,9 @@
 import type { Entry } from '@seaworthy/core';
 
-/** Until it opens, the node applies only the entries up to `limit`, and takes no snapshot, which could store a wrong state for good. */
+/**
+ * Until the gate opens, the node applies only the entries up to `limit`. It also takes no snapshot, which could store a
+ * wrong state permanently.
+ */
 export class ReplayGate {
   limit = 0;
   #open: () => void = () => undefined;

@@ -10,7 +10,7 @@ export const UNVERIFIED_REPLAY: ReplicaEvent = {
   message: `the log was applied once, before startReplica() resolved, and no stored digest could confirm the outcome. The state is wrong if apply() has skipped work because the program was not set up yet. ${REMEDY}`,
 };
 
-/** `why`: what was wrong with the first replay. */
+/** The warning for a repeated replay. `why` says what was wrong with the first replay. */
 export function postponedReplay(why: string): ReplicaEvent {
   const message = `the replay before startReplica() resolved may be wrong, so the state machine is reset and the log is applied again: ${why}. ${REMEDY}`;
   return { type: 'warning', code: 'replay_postponed', message };

@@ -6,8 +6,9 @@ import { EventSink } from './event-sink.ts';
 import type { ReplicaOptions } from './types.ts';
 
 /**
- * Begins the cluster id on disk and on the wire. So the storage refuses a directory of the key-value server or of a
- * program on `startNode` before it changes anything, and the transport refuses their nodes.
+ * The prefix of a replica's cluster id on disk and on the wire. It makes the storage refuse a directory of the
+ * key-value server, or of a program that uses `startNode`, before anything is changed. It also makes the transport
+ * refuse their nodes.
  */
 export const CLUSTER_ID_PREFIX = 'replica:';
 export const DEFAULT_CLUSTER_ID = 'default';

@@ -181,7 +181,7 @@ describe.concurrent('startReplica', () => {
     );
   });
 
-  it('grows from one member, but does not let members that ran alone pass for one cluster', async (context) => {
+  it('grows from one member, but does not merge members that each ran alone into one cluster', async (context) => {
     const { start, listOf } = await setUp(context, 'ab');
     const [a, b] = await Promise.all(['a', 'b'].map((id) => start(id, { cluster: listOf(id) })));
     await a?.propose(1, PATIENT);
@@ -209,7 +209,7 @@ describe.concurrent('startReplica', () => {
     await expect(started.then(({ closed }) => closed)).rejects.toMatchObject({ code: 'outdated' });
   });
 
-  it('refuses a directory that is in use or another’s, and leaves it as it is', async (context) => {
+  it('refuses a directory that is in use or belongs to someone else, and leaves it unchanged', async (context) => {
     const { start, directoryOf } = await setUp(context);
     const a = await start('a');
     await expect(start('a')).rejects.toMatchObject({ code: 'locked' });
@@ -238,7 +238,7 @@ describe.concurrent('startReplica', () => {
     await expect(start('a', alone)).rejects.toMatchObject({ code: 'contradiction' });
   });
 
-  it('reports a failure, and gives up its directory', async (context) => {
+  it('reports a failure, and releases its directory', async (context) => {
     const { start, events } = await setUp(context);
     const stateMachine = Object.assign(new ListMachine(), { apply: () => expect.unreachable() });
     const a = await start('a', { cluster: 'a=127.0.0.1:0', stateMachine });
@@ -248,7 +248,7 @@ describe.concurrent('startReplica', () => {
     expect(await itemsOf(await start('a', { cluster: 'a=127.0.0.1:0' }))).toEqual([1]);
   });
 
-  it('refuses a state machine that another replica has, or has changed', async (context) => {
+  it('refuses a state machine that another replica is using or has changed', async (context) => {
     const { start, directoryOf } = await setUp(context);
     const options = { cluster: 'a=127.0.0.1:0', stateMachine: new ListMachine() };
     const refusal = { code: 'invalid_state_machine' };

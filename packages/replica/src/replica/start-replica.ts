@@ -23,7 +23,7 @@ export async function startReplica<Machine extends AnyStateMachine>(
     const first = await (typeof settings.stateMachine === 'function' ? openLocked(settings) : open(settings));
     if (settings.replay === 'after') return first.replayLater();
     const doubtful = await first.replayNow();
-    // A running node cannot go back in its log, so another one takes the state machine over.
+    // A running node cannot go back in its log, so a new node takes over the state machine.
     return doubtful === null ? first : (await open(settings, doubtful)).replayLater(doubtful.why);
   } catch (cause) {
     throw withRemedy(cause);

@@ -10,7 +10,10 @@ const REMEDIES: Partial<Record<StorageErrorCode, string>> = {
   locked: 'Stop the other replica first, or give each member a `dataDirectory` of its own',
 };
 
-/** The error; if it is the storage's refusal of a directory, with the remedy in terms of a replica's options. */
+/**
+ * Adds a remedy in terms of a replica's options if the storage refused the directory. Returns any other error
+ * unchanged.
+ */
 export function withRemedy(cause: unknown): unknown {
   if (!(cause instanceof StorageError) || REMEDIES[cause.code] === undefined) return cause;
   return new StorageError(cause.code, `${cause.message}. ${REMEDIES[cause.code]}`, {

@@ -7,8 +7,8 @@ import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 
 /**
- * Mutual TLS between the members. A certificate needs the usages `serverAuth` and `clientAuth`, and its member's host in
- * `cluster`; or `name`, if that is set.
+ * Mutual TLS between the members. A certificate needs the usages `serverAuth` and `clientAuth`. It must include its
+ * member's host in `cluster`, or `name` if that is set.
  */
 export type ReplicaTls = (
   | {
@@ -32,14 +32,14 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
    * seen. A node that a running cluster does not know joins it. As a string: `a=host:port,b=host:port`.
    */
   readonly cluster: Readonly<Record<string, string>> | ReadonlyMap<string, string> | string;
-  /** Made where it is missing. It belongs to this member alone. */
+  /** The directory for this member's data, which is created if it is missing. No other member may use it. */
   readonly dataDirectory: string;
-  /** In its initial state; or a function that makes one. */
+  /** A state machine in its initial state, or a function that creates one. */
   readonly stateMachine: Machine | (() => Machine);
   /**
-   * When a restart applies the log. Use `'before'`: the state is then whole when `startReplica` resolves. Use `'after'` only if
-   * `apply` needs what the program sets up after that call. Without the option, the log is applied before, and a second time
-   * afterwards if `apply` threw or a stored digest differs.
+   * When a restart applies the log. Use `'before'`: the state is then complete when `startReplica` resolves. Use
+   * `'after'` only if `apply` needs something that the program sets up after that call. Without the option, the log is
+   * applied before the call resolves, and a second time afterwards if `apply` threw or a stored digest differs.
    */
   readonly replay?: 'before' | 'after' | undefined;
   /** Members and directories with another cluster id are refused. Default `default`. */
@@ -51,19 +51,25 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly tls?: ReplicaTls | undefined;
   /** Allows an address other than loopback without `secret` or `tls`. */
   readonly insecure?: boolean | undefined;
-  /** Between two heartbeats of the leader. Default 100. */
+  /** The interval between the leader's heartbeats. Default 100. */
   readonly heartbeatMs?: number;
-  /** A member that hears no leader for this long, up to twice as long by chance, campaigns. Default 500. */
+  /**
+   * A member campaigns after it has heard no leader for a random time between this value and twice this value. Default
+   * 500.
+   */
   readonly electionTimeoutMs?: number;
   /** A snapshot is taken after this many entries. Default 1,000,000. */
   readonly snapshotEveryEntries?: number;
-  /** It is also taken after this many bytes of commands. Default: 64 MiB or more, by the size of the last snapshot. */
+  /**
+   * A snapshot is also taken after this many bytes of commands. Default: 64 MiB or more, depending on the size of the
+   * last snapshot.
+   */
   readonly snapshotEveryBytes?: number;
-  /** How many entries stay in the log behind a snapshot, for members that are a little late. Default 1,000. */
+  /** How many entries that a snapshot covers stay in the log, for members that lag a little. Default 1,000. */
   readonly keepEntries?: number;
   /** The size of a file of the log. Default 16 MiB. */
   readonly segmentBytes?: number;
-  /** How often all that is stored is read again and verified; 0 for never. Default six hours. */
+  /** How often all stored data are read again and verified; 0 for never. Default six hours. */
   readonly scrubEveryMs?: number;
   /** For tests. Default: the clock of this machine. */
   readonly clock?: Clock;
@@ -73,7 +79,10 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly fileSystem?: FileSystem;
   /** The least time between two comparisons of the members' states; 0 for never. Default 1,000. */
   readonly compareEveryMs?: number;
-  /** Hears every event from the first on. Without it, failures, divergence and grave warnings go to `process.emitWarning`. */
+  /**
+   * Receives every event, starting with the first. Without a listener, failures, divergence and serious warnings go to
+   * `process.emitWarning`.
+   */
   readonly onEvent?: (event: ReplicaEvent) => void;
 }
 
@@ -119,11 +128,14 @@ export interface Leadership<Machine extends AnyStateMachine> {
 
 /** One member of a replicated state machine. Every method works on any member. */
 export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposable {
-  /** The local copy, which may be behind; {@link Replica.read} is not. Only `apply` may change it. */
+  /** The local state, which may be stale. Use {@link Replica.read} for a current one. Only `apply` may change it. */
   readonly stateMachine: Machine;
   /** The level of the cluster, as far as this member has applied the log. */
   readonly level: number;
-  /** Resolves with the command's result once it is committed and applied here. Retries by itself, exactly once. */
+  /**
+   * Resolves with the command's result once it is committed and applied on this member. It retries automatically, and
+   * the command runs at most once.
+   */
   propose(command: CommandOf<Machine>, options?: ProposeOptions): Promise<ResultOf<Machine>>;
   /** A linearizable read: calls `query` once the local copy has everything that was acknowledged before this call. */
   read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value>;
@@ -134,8 +146,9 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   /** Resolves once this member belongs to a cluster that has a leader. */
   ready(options?: CallOptions): Promise<void>;
   /**
-   * Calls `work` in each term in which this member leads, once it has applied all commands of earlier terms. Resolves when
-   * the replica stops. If `work` fails before its signal has fired, this rejects with that error, and calls it no more.
+   * Calls `work` in each term in which this member leads, once it has applied all commands of earlier terms. Resolves
+   * when the replica stops. If `work` fails before its signal has fired, the call rejects with that error, and `work`
+   * is not called again.
    */
   whileLeader(work: (leadership: Leadership<Machine>) => unknown): Promise<void>;
   /** Resolves once a snapshot of all that this member has applied is on its disk, which shortens its log. */
@@ -149,7 +162,9 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   backup(options?: CallOptions): AsyncIterable<Uint8Array>;
   /** Null until this member belongs to a cluster. */
   status(): NodeStatus | null;
-  /** The members. Without a leader, they are those that this member knows, and no other counts as active. */
+  /**
+   * Lists the members. Without a leader, the list is this member's own view, in which no other member counts as active.
+   */
   members(options?: CallOptions): Promise<readonly ReplicaMember[]>;
   /** Removes a member, by name or id, unless the others would have no majority. `options` bound the wait for a leader. */
   removeMember(member: string, options?: CallOptions): Promise<void>;

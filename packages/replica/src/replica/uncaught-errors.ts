@@ -9,8 +9,9 @@ const interceptors = new Set<(message: string) => void>();
 let restoreEmit: () => void = () => undefined;
 
 /**
- * Takes uncaught uses of an uninitialized variable away from the process, until the returned function is called. A listener
- * would not do: it keeps all other errors from ending the process, and the program's own listeners, which often exit, run too.
+ * Intercepts uncaught errors from the use of an uninitialized variable, until the returned function is called. An
+ * `uncaughtException` listener would not work. It would keep all other errors from ending the process, and the
+ * program's own listeners, which often exit, would run too.
  */
 export function interceptUncaught(interceptor: (message: string) => void): () => void {
   if (interceptors.size === 0) restoreEmit = wrapEmit();
@@ -29,7 +30,7 @@ function wrapEmit(): () => void {
     const isCandidate = interceptors.size > 0 && UNCAUGHT.has(name) && types.isNativeError(error);
     const message = isCandidate ? UNINITIALIZED.exec(`${error.name}: ${error.message}`)?.[1] : undefined;
     if (message === undefined) return emit.apply(this, event);
-    // Nothing tells whose state machine it was, so every replay is repeated.
+    // The error does not show whose state machine caused it, so every replay in progress is repeated.
     for (const interceptor of interceptors) interceptor(message);
     return true;
   }

@@ -6,7 +6,10 @@ const CHECK_MS = 5;
 /** A clock that has run no deferred task after this much real time is taken to stand still. */
 const STANDSTILL_MS = 1_000;
 
-/** Whether `clock` advances by itself. A test may advance its clock only once it has the replica, and no replay runs without it. */
+/**
+ * Whether `clock` advances on its own. A test may advance its clock only once it has the replica, and no replay can run
+ * while the clock stands still.
+ */
 export function isAdvancing(clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
     // Deferred too, so that a blocked event loop runs the other task first.

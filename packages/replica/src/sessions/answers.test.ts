@@ -18,7 +18,7 @@ const steps = fc.array(
 );
 
 describe('the answers of a session', () => {
-  it('are those that a map would have, in the same order', () => {
+  it('behave like a Map, including their order', () => {
     fc.assert(
       fc.property(steps, (plan) => {
         let floor = 1;
@@ -54,7 +54,7 @@ describe('the answers of a session', () => {
     expect(answers.get(7)).toBe(1);
   });
 
-  it('take little memory where their numbers are far from each other', () => {
+  it('take little memory even if their sequence numbers are far apart', () => {
     const answers = new Answers(1, bytesIn);
     for (const sequence of [1, 1_000, 1_000_000, 4_000_000_000]) answers.add(sequence, sequence);
     expect([...answers.entries()].map(([sequence]) => sequence)).toEqual([1, 1_000, 1_000_000, 4e9]);

@@ -13,7 +13,7 @@ export class Answers<Remembered> {
   #slots: (Remembered | undefined)[] = emptySlots(MIN_SLOTS);
   /** Answers whose sequence numbers lie beyond the ring. */
   #far: Map<number, Remembered> | null = null;
-  /** The numbers in the order of their answers; those below the floor do not count any more. */
+  /** The sequence numbers in the order in which they were answered. Those below the floor are ignored. */
   #order: number[] = [];
   #firstInOrder = 0;
   #size = 0;
@@ -33,7 +33,7 @@ export class Answers<Remembered> {
     return this.#size;
   }
 
-  /** Bytes of values among them. */
+  /** The total size of the values in the answers. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -58,7 +58,7 @@ export class Answers<Remembered> {
     this.#bytes += this.#bytesIn(answer);
   }
 
-  /** Forgets those below `floor`, which never goes back. */
+  /** Forgets the answers below `floor`. The floor never decreases. */
   raiseFloor(floor: number): void {
     const end = Math.min(floor, this.#floor + this.#slots.length);
     for (let sequence = this.#floor; sequence < end; sequence++) {
@@ -75,7 +75,7 @@ export class Answers<Remembered> {
     }
   }
 
-  /** All of them with their numbers, in the order in which they were given. */
+  /** All answers with their sequence numbers, in the order in which they were given. */
   *entries(): Generator<[sequence: number, answer: Remembered], void, undefined> {
     for (let at = this.#firstInOrder; at < this.#order.length; at++) {
       const sequence = this.#order[at] as number;

@@ -9,8 +9,9 @@ export interface SessionKey {
 }
 
 /**
- * Deduplicates a session's command (thesis §6.3). Returns the remembered answer for a retry, or what `expired` gives where
- * the answer may be forgotten. For a new command it returns the session, which must then remember the answer.
+ * Deduplicates a session's command (thesis §6.3). For a retry, returns the remembered answer. If the answer may have
+ * been forgotten, returns the result of `expired`. For a new command, returns the session, which must then remember the
+ * answer.
  */
 export function deduplicate<Answer, Refusal>(
   sessions: Sessions<Answer>,

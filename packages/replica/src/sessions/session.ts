@@ -20,7 +20,7 @@ export class Session<Answer> {
   lastUsed: number;
   readonly #format: AnswerFormat<Answer>;
   #answers: Answers<unknown>;
-  /** Whether a copy has the same answers, so that they must not be altered. */
+  /** Whether the answers are shared with a copy of the session, so that they must be copied before a change. */
   #isShared = false;
 
   constructor(
@@ -47,7 +47,7 @@ export class Session<Answer> {
     return this.#answers.size;
   }
 
-  /** Bytes of values among the answers. */
+  /** The total size of the values in the answers. */
   get answerBytes(): number {
     return this.#answers.bytes;
   }
@@ -86,7 +86,7 @@ export class Session<Answer> {
     return copy;
   }
 
-  /** The answers, which may be altered. */
+  /** Returns the answers for changing them, after copying them if they are shared. */
   #own(): Answers<unknown> {
     if (this.#isShared) {
       this.#answers = this.#answers.copy();

@@ -1,14 +1,17 @@
 import { Session, type AnswerFormat } from './session.ts';
 
-/** The sessions of all clients, the one that was used least recently first. */
+/** The sessions of all clients, ordered from least to most recently used. */
 export class Sessions<Answer> {
   readonly #format: AnswerFormat<Answer>;
   readonly #byId: Map<number, Session<Answer>>;
-  /** The one used most recently, where that is known. Only its answers change without a call of this class. */
+  /**
+   * The most recently used session, if known. It is the only session whose answers can change without a call to this
+   * class.
+   */
   #newest: Session<Answer> | null = null;
   /** The memory for the answers of all sessions but the newest. */
   #olderBytes = 0;
-  /** No session was last used before this. */
+  /** A lower bound on the time at which any session was last used. */
   #oldestUse = -Infinity;
 
   constructor(format: AnswerFormat<Answer>, sessions: Iterable<Session<Answer>> = []) {
@@ -98,7 +101,7 @@ export class Sessions<Answer> {
     this.#oldestUse = Infinity;
   }
 
-  /** Ends those used least recently until no more than `maxSessions` are left. */
+  /** Ends the least recently used sessions until at most `maxSessions` are left. */
   limit(maxSessions: number): void {
     for (const id of this.#byId.keys()) {
       if (this.#byId.size <= maxSessions) return;
@@ -107,8 +110,8 @@ export class Sessions<Answer> {
   }
 
   /**
-   * Ends sessions until the answers of all take no more than `maxBytes`, the one used least recently first. A session that keeps less
-   * than the average stays: its client is not the cause.
+   * Ends sessions, least recently used first, until all answers take at most `maxBytes`. A session that keeps less than
+   * the average is spared, because its client is not the cause.
    */
   limitAnswers(maxBytes: number): void {
     while (this.answerMemoryBytes > maxBytes) {

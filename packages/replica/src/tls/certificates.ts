@@ -11,7 +11,7 @@ export interface ClientTls {
   readonly read: () => CertificateFiles;
   /** Whether clients without a certificate are turned away. Default false. */
   readonly requireCertificate?: boolean;
-  /** Whether unencrypted connections are taken, too. Default false. */
+  /** Whether unencrypted connections are accepted too. Default false. */
   readonly isOptional?: boolean;
 }
 
@@ -26,7 +26,7 @@ export interface PeerTls {
    * is dialled.
    */
   readonly name?: string | undefined;
-  /** Whether unencrypted connections are taken and made, too. Default false. */
+  /** Whether unencrypted connections are also accepted and opened. Default false. */
   readonly isOptional?: boolean;
 }
 
@@ -38,8 +38,8 @@ export interface CertificatesOptions {
   readonly clock: Clock;
   readonly read: () => CertificateFiles;
   /**
-   * Why connections would fail with these credentials; null if they would not. `before`: those that they are
-   * to replace.
+   * Why connections would fail with these credentials; null if they would work. `before` holds the credentials that
+   * they would replace.
    */
   readonly testHandshake: (credentials: Credentials, before?: Credentials) => Promise<string | null>;
   readonly onWarning: (message: string) => void;
@@ -148,7 +148,8 @@ export class Certificates {
       throw new Error('ca.crl is empty. Put the list back, or remove the file');
     if (!areSame(files, this.#candidate.files)) this.#candidate = await loadCredentials(files, clock);
     const failure = await testHandshake(this.#candidate, this.#current);
-    // Files with the defect that the server started with are no worse, and the old ones will expire.
+    // Accept new files that have the same defect as those the server started with. They are no worse, and the old files
+    // will expire.
     if (failure !== null && failure !== this.#defect) throw new Error(failure);
     this.#current = this.#candidate;
     this.#defect = failure;

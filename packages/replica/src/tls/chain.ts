@@ -74,8 +74,8 @@ export interface Expiry {
 }
 
 /**
- * What expires first: the own certificate, one of its issuers, or the last of the authorities. Where an issuer is there twice, as
- * during its renewal, the later one counts.
+ * Finds what expires first: this node's certificate, one of its issuers, or the last of the authorities. If an issuer
+ * appears twice, as during its renewal, the later expiry counts.
  */
 export function firstExpiry(
   own: readonly [X509Certificate, ...X509Certificate[]],

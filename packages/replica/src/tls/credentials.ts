@@ -60,7 +60,7 @@ export async function loadCredentials(
   };
 }
 
-/** Only a server with lists spends the time to load the ASN.1 library. */
+/** Only a server that has revocation lists spends the time to load the ASN.1 library. */
 async function revocationsIn(pem: string): Promise<Revocations | null> {
   return isBlank(pem) ? null : new (await import('./revocations.ts')).Revocations(pem);
 }

@@ -20,8 +20,8 @@ export interface CertificateFiles {
 const DER_SEQUENCE = 0x30;
 
 /**
- * Reads a folder as Kubernetes and cert-manager fill it: `tls.crt`, `tls.key`, and where there are such,
- * `ca.crt` and `ca.crl`.
+ * Reads a folder in the layout of Kubernetes and cert-manager: `tls.crt`, `tls.key`, and optionally `ca.crt` and
+ * `ca.crl`.
  */
 export function readCertificates(directory: string): CertificateFiles {
   const read = (name: string): Buffer => readFileSync(join(directory, name));
@@ -54,8 +54,8 @@ export function isBlank(text: string | null | undefined): boolean {
 }
 
 /**
- * What `node:tls` needs of the files. Throws, naming the file, if they cannot be loaded: Node takes an empty text for none, and
- * then trusts the public authorities. Lists of revoked certificates are left to `Revocations`.
+ * The options for `node:tls`. Throws an error that names the file if one cannot be loaded, because Node.js treats an
+ * empty string as no file, and then trusts the public authorities. Revocation lists are left to `Revocations`.
  */
 export function contextOf({ cert, key, ca, ciphers }: CertificateFiles): SecureContextOptions {
   certificatesIn(cert, 'tls.crt');

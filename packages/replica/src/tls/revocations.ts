@@ -1,8 +1,8 @@
 /**
- * Certificate revocation lists (RFC 5280 §5). OpenSSL, as Node sets it up, demands a list of every authority of a chain, signed
- * with the right to do so, and otherwise refuses all certificates; and Node reads only the first list of a file. So the server looks
- * serial numbers up itself, after OpenSSL has verified the chain. Signatures of lists are not checked: `ca.crl` comes from the
- * operator, as `ca.crt` does.
+ * Certificate revocation lists (RFC 5280 §5). OpenSSL, as Node.js sets it up, requires a properly signed list from
+ * every authority of a chain, and otherwise refuses all certificates. Node.js also reads only the first list in a file.
+ * So the server looks up serial numbers itself, after OpenSSL has verified the chain. The signatures of the lists are
+ * not checked, because `ca.crl` comes from the operator, as `ca.crt` does.
  */
 import type { DetailedPeerCertificate } from 'node:tls';
 

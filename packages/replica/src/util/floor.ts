@@ -1,7 +1,7 @@
 /*
- * A cluster that was restored or recovered must not reuse the numbers that its predecessor, or an earlier successor, has
- * issued, and its data may not contain them all. So its numbers continue above a floor that grows with the time of day,
- * faster than a cluster uses numbers on average.
+ * A restored or recovered cluster must not reuse numbers that its predecessor, or an earlier restore of it, has issued.
+ * Its data may not contain all of those numbers. So its numbers continue above a floor that is derived from the wall
+ * clock, and that grows faster than a cluster uses numbers on average.
  */
 
 /** Numbers below this have 14 digits, which is as many as Lua's JSON encoder writes. */

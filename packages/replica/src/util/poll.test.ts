@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { Poll } from './poll.ts';
 
-it('checks while that is needed, within a period of each wake, and not after its stop', () => {
+it('a poll runs its check while the check returns true and within a period of each wake, but not after it is stopped', () => {
   const clock = new VirtualClock();
   const times: number[] = [];
   const poll = new Poll(clock, 100, () => times.push(clock.monotonicNow()) < 2);
@@ -22,7 +22,7 @@ it.each([
   ['role', false, 2],
   ['progress', false, 1],
   ['progress', true, 2],
-])('after the event %s, with progress %s, has checked %i times', (type, progress, expected) => {
+])('after the event %s, with the option progress set to %s, a poll has run its check %i times', (type, progress, expected) => {
   const clock = new VirtualClock();
   const listeners = new Set<(event: NodeEvent) => void>();
   let checks = 0;

@@ -3,8 +3,8 @@ import type { Cancel, Clock, RaftNode } from '@seaworthy/core';
 import { alignedDelay } from './every.ts';
 
 /**
- * A periodic check that has no timer while there is nothing to look for. It first runs after one period, again for as
- * long as it returns true, and within one period of each `wake`.
+ * A periodic check that keeps no timer while there is nothing to look for. The check first runs after one period, and
+ * repeats for as long as it returns true. It also runs within one period of each `wake`.
  */
 export class Poll {
   readonly #clock: Clock;

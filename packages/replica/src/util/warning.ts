@@ -1,4 +1,4 @@
-/** Something an operator should know although the server goes on. */
+/** A problem that an operator should know about, although the server keeps running. */
 export interface Warning {
   readonly component: 'storage' | 'peers' | 'clients' | 'server';
   readonly code: string;
