@@ -218,7 +218,7 @@ async function expectEverything(cluster: Cluster, { node }: Member): Promise<voi
 }
 
 it(
-  'loses nothing that was acknowledged when every disk is damaged, and comes back wherever that is possible',
+  'a cluster in which every disk is damaged loses no acknowledged write, and recovers whenever that is possible',
   async () => {
     const outcomes: Outcome[] = [];
     for (let seed = 1; seed <= CLUSTERS; seed++)

@@ -11,7 +11,7 @@ const SUBSETS = STATES > 5_000 ? 64 : 8;
 const TIMEOUT_MS = 120_000 + STATES * 30;
 
 it(
-  'keeps what it acknowledged and invents nothing, after whichever call the power goes, whatever of the rest survives',
+  'the storage keeps what it acknowledged and invents nothing after a power failure at any call, whichever unsynced data survive',
   async () => {
     let states = 0;
     let points = 0;

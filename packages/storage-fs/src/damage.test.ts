@@ -88,8 +88,8 @@ const HARMS: readonly [string, (fileSystem: SimulatedFileSystem, random: SeededR
   ['rots', (fileSystem, random) => void fileSystem.rot({ random, path: '/data' }), 50],
 ];
 
-describe('a disk that says it did what it was told', () => {
-  it.each(HARMS)('is found out when it %s, or has done no harm', async (_, harm, least) => {
+describe('a disk that reports success for faulty writes', () => {
+  it.each(HARMS)('is detected when it %s, unless no harm was done', async (_, harm, least) => {
     const { counts, damaged } = await outcomes(harm);
     expect(damaged).toBe(share(300));
     for (const found of counts.keys()) expect(NOTICED).toContain(found);
@@ -98,7 +98,7 @@ describe('a disk that says it did what it was told', () => {
     expect(counts.get('shorter') ?? 0).toBeLessThan(20);
   });
 
-  it.each(HARMS)('leaves no repaired log that understates where it ended when it %s', async (_, harm) => {
+  it.each(HARMS)('never causes a repaired log to understate its old end when it %s', async (_, harm) => {
     const ends = new Set<number | undefined>();
     for (let seed = 1; seed <= share(100); seed++) {
       const random = new SeededRandom(seed);
@@ -118,7 +118,7 @@ describe('a disk that says it did what it was told', () => {
     expect([...ends].filter((end) => end !== undefined)).toEqual([10]);
   });
 
-  it('does not take the end of an older segment, found under the name of the newest, for the end of the log', async () => {
+  it('does not make an older segment under the name of the newest pass for the end of the log', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     for (let index = 1; index <= 8; index++)

@@ -26,7 +26,7 @@ export interface DataDirectoryOptions {
 
 const IDENTITY = 'identity';
 const NOTE = 'note';
-/** What may lie in a directory that is being made. */
+/** The names that are tolerated in a directory that is being initialised. */
 const EXPECTED: ReadonlySet<string> = new Set([
   IDENTITY,
   `${IDENTITY}${TEMPORARY}`,
@@ -37,7 +37,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'lock',
   'wal',
   'snapshots',
-  // The file system's own, at the top of a volume.
+  // The file system creates this at the top of a volume.
   'lost+found',
   // The directory may be the home of a service's user, where the commands keep their compile cache.
   '.cache',
@@ -46,10 +46,10 @@ const EXPECTED: ReadonlySet<string> = new Set([
 /** The folders in which a node keeps its earlier data when it joins again without them. */
 const RETIRED = 'retired-';
 
-/** What a directory above may answer that this process may pass through but not read. */
+/** The errors from a parent directory that this process may traverse but not read. */
 const NOT_OURS: ReadonlySet<string | undefined> = new Set(['EACCES', 'EPERM', 'EINVAL', 'EROFS']);
 
-/** The directory of one node: whose it is, who uses it, and where things lie in it. */
+/** The data directory of one node: its identity, its lock, and the paths of its files. */
 export class DataDirectory {
   readonly #options: DataDirectoryOptions;
   readonly path: string;
@@ -67,7 +67,7 @@ export class DataDirectory {
     this.initialState = `${options.path}/initial-state`;
   }
 
-  /** What has been deleted, of that which an open directory always has; null if nothing has. */
+  /** Returns a file or folder that an open directory must have but that was deleted; null if none was. */
   async findMissing(): Promise<string | null> {
     const { fileSystem } = this.#options;
     for (const path of [
@@ -81,10 +81,10 @@ export class DataDirectory {
     return files.some(({ name }) => name.endsWith('.wal')) ? null : `${this.log}/*.wal`;
   }
 
-  /** Takes the lock and sees to it that the directory is complete and ours. */
+  /** Takes the lock, and makes sure that the directory is complete and belongs to this node. */
   async open(): Promise<FileLock> {
     const isNew = await this.#ensure(this.path);
-    // Looks before it locks: not even a lock file is put into a directory that is not ours.
+    // Check before locking, so that not even a lock file is put into a directory that is not ours.
     if (!isNew) await this.#isOurs();
     const lock = await this.#lock();
     try {
@@ -97,7 +97,7 @@ export class DataDirectory {
     }
   }
 
-  /** Makes `path`, and what is missing above it. Returns whether it was missing. */
+  /** Creates `path` and its missing parents. Returns whether `path` was missing. */
   async #ensure(path: string): Promise<boolean> {
     const kind = await this.#kind(path);
     if (kind === 'directory') return false;
@@ -110,9 +110,13 @@ export class DataDirectory {
     } catch (error) {
       // Another process was quicker; the lock will decide between us.
       if (errno(error) === 'EEXIST') return this.#ensure(path);
-      // Its parent is there, and yet nothing can be made in it: a file system of the kernel's own.
+      // The parent exists, yet nothing can be created in it, as in a virtual file system such as /proc.
       if (errno(error) === 'ENOENT')
-        throw new StorageError('not_writable', `the directory ${path} cannot be created in this file system`, { path, cause: error });
+        throw new StorageError(
+          'not_writable',
+          `the directory ${path} cannot be created in this file system`,
+          { path, cause: error },
+        );
       throw ioError('make the directory', path, error);
     }
     await syncParent(this.#options.fileSystem, path);
@@ -128,7 +132,7 @@ export class DataDirectory {
     }
   }
 
-  /** Whether the directory has our identity; false where it has none and may be made ours. Changes nothing. */
+  /** Whether the directory has our identity. False if it has none and may be initialised. Changes nothing. */
   async #isOurs(): Promise<boolean> {
     const { fileSystem, identity } = this.#options;
     const path = `${this.path}/${IDENTITY}`;
@@ -159,7 +163,11 @@ export class DataDirectory {
       throw new StorageError('locked', whoHolds(this.path, path, cause), { path: this.path, cause });
     }
     if (lock.weak)
-      onWarning({ code: 'weak_lock', message: `${path} is guarded by a process id only, because "flock" is not available`, path });
+      onWarning({
+        code: 'weak_lock',
+        message: `${path} is guarded by a process id only, because "flock" is not available`,
+        path,
+      });
     return lock;
   }
 
@@ -182,7 +190,7 @@ export class DataDirectory {
     await this.#syncNames();
   }
 
-  /** The identity comes last: where it stands, all the rest does, and its absence later is a loss. */
+  /** The identity file is written last. If it exists, all the other files must exist too. */
   async #initialise(): Promise<void> {
     const { fileSystem, identity } = this.#options;
     await this.#refuseWithoutIdentity();
@@ -196,8 +204,8 @@ export class DataDirectory {
   }
 
   /**
-   * An earlier process may have made the directories above, and died before their names were durable. Those that we may
-   * not read were made by another user.
+   * An earlier process may have created the parent directories, and died before their names were durable. Parents that
+   * we may not read were created by another user.
    */
   async #syncAncestors(): Promise<void> {
     for (let path = this.path; path !== dirname(path);) {
@@ -215,7 +223,10 @@ export class DataDirectory {
     await attempt('sync the directory', this.path, () => fileSystem.syncDirectory(this.path));
   }
 
-  /** An earlier start may have been cut short; but data that some node wrote later needs an identity. */
+  /**
+   * An earlier start may have been interrupted before it wrote the identity. But data that a node wrote after that step
+   * must have one.
+   */
   async #refuseWithoutIdentity(): Promise<void> {
     const hasNote = (await this.#kind(this.note)) !== null;
     const isUsed = hasNote || (await this.#hasSnapshots()) || (await this.#logIsUsed());

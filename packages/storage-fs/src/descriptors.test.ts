@@ -12,7 +12,7 @@ import { openStorage } from './storage.ts';
 const PROGRAM = programArgs(new URL('./testing/crowded-process.test.support.ts', import.meta.url));
 
 it.skipIf(process.platform === 'win32')(
-  'a store goes on while others take every descriptor that the process has left',
+  'a store keeps working while other code takes all remaining file descriptors',
   async () => {
     const top = await mkdtemp(join(tmpdir(), 'seaworthy-crowded-'));
     const directory = join(top, 'data');

@@ -48,7 +48,7 @@ export interface StorageErrorOptions {
 export class StorageError extends Error {
   override readonly name = 'StorageError';
   readonly code: StorageErrorCode;
-  /** Whether the same call can succeed later, once people or other processes have made way for it. */
+  /** Whether the same call can succeed later, once an operator or another process has removed the cause. */
   readonly retryable: boolean;
   /** The file or directory that is at fault. */
   readonly path: string;
@@ -76,7 +76,7 @@ export function isOutOfDescriptors(error: unknown): boolean {
   return NO_DESCRIPTOR.has(errno(error));
 }
 
-/** Names the failure of one file-system call; a {@link StorageError} passes unchanged. */
+/** Wraps the failure of one file-system call. A {@link StorageError} is returned unchanged. */
 export function ioError(action: string, path: string, cause: unknown): StorageError {
   if (cause instanceof StorageError) return cause;
   const reason = cause instanceof Error ? cause.message : String(cause);
@@ -88,19 +88,19 @@ export function ioError(action: string, path: string, cause: unknown): StorageEr
   return new StorageError('io_failed', message, { path, cause, retryable: isOutOfDescriptors(cause) });
 }
 
-/** For what nothing depends on before it is finished: where space was short, a later attempt may succeed. */
+/** Makes a lack of space retryable. Use it only for files that nothing depends on before they are finished. */
 export function retryableIfFull(error: unknown): unknown {
   if (!(error instanceof StorageError) || error.code !== 'disk_full') return error;
   const { code, message, path, cause } = error;
   return new StorageError(code, message, { path, cause, retryable: true });
 }
 
-/** Whether the disk could not read what it holds: damage to that, not a failure of the whole disk. */
+/** Whether the disk could not read some stored data. That is damage to these data, not a failure of the whole disk. */
 export function isUnreadable(error: StorageError): boolean {
   return error.code === 'io_failed' && errno(error.cause) === 'EIO';
 }
 
-/** Runs one file-system call; its failure comes out as a {@link StorageError} that says what was attempted on what. */
+/** Runs one file-system call, and turns its failure into a {@link StorageError} that names the action and the path. */
 export async function attempt<Value>(
   action: string,
   path: string,
@@ -113,7 +113,7 @@ export async function attempt<Value>(
   }
 }
 
-/** A file that a newer version wrote. */
+/** The error for a file that a newer version wrote. */
 export function unknownFormat(path: string, found: number, supported: number): StorageError {
   const message = `${path} has format ${found}; this version knows formats up to ${supported}`;
   return new StorageError('unknown_format', message, { path });

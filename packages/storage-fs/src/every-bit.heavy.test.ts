@@ -35,7 +35,7 @@ function overwrite(fileSystem: SimulatedFileSystem, path: string, at: number, se
 
 describe.each(['stopped', 'killed'] as const)('a directory whose process was %s', (end) => {
   it(
-    'is found out, or none the worse, with any bit flipped',
+    'is reported as damaged, or is unharmed, if any bit is flipped',
     async () => {
       const random = new SeededRandom(3);
       const sound = await smallDirectory(end);
@@ -60,7 +60,7 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
   );
 
   it(
-    'is found out, or none the worse, with any file gone or cut off anywhere',
+    'is reported as damaged, or is unharmed, if any file is missing or truncated anywhere',
     async () => {
       const random = new SeededRandom(4);
       const sound = await smallDirectory(end);
@@ -78,7 +78,7 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
   );
 
   it(
-    'is found out, or none the worse, with any two sectors exchanged, one lost, or one put over another',
+    'is reported as damaged, or is unharmed, if any sector is swapped, lost or written over another',
     async () => {
       const sound = await smallDirectory(end);
       const tally = await Tally.of(sound, sweepStep());

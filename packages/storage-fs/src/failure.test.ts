@@ -22,7 +22,7 @@ describe('a disk that fails', () => {
     ['write', 'EIO', 'io_failed'],
     ['write', 'EROFS', 'not_writable'],
   ] as const)(
-    'ends the log: %s with %s is %s, and is never tried again',
+    'stops the log for good: %s with %s is %s, and is never retried',
     async (operation, code, expected) => {
       const fileSystem = new SimulatedFileSystem();
       const { logStore, close } = await load(fileSystem);
@@ -52,7 +52,7 @@ describe('a disk that fails', () => {
     },
   );
 
-  it('does not build upon a mark whose own sync failed in an earlier process', async () => {
+  it('does not make the log rely on a mark whose sync failed in an earlier process', async () => {
     // A start makes sure of what it read, then marks that: each of its syncs fails in turn.
     for (let failing = 0; failing < 8; failing++) {
       const fileSystem = new SimulatedFileSystem();
@@ -84,7 +84,7 @@ describe('a disk that fails', () => {
     expect(await second).toBe(await first);
   });
 
-  it('does not believe in a sync after one that failed', async () => {
+  it('makes the log distrust every sync after a failed one', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore } = await load(fileSystem);
     fileSystem.fail({ operation: 'datasync', code: 'EIO' });
@@ -113,7 +113,7 @@ describe('a disk that fails', () => {
     expect((await load(fileSystem)).log.base.index).toBe(100);
   });
 
-  it('tells early that space runs out, waits when there is none, and goes on by itself when there is', async () => {
+  it('makes the log warn early of low space, wait while there is none, and resume when space is freed', async () => {
     const fileSystem = new SimulatedFileSystem({ capacityBytes: 20_000 });
     const clock = new VirtualClock();
     const { logStore, close, warnings, isSpaceLow } = await load(fileSystem, { clock });
@@ -196,7 +196,7 @@ describe('a disk that fails', () => {
     await load(fileSystem);
   });
 
-  it('has no space for a new directory, and leaves one that can be opened later, however much there was', async () => {
+  it('leaves a new directory that can be opened later, at whatever point the space ran out', async () => {
     let refused = 0;
     for (let capacityBytes = 0; ; capacityBytes += 64, refused++) {
       const fileSystem = new SimulatedFileSystem({ capacityBytes });

@@ -47,7 +47,7 @@ export async function writeIdentity(
 function decodeIdentity(bytes: Buffer, path: string): StorageIdentity {
   const [first = '', json = '', ...rest] = bytes.toString('utf8').split('\n');
   const format = Number(FIRST_LINE.exec(first)?.[1] ?? 0);
-  // Only the first line is promised to every format, so it is believed without the checksum.
+  // Only the first line is the same in every format, so it is trusted without the checksum.
   if (format > STORAGE_FORMAT) throw unknownFormat(path, format, STORAGE_FORMAT);
   const identity = parseIdentity(json);
   if (rest.length === 0 || identity === null || !bytes.equals(encodeIdentity(identity)))

@@ -42,7 +42,7 @@ describe('a process that is killed', () => {
   }
 
   it(
-    'has lost nothing that it acknowledged, and has left no lock, time and again',
+    'loses no acknowledged write and leaves no lock behind, over repeated kills',
     async () => {
       let acknowledged = 0;
       for (let round = 0; round < ROUNDS; round++) {

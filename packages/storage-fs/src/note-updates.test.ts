@@ -29,7 +29,7 @@ it('makes an update durable with one write in place', async () => {
   expect(await textOn(disk)).toBe('c');
 });
 
-it('has the old or the new contents wherever the power goes, also if an earlier note is written again', async () => {
+it('the note has its old or its new contents after a power failure at any point, even if an earlier note is written again', async () => {
   const steps = ['update b', 'update c', 'write a', 'update d', 'write e', 'write a', 'update f', 'close f'];
   for (let calls = 1, done = 0; done < steps.length; calls++) {
     for (const end of ['crash', 'restart'] as const) {
@@ -58,7 +58,7 @@ it('has the old or the new contents wherever the power goes, also if an earlier 
   }
 });
 
-it('falls back by one update if a slot is damaged, and never behind a write', async () => {
+it('the note loses one update if a slot is damaged, but never a full write', async () => {
   const { disk, note } = await setUp('a', 'b', 'c', 'd');
   const afterDamage = (at: number): Promise<string> => {
     const copy = disk.copy();
@@ -71,7 +71,7 @@ it('falls back by one update if a slot is damaged, and never behind a write', as
   expect(await Promise.all(SLOTS.map(afterDamage))).toEqual(['e', 'f']);
 });
 
-it('reports two damaged slots, which a write after the scrub mends', async () => {
+it('a scrub reports two damaged slots, and the next write repairs them', async () => {
   const { disk, note } = await setUp('a', 'b');
   for (const at of SLOTS) disk.flipBit(UPDATES, at + 16, 0);
   await expect(note.read()).rejects.toMatchObject({ code: 'corrupt_note' });

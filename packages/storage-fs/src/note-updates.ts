@@ -16,7 +16,10 @@ const [CHECKSUM_AT, BASE_AT, GENERATION_AT, LENGTH_AT, CONTENT_AT] = [8, 12, 16,
 export const MAX_UPDATE_BYTES: number = SLOT_BYTES - CONTENT_AT;
 
 interface Update {
-  /** The checksum of the note that it supersedes. Any other note makes it void, whichever release writes that. */
+  /**
+   * The checksum of the note that this update supersedes. Any other note makes the update void, whichever release
+   * writes that note.
+   */
   readonly base: number;
   readonly generation: number;
   readonly content: Uint8Array;
@@ -43,7 +46,7 @@ export class NoteUpdates {
     const slot = encodeSlot({ base, generation, content });
     this.#bases = null;
     if (file === null || bases === null) {
-      // After a crash or a failure, it is unknown which slot is durable and must be spared.
+      // After a crash or a failure, it is unknown which slot is durable and must not be overwritten.
       await this.close();
       const padded = Buffer.concat([slot], SLOT_BYTES);
       await replaceFile(this.#fileSystem, path, Buffer.concat([padded, padded]));
@@ -88,7 +91,8 @@ export class NoteUpdates {
 /** The updates that can be read, the newest first. One slot may have been torn, or damaged; not both. */
 export async function readUpdates(fileSystem: FileSystem, path: string): Promise<readonly Update[]> {
   const bytes = await readWhole(fileSystem, path);
-  // A copy or a restore may leave an empty file. The note holds without updates, so that is no worse than a missing one.
+  // A copy or a restore may leave an empty file. The note is valid without updates, so that is no worse than a missing
+  // file.
   if (bytes === null || bytes.byteLength === 0) return [];
   const updates = [0, SLOT_BYTES].flatMap((at) => decodeSlot(bytes.subarray(at, at + SLOT_BYTES)) ?? []);
   if (updates.length === 0)

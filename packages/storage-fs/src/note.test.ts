@@ -28,7 +28,7 @@ async function withNote(text: string): Promise<SimulatedFileSystem> {
 }
 
 describe('the note', () => {
-  it('is none at first, and then what was written last, also after a power cut', async () => {
+  it('is null at first, and then holds the last write, even after a power failure', async () => {
     const fileSystem = new SimulatedFileSystem();
     const storage = await openOn(fileSystem);
     expect(await storage.note.read()).toBe(null);
@@ -49,7 +49,7 @@ describe('the note', () => {
     ).toContain(text);
   });
 
-  it('may hold anything: nothing, any byte, and 64 KiB of it, but no more', async () => {
+  it('can be empty, and can hold any bytes up to 64 KiB, but no more', async () => {
     const storage = await openOn(new SimulatedFileSystem());
     for (const length of [0, 1, 256, 65_536]) {
       const content = Uint8Array.from({ length }, (_, at) => at % 256);
@@ -78,7 +78,7 @@ describe('the note', () => {
     expect(await textOf(await openOn(fileSystem))).toBe('9');
   });
 
-  it('is the old one or the new one wherever the power goes, and stays what a next start has read', async () => {
+  it('is the old or the new version after a power failure at any point, and does not change once a restart has read it', async () => {
     let steps = 0;
     for (let finished = false; !finished; steps++) {
       for (const survives of [true, false]) {
@@ -104,7 +104,7 @@ describe('the note', () => {
     expect(steps).toBeGreaterThan(6);
   });
 
-  it('is never silently none: each flipped bit and each missing end is found out', async () => {
+  it('never reads as missing when damaged: every flipped bit and every truncation is detected', async () => {
     const sound = await withNote('{"a":1}');
     const stored = sound.contents(NOTE);
     const codeOf = async (fileSystem: SimulatedFileSystem): Promise<string> => {
@@ -123,7 +123,7 @@ describe('the note', () => {
     }
   });
 
-  it('can be written anew when it is damaged, and a scrub finds that out', async () => {
+  it('can be rewritten when it is damaged, and a scrub detects the damage', async () => {
     const fileSystem = await withNote('{}');
     fileSystem.flipBit(NOTE, 26, 0);
     const storage = await load(fileSystem);
@@ -134,7 +134,7 @@ describe('the note', () => {
     expect(await textOf(storage)).toBe('anew');
   });
 
-  it('of a later format is refused as that, whatever follows', async () => {
+  it('of a later format is refused for its format, whatever else it contains', async () => {
     const fileSystem = await withNote('{}');
     fileSystem.put(NOTE, bytes('seaworthy note format 2\nwhatever that means'));
     const failure = await failureOf((await openOn(fileSystem)).note.read());
@@ -170,7 +170,7 @@ describe('the note', () => {
     expect(await textOf(await openOn(fileSystem))).toBe('last');
   });
 
-  it('leaves the log and the snapshots as they are, and is a sign that an identity was lost', async () => {
+  it('does not affect the log or the snapshots, and reveals a lost identity file', async () => {
     const fileSystem = await withNote('kept');
     const storage = await load(fileSystem);
     await storage.logStore.append(write(entry(1, 1)));

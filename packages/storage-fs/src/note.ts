@@ -5,18 +5,24 @@ import type { FileSystem } from './file-system/file-system.ts';
 import { readWhole, removeTemporary, replaceFile } from './file-system/whole-files.ts';
 import { MAX_UPDATE_BYTES, NoteUpdates, readUpdates, UPDATES } from './note-updates.ts';
 
-/** A small record that a program keeps beside its log and snapshots: what belongs to this directory and to no other. */
+/**
+ * A small record that a program keeps beside its log and snapshots, for facts that belong to this particular directory.
+ */
 export interface Note {
-  /** What was written last; null where nothing ever was. Fails with `corrupt_note` or `unknown_format`. */
+  /**
+   * The bytes that were written last; null if the note was never written. Fails with `corrupt_note` or
+   * `unknown_format`.
+   */
   read(): Promise<Uint8Array | null>;
   /**
-   * Puts `bytes`, at most 64 KiB, in the place of what was there; durable when it resolves. After a crash either the old
-   * or the new ones are there. Calls take effect in their order.
+   * Replaces the note with `bytes`, at most 64 KiB, which are durable when the call resolves. After a crash, the note
+   * has either the old or the new bytes. Calls take effect in order.
    */
   write(bytes: Uint8Array): Promise<void>;
   /**
-   * @internal Like `write`, but in place, with one call to the disk. Only for contents that may fall back to any since the last
-   * `write`: damage can pass for a torn update, and releases up to 0.4.0 see an update only once the storage was closed.
+   * @internal Like `write`, but in place, with one call to the disk. Use it only for contents that may safely revert to
+   * any version since the last `write`. Damage can look like a torn update, and releases up to 0.4.0 see an update only
+   * once the storage was closed.
    */
   update?(bytes: Uint8Array): Promise<void>;
 }
@@ -40,7 +46,7 @@ export class NoteFile implements Note {
   /** The newest update since then. */
   #updated: Uint8Array | null = null;
   #last: Promise<unknown> = Promise.resolve();
-  /** What all further calls fail with. */
+  /** The error with which all further calls fail. */
   #end: StorageError | null = null;
 
   constructor(fileSystem: FileSystem, path: string, maxBytes = MAX_NOTE_BYTES) {
@@ -85,7 +91,7 @@ export class NoteFile implements Note {
       await readNote(this.#fileSystem, this.#path);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      // One that cannot be opened now may be as sound as ever.
+      // A note that cannot be opened right now may still be intact.
       if (error.retryable) return;
       // The next write then finds damaged updates, and removes them.
       await this.#inTurn(() => this.#updates.close()).catch(() => undefined);
@@ -159,7 +165,7 @@ function encodeNote(content: Uint8Array): Buffer {
 function decodeNote(bytes: Buffer, path: string): Uint8Array {
   const [first = ''] = bytes.toString('latin1', 0, FIRST_LINE_BYTES).split('\n');
   const format = Number(FIRST_LINE.exec(first)?.[1] ?? 0);
-  // Only the first line is promised to every format, so it is believed without the checksum.
+  // Only the first line is the same in every format, so it is trusted without the checksum.
   if (format > NOTE_FORMAT) throw unknownFormat(path, format, NOTE_FORMAT);
   const content = bytes.subarray(HEAD.length, Math.max(HEAD.length, bytes.byteLength - CHECKSUM_BYTES));
   if (!bytes.equals(encodeNote(content)))

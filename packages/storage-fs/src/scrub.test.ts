@@ -29,7 +29,7 @@ function segment(number: number): string {
 }
 
 describe('a scrub', () => {
-  it('finds nothing wrong with what is as it was written, while the log goes on', async () => {
+  it('reports nothing for intact data while the log is being written', async () => {
     const { storage } = await working();
     const scrub = found(storage);
     await Promise.all(
@@ -71,7 +71,7 @@ describe('a scrub', () => {
     ]);
   });
 
-  it('finds no fault with the part that a repaired log has given up', async () => {
+  it('ignores the part that a repaired log has discarded', async () => {
     const { fileSystem, storage } = await working();
     await storage.close();
     fileSystem.flipBit(segment(2), 900, 2);
@@ -80,7 +80,7 @@ describe('a scrub', () => {
     expect(await found(repaired)).toEqual([]);
   });
 
-  it('sets a damaged snapshot aside where peers can help', async () => {
+  it('sets a damaged snapshot aside if peers can replace it', async () => {
     const { fileSystem, storage } = await working(true);
     const snapshot = fileSystem.files().find((path) => path.endsWith('.snap')) ?? '';
     fileSystem.flipBit(snapshot, 400, 2);

@@ -53,29 +53,32 @@ describe.each([
   ['descriptors', 'EMFILE', ['open', 'syncDirectory'], 'descriptors_low'],
   ['descriptors on the whole machine', 'ENFILE', ['open'], 'descriptors_low'],
 ] as const)('a log that runs short of %s', (_, code, operations, warning) => {
-  it.each(operations)('waits, whichever %s is the first to find none', async (operation: FileOperation) => {
-    let waited = 0;
-    for (let skip = 0; skip < 20; skip++) {
-      const fileSystem = new SimulatedFileSystem();
-      const clock = new VirtualClock();
-      const storage = await load(fileSystem, { clock });
-      fileSystem.fail({ operation, code, skip, times: 3, path: '/wal' });
-      await inTime(clock, life(storage));
-      await inTime(
-        clock,
-        until('enough space', () => !storage.isSpaceLow()),
-      );
-      expect(storage.warnings.filter((each) => each.code !== warning)).toEqual([]);
-      waited += storage.warnings.length;
-      fileSystem.crash();
-      const { log } = await load(fileSystem);
-      expect(lastOf(log).index).toBe(2 * ENTRIES);
-      expect(log).toMatchObject({ hardState: hardState(2, 'n2'), base: position(20, 1) });
-    }
-    expect(waited).toBeGreaterThan(5);
-  });
+  it.each(operations)(
+    'waits, whichever %s is the first to hit the shortage',
+    async (operation: FileOperation) => {
+      let waited = 0;
+      for (let skip = 0; skip < 20; skip++) {
+        const fileSystem = new SimulatedFileSystem();
+        const clock = new VirtualClock();
+        const storage = await load(fileSystem, { clock });
+        fileSystem.fail({ operation, code, skip, times: 3, path: '/wal' });
+        await inTime(clock, life(storage));
+        await inTime(
+          clock,
+          until('enough space', () => !storage.isSpaceLow()),
+        );
+        expect(storage.warnings.filter((each) => each.code !== warning)).toEqual([]);
+        waited += storage.warnings.length;
+        fileSystem.crash();
+        const { log } = await load(fileSystem);
+        expect(lastOf(log).index).toBe(2 * ENTRIES);
+        expect(log).toMatchObject({ hardState: hardState(2, 'n2'), base: position(20, 1) });
+      }
+      expect(waited).toBeGreaterThan(5);
+    },
+  );
 
-  it('says so once, takes nothing for done meanwhile, and can be closed', async () => {
+  it('warns once, acknowledges nothing meanwhile, and can be closed', async () => {
     const fileSystem = new SimulatedFileSystem();
     const clock = new VirtualClock();
     const { logStore, isSpaceLow, warnings, close } = await load(fileSystem, { clock });
@@ -117,7 +120,7 @@ describe('snapshots and notes that run short of descriptors', () => {
     expect(warnings.map(({ code }) => code)).toEqual(['descriptors_low', 'descriptors_low']);
   });
 
-  it('then fail so that they can be tried again, and spoil nothing', async () => {
+  it('fail with a retryable error after the wait, and damage nothing', async () => {
     const fileSystem = new SimulatedFileSystem();
     const clock = new VirtualClock();
     const { snapshotStore, note, scrub, isSpaceLow } = await load(fileSystem, { clock });

@@ -3,19 +3,19 @@ import type { Clock } from '@seaworthy/core';
 import { ioError } from './errors.ts';
 import type { StorageWarning, WarningListener } from './warnings.ts';
 
-/** What may run short for a while, and how one sees it. */
+/** A resource that may run short for a while, and how to recognise the shortage. */
 export interface ShortageOptions {
   readonly clock: Clock;
   readonly onWarning: WarningListener;
-  /** What is said once, when a shortage begins. */
+  /** The warning that is raised once, when a shortage begins. */
   readonly warning: StorageWarning['code'];
-  /** Whether a call failed for want of it, and can be made again as if it had not been made. */
+  /** Whether a call failed because of this shortage, and can safely be repeated. */
   readonly isMissing: (error: unknown) => boolean;
-  /** The pause before that, in milliseconds. */
+  /** The pause before a call is repeated, in milliseconds. */
   readonly retryMs: number;
 }
 
-/** Something that comes back by itself is missing, such as space on the disk: calls that need it are made until it is there. */
+/** Repeats calls that fail for lack of a resource, such as disk space, until the resource is available again. */
 export class Shortage {
   readonly #options: ShortageOptions;
   /** Ends the pause of each call that waits. */
@@ -33,7 +33,7 @@ export class Shortage {
     return this.#waiting > 0;
   }
 
-  /** Makes a call that has to do with `path` until it does not fail for this want, or has waited for `limitMs`. */
+  /** Repeats a call concerning `path` until it no longer fails because of this shortage, or `limitMs` has passed. */
   async overcome<Value>(path: string, call: () => Promise<Value>, limitMs = Infinity): Promise<Value> {
     const { clock, isMissing } = this.#options;
     const begin = clock.monotonicNow();
@@ -56,12 +56,12 @@ export class Shortage {
     }
   }
 
-  /** What was missing may be there: calls that wait are made now. */
+  /** Retries the waiting calls now, because the resource may be available again. */
   retry(): void {
     for (const end of this.#pauses) end();
   }
 
-  /** Lets no call wait any more. */
+  /** Makes all calls stop waiting. */
   giveUp(): void {
     this.#isGivenUp = true;
     this.retry();

@@ -80,7 +80,7 @@ describe('openStorage', () => {
     expect(image(fileSystem)).toEqual(before);
   });
 
-  it('refuses a directory with files of somebody else, and puts nothing there', async () => {
+  it('refuses a directory that contains unrelated files, and writes nothing there', async () => {
     const fileSystem = new SimulatedFileSystem();
     await fileSystem.makeDirectory('/data');
     await fileSystem.makeDirectory(DIRECTORY);
@@ -117,13 +117,13 @@ describe('openStorage', () => {
     ['makeDirectory', 'EACCES'],
     ['lock', 'EROFS'],
     ['open', 'EPERM'],
-  ] as const)('says that it may not write when %s fails with %s', async (operation, code) => {
+  ] as const)('reports that the directory is not writable when %s fails with %s', async (operation, code) => {
     const fileSystem = new SimulatedFileSystem();
     fileSystem.fail({ operation, code, skip: operation === 'open' ? 1 : 0 });
     expect(await failureOf(openOn(fileSystem))).toMatchObject({ code: 'not_writable', cause: { code } });
   });
 
-  it('lets one user in at a time, and the next one after it closed', async () => {
+  it('admits one opener at a time, and the next one after the first has closed', async () => {
     const fileSystem = new SimulatedFileSystem();
     const first = await openOn(fileSystem);
     const failure = await failureOf(openOn(fileSystem));
@@ -133,7 +133,7 @@ describe('openStorage', () => {
     await (await openOn(fileSystem)).close();
   });
 
-  it('gives the lock up when it refuses a directory, and when the log fails to close', async () => {
+  it('releases the lock when it refuses a directory, and when the log fails to close', async () => {
     const fileSystem = await used();
     fileSystem.fail({ operation: 'list', path: 'snapshots', code: 'EIO' });
     expect((await failureOf(openOn(fileSystem))).code).toBe('io_failed');

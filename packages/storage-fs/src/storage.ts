@@ -25,8 +25,8 @@ import { SyncGauge } from './wal/sync-gauge.ts';
 import { warnOfDanger, type WarningListener } from './warnings.ts';
 
 /**
- * What makes a write durable: `group`, one sync for all that wait; `each`, one for every call; `none`, nothing, for
- * data that may be lost, and to see what durability costs.
+ * How writes are synced. `group` uses one sync for all waiting writes, and `each` one sync per call. `none` never
+ * syncs, which suits data that may be lost, and shows what durability costs.
  */
 export type SyncMode = 'group' | 'each' | 'none';
 
@@ -34,7 +34,7 @@ const SYNC_MODES: readonly SyncMode[] = ['group', 'each', 'none'];
 
 /** How {@link openStorage} opens a data directory. */
 export interface StorageOptions {
-  /** Made where it is missing. It belongs to one node alone. */
+  /** The data directory, which is created if it is missing. No other node may use it. */
   readonly directory: string;
   /** 1 to 128 bytes of visible text. A directory of another cluster is refused. */
   readonly clusterId: string;
@@ -47,11 +47,11 @@ export interface StorageOptions {
   /** The size of a new segment of the log, in bytes, from 4 KiB to 1 GiB. Default 16 MiB. */
   readonly segmentBytes?: number;
   /**
-   * How many bytes of segments are kept ready, full of zeros, before they are needed; 0 for none. Their making is what
-   * shows early that the disk is full. Default: one segment.
+   * How many bytes of zero-filled segments are prepared before they are needed; 0 for none. Preparing them reveals a
+   * full disk early. Default: one segment.
    */
   readonly preallocateBytes?: number;
-  /** Default: the clock of this machine. Tells when to ask a full disk for space again. */
+  /** Times the retries on a full disk. Default: the clock of this machine. */
   readonly clock?: Clock;
   /**
    * @internal Whether a sync on a slow disk may wait a moment for more entries. Default false, because a write then
@@ -61,14 +61,14 @@ export interface StorageOptions {
   /** Default `group`. With `none`, a power cut may lose and damage anything. */
   readonly sync?: SyncMode;
   /**
-   * Whether a log or a snapshot that is damaged is gone on with, without what was damaged: only for a node that has
-   * peers to get it from, and that heeds `StoredLog.lost`. Default: false, such
-   * a directory is refused.
+   * Whether to open a directory with a damaged log or snapshot, and continue without the damaged part. Use it only for
+   * a node that has peers from which to fetch that part, and that respects `StoredLog.lost`. Default false, which
+   * refuses such a directory.
    */
   readonly repair?: boolean;
-  /** Is told what an operator should know. Default: damage and shortages go to standard error. */
+  /** Receives warnings for the operator. Default: damage and shortages are printed to standard error. */
   readonly onWarning?: WarningListener;
-  /** Is told how many milliseconds each sync of the log or of a snapshot took. It must not throw. */
+  /** Receives the duration of each sync of the log or of a snapshot, in milliseconds. It must not throw. */
   readonly onSync?: (what: 'log' | 'snapshot', ms: number) => void;
 }
 
@@ -80,15 +80,16 @@ export interface Storage extends AsyncDisposable {
   /** @internal A second note, of any size, in which `@seaworthy/replica` keeps the state before the first entry. */
   readonly initialState?: Note;
   /**
-   * Whether the disk had no space for the next segment of the log, or the system no descriptor for its file. The log goes on
-   * as far as there is room in what it has, which is what votes and the entries on their way are for; then its calls wait.
-   * A program that proposes should wait before that. Space is asked for again every second, and whenever a segment was removed.
+   * Whether the next segment of the log could not be created, for lack of disk space or of a file descriptor. The log
+   * keeps writing to the space that it has, which is meant for votes and entries in flight, and after that its calls
+   * wait. A program should stop proposing before then. The log tries again every second, and whenever a segment was
+   * removed.
    */
   isSpaceLow(): boolean;
   /**
-   * How long the disk takes to make a write of the log durable, in milliseconds: a moving average of the last few, or, where
-   * that is longer, what the one under way has taken so far. 0 before the first one. It costs nothing to ask. Without writes it
-   * stays as it is.
+   * How long the disk takes to make a write of the log durable, in milliseconds. This is a moving average of the last
+   * few syncs, or the time that the current sync has taken so far if that is longer. It is 0 before the first sync, and
+   * does not change without writes. The call is cheap.
    */
   syncMs(): number;
   /** The room on the disk of the directory; null where the system does not tell. */
@@ -98,9 +99,9 @@ export interface Storage extends AsyncDisposable {
   /** @internal Resolves once the compacted files of the log are gone, including those that were kept for reuse. */
   removeUnused?(): Promise<void>;
   /**
-   * Reads everything again that is stored, while the store goes on, and yields what is not what was written: for a look
-   * in the background now and then. A snapshot that is found damaged is set aside with `repair`; a new snapshot of the state,
-   * which the node has in memory, takes the place of a damaged part of the log, and a new note that of a damaged one.
+   * Reads all stored data again while the store keeps working, and yields the damage that it finds. Run it in the
+   * background from time to time. With `repair`, a damaged snapshot is set aside. To replace a damaged part of the log,
+   * take a new snapshot of the state in memory. To replace a damaged note, write it again.
    */
   scrub(): AsyncIterable<StorageError>;
   /**
@@ -110,7 +111,7 @@ export interface Storage extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** How long a call waits for descriptors where its caller waits for an answer, in milliseconds. */
+/** How long a snapshot or note waits for a file descriptor, in milliseconds. */
 const PATIENCE_MS = 5000;
 
 const KIB = 1024;
@@ -132,7 +133,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const clock = options.clock ?? systemClock;
   const given = options.fileSystem ?? new NodeFileSystem();
   const disk = sync === 'none' ? new UnsyncedFileSystem(given) : given;
-  // A caller that stores a snapshot or a note can try again; a log that fails is the end of its node.
+  // Only snapshots and notes give up waiting, because their callers can retry. A failure of the log would stop the
+  // node.
   const fileSystem = new PatientFileSystem(disk, clock, onWarning, PATIENCE_MS);
   const ofLog = new PatientFileSystem(disk, clock, onWarning, Infinity);
   const identity = { clusterId, nodeId };
@@ -252,7 +254,7 @@ function checkOptions(options: StorageOptions): void {
     refuse(`segmentBytes from ${MIN_SEGMENT_BYTES} to ${MAX_SEGMENT_BYTES}, got ${segmentBytes}`);
   if (!Number.isSafeInteger(preallocateBytes) || preallocateBytes < 0 || preallocateBytes > MAX_SEGMENT_BYTES)
     refuse(`preallocateBytes from 0 to ${MAX_SEGMENT_BYTES}, got ${preallocateBytes}`);
-  // Any other text is truthy, "false" too, and would allow a log to be cut.
+  // The type is checked because any string is truthy, even "false", and would allow a log to be truncated.
   const repair: unknown = options.repair;
   if (typeof repair === 'string' && repair !== 'true' && repair !== '')
     refuse(`repair to be true or false, got ${JSON.stringify(repair)}`);

@@ -30,7 +30,7 @@ export interface StorageWarning {
   readonly path: string;
 }
 
-/** Is told of every {@link StorageWarning}. */
+/** Receives every {@link StorageWarning}. */
 export type WarningListener = (warning: StorageWarning) => void;
 
 const DANGERS: readonly StorageWarning['code'][] = [
@@ -40,7 +40,7 @@ const DANGERS: readonly StorageWarning['code'][] = [
   'descriptors_low',
 ];
 
-/** The default listener: what loses data or stalls the log becomes a warning of the process. */
+/** The default listener, which turns warnings about lost data or a stalled log into process warnings. */
 export function warnOfDanger(warning: StorageWarning): void {
   if (DANGERS.includes(warning.code)) warningListener(undefined)(warning);
 }

@@ -1,4 +1,4 @@
-/** What stands under a path. */
+/** The kind of thing at a path. */
 export type FileKind = 'file' | 'directory' | 'other';
 
 /** One name in a directory. */
@@ -8,9 +8,10 @@ export interface DirectoryEntry {
 }
 
 /**
- * How a file is opened: `read` and `write` expect it to exist, `write` allows reading too, and `create` makes it,
- * fails with `EEXIST` where it exists already, and allows both. `synced` is `write` for who makes each write durable:
- * a system may do that within the write, so that the {@link FileHandle.datasync} behind it costs nothing.
+ * How a file is opened. `read` and `write` need an existing file, and `write` allows reading too. `create` creates the
+ * file for reading and writing, and fails with `EEXIST` if it exists. `synced` is like `write`, for callers that sync
+ * after each write. The system may then sync within the write, so that the following {@link FileHandle.datasync} costs
+ * nothing.
  */
 export type OpenMode = 'read' | 'write' | 'create' | 'synced';
 
@@ -21,7 +22,7 @@ export interface DiskSpace {
   readonly total: number;
 }
 
-/** An open file. Reads and writes say where; there is no cursor. */
+/** An open file. Every read and write gives its position, since there is no cursor. */
 export interface FileHandle {
   /** Bytes. */
   size(): Promise<number>;
@@ -37,7 +38,7 @@ export interface FileHandle {
 
 /** A lock that lasts until it is released or its process ends, however it ends. */
 export interface FileLock {
-  /** Set where the lock rests on a process id, because the system offers nothing better. */
+  /** True if the lock relies on a process id, because the system offers nothing better. */
   readonly weak: boolean;
   release(): Promise<void>;
 }
@@ -48,7 +49,7 @@ export class LockHeldError extends Error {
   readonly code = 'ELOCKED';
   /** The process that holds the lock, where known. */
   readonly pid: number | null;
-  /** The machine it is on, or was on, where it cannot be seen from this one. */
+  /** The machine on which the holder runs or ran, if the holder cannot be seen from this machine. */
   readonly host: string | null;
 
   constructor(path: string, pid: number | null, host: string | null = null) {
@@ -66,19 +67,21 @@ export class LockHeldError extends Error {
  */
 export interface FileSystem {
   open(path: string, mode: OpenMode): Promise<FileHandle>;
-  /** What stands under `path`, or null. */
+  /** The kind of thing at `path`, or null if nothing is there. */
   kind(path: string): Promise<FileKind | null>;
   /** The names in a directory, sorted. */
   list(path: string): Promise<readonly DirectoryEntry[]>;
   /** Makes one directory in an existing one. */
   makeDirectory(path: string): Promise<void>;
-  /** Puts `from` in the place of `to`, atomically; both lie in the same directory. */
+  /** Atomically renames `from` to `to`, replacing `to`. Both must be in the same directory. */
   rename(from: string, to: string): Promise<void>;
   /** Removes a file. */
   remove(path: string): Promise<void>;
   /** Makes the names in a directory durable. */
   syncDirectory(path: string): Promise<void>;
-  /** Takes the lock that the file `path` stands for, creating the file; rejects with {@link LockHeldError}. */
+  /**
+   * Takes the lock represented by the file `path`, and creates the file if needed. Rejects with {@link LockHeldError}.
+   */
   lock(path: string): Promise<FileLock>;
   /** The room on the disk that holds `path`. Missing where the file system cannot tell. */
   space?(path: string): Promise<DiskSpace>;

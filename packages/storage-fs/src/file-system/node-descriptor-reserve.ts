@@ -7,14 +7,14 @@ import { isOutOfDescriptors } from '../errors.ts';
 const DESCRIPTORS = 8;
 
 /**
- * Descriptors that are kept open for nothing, so that files can be opened when connections have taken all others. What was
- * lent comes back when a file is closed, before a connection can take it.
+ * A reserve of unused file descriptors, so that files can still be opened when connections have taken all the others. A
+ * borrowed descriptor returns to the reserve when a file is closed, before a connection can take it.
  */
 export class DescriptorReserve {
   readonly #spares: number[] = [];
   #size = 0;
 
-  /** Sets some aside, until {@link drop}. */
+  /** Fills the reserve, and keeps it until {@link drop}. */
   hold(): void {
     this.#size += DESCRIPTORS;
     this.#fill();
@@ -26,8 +26,8 @@ export class DescriptorReserve {
   }
 
   /**
-   * Opens something; where there is no descriptor for it, with one from here, and `atOnce`: before this turn is over, no
-   * connection can take it.
+   * Calls `open`. If no descriptor is free, frees one from the reserve and calls `atOnce`, which opens the file in the
+   * same turn of the event loop, before a connection can take the descriptor.
    */
   async helpOut<Value>(open: () => Promise<Value>, atOnce: () => Value): Promise<Value> {
     try {
@@ -40,7 +40,9 @@ export class DescriptorReserve {
     }
   }
 
-  /** Closes a file on behalf of the caller that opened it, where one is missing here; otherwise returns false. */
+  /**
+   * If the reserve is short of a descriptor, closes the caller's file and refills the reserve. Otherwise returns false.
+   */
   takeBack(fd: number): boolean {
     if (this.#spares.length >= this.#size) return false;
     closeSync(fd);

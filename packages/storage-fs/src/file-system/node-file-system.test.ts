@@ -25,7 +25,7 @@ function open(options: Partial<StorageOptions> = {}): Promise<Storage> {
 describe('NodeFileSystem', () => {
   const fileSystem = new NodeFileSystem();
 
-  it('writes several buffers at a place, and reads up to the end', async () => {
+  it('writes several buffers at an offset, and reads up to the end of the file', async () => {
     const file = await fileSystem.open(join(top, 'x'), 'create');
     const many = Array.from({ length: 3000 }, (_, at) => Buffer.from(`${at},`));
     await file.write(many, 5);
@@ -69,7 +69,7 @@ describe('NodeFileSystem', () => {
   });
 
   it.runIf(process.platform === 'linux')(
-    'tells a write that finds no space from a sync that does',
+    'distinguishes a write that runs out of space from a sync that does',
     async () => {
       const full = await fileSystem.open('/dev/full', 'synced');
       await expect(full.write([Buffer.from('x')], 0)).rejects.toMatchObject({ code: 'ENOSPC' });
@@ -108,7 +108,7 @@ describe('NodeFileSystem', () => {
 });
 
 describe('storage on real files', () => {
-  it('finds its log and its snapshot again', async () => {
+  it('finds its log and its snapshot after it is reopened', async () => {
     const meta = { ...hardState(2), index: entry(4, 2).index, id: 's', configuration: configuration([]) };
     {
       await using storage = await open({ segmentBytes: 1 << 20 });
@@ -128,7 +128,7 @@ describe('storage on real files', () => {
     expect(state.equals(Buffer.alloc(1_000_000, 'state '))).toBe(true);
   });
 
-  it('tells how much room its disk has', async () => {
+  it('reports the free space of its disk', async () => {
     await using storage = await open();
     const { free = 0, total = 0 } = (await storage.space()) ?? {};
     expect(total).toBeGreaterThan(1_000_000);
@@ -145,7 +145,7 @@ describe('storage on real files', () => {
     await (await open()).close();
   });
 
-  it('lets exactly one of many that open at once in', async () => {
+  it('admits exactly one of many concurrent openers', async () => {
     const results = await Promise.allSettled(Array.from({ length: 6 }, () => open()));
     const opened = results.filter((result) => result.status === 'fulfilled');
     expect(opened.length).toBe(1);

@@ -99,7 +99,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async syncDirectory(path: string): Promise<void> {
-    // Windows opens no directories; NTFS journals names by itself.
+    // Windows cannot open directories, and NTFS journals names anyway.
     if (process.platform === 'win32') return;
     const fd = await this.#open(path, 'r');
     try {
@@ -138,9 +138,9 @@ export class NodeFileSystem implements FileSystem {
 
 class NodeFileHandle implements FileHandle {
   readonly #fd: number;
-  /** Whether each write is durable when it is over. */
+  /** Whether each write is durable once it completes. */
   readonly #writesSync: boolean;
-  /** Why a write was not, though it was done. */
+  /** The reason why a completed write is not durable. */
   #unsynced: Error | null = null;
   readonly #close: () => Promise<void>;
 
@@ -199,8 +199,9 @@ class NodeFileHandle implements FileHandle {
   }
 
   /**
-   * Whether the file shows what was to be written. Where a write that syncs itself finds no space, this tells which of both
-   * did: a failed sync leaves the bytes in memory, perhaps never to be written.
+   * Whether the file contains the bytes that should have been written. If a self-syncing write runs out of space, this
+   * tells whether the write or the sync failed. A failed sync leaves the bytes in memory, where they may never reach
+   * the disk.
    */
   async #holds([first]: readonly Uint8Array[], position: number): Promise<boolean> {
     const found = Buffer.alloc(first?.byteLength ?? 0);
@@ -220,7 +221,7 @@ class NodeFileHandle implements FileHandle {
   }
 }
 
-/** What is still to be written after the first `bytes` were: a kernel may take less than it was offered. */
+/** The part of `buffers` that remains after the first `bytes`, since the kernel may write less than it was offered. */
 function withoutFirst(buffers: readonly Uint8Array[], bytes: number): readonly Uint8Array[] {
   let skip = bytes;
   for (const [index, buffer] of buffers.entries()) {

@@ -27,7 +27,7 @@ export function flock(
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'ignore', fd] });
     child.once('error', (error) => {
-      // What is missing for a while says nothing about the program.
+      // A temporary shortage does not show that the program is unavailable.
       if (isOutOfDescriptors(error) || errno(error) === 'EAGAIN') reject(error);
       else resolve('unsupported');
     });
@@ -56,7 +56,7 @@ async function openUnshared(path: string): Promise<FileHandle | Refusal> {
   }
 }
 
-/** A file system or a runtime may ignore a lock in silence, so the lock counts only if a second attempt is refused. */
+/** A file system or a runtime may silently ignore a lock, so the lock counts only if a second attempt is refused. */
 async function openVerified(attempt: () => Promise<FileHandle | Refusal>): Promise<FileHandle | Refusal> {
   const first = await attempt();
   if (typeof first === 'string') return first;

@@ -6,7 +6,7 @@ import { errno } from '../errors.ts';
 
 /** A socket in a directory. Any process that shares the directory on this machine, from whatever container, can tell whether it is open. */
 export interface Door {
-  /** Its name in the directory; empty where none can be had. */
+  /** The socket's name in the directory; empty if no socket could be opened. */
   readonly name: string;
   close(): Promise<void>;
 }
@@ -17,7 +17,7 @@ let doors = 0;
 
 /** Opens a socket beside `path`. It closes with this process, however that ends, and does not keep it alive. */
 export async function openDoor(path: string): Promise<Door> {
-  // Elsewhere nothing tells two containers of one machine from two machines.
+  // On other platforms, two containers on one machine cannot be distinguished from two machines.
   if (process.platform !== 'linux') return NONE;
   const name = `${basename(path)}.door.${process.pid}.${Date.now()}.${doors++}`;
   return await within(path, async (directory) => {
@@ -39,7 +39,10 @@ export async function openDoor(path: string): Promise<Door> {
   });
 }
 
-/** Whether the process lives that opened the socket `name` beside `path`; also true where that cannot be told. */
+/**
+ * Whether the process that opened the socket `name` beside `path` is still alive. Also true if that cannot be
+ * determined.
+ */
 export function isAnswered(path: string, name: string): Promise<boolean> {
   return within(path, async (directory) => {
     const error = await new Promise<unknown>((resolve) => {
@@ -56,7 +59,10 @@ export async function removeDoor(path: string, name: string): Promise<void> {
   if (name !== '') await unlink(`${dirname(path)}/${name}`).catch(() => undefined);
 }
 
-/** Names the directory of `path` so that a socket in it fits into the 107 bytes that its address may have. */
+/**
+ * Gives `use` a name for the directory of `path` that is short enough for a socket address, which has at most 107
+ * bytes.
+ */
 async function within<Value>(path: string, use: (directory: string) => Promise<Value>): Promise<Value> {
   const directory = await open(dirname(path));
   try {

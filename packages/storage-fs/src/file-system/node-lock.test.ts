@@ -38,7 +38,7 @@ describe.each([
   ['flock', lockFile],
   ['a process id', lockByProcessId],
 ])('a lock by %s', (_, lock) => {
-  it('is held once, and free after its release', async () => {
+  it('has one holder at a time, and is free after its release', async () => {
     const held = await lock(path);
     await expect(lock(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid, host: null });
     await held.release();
@@ -117,7 +117,7 @@ describe('a lock by a process id', () => {
     },
   );
 
-  it('is kept on another machine until somebody says that nothing uses it there', async () => {
+  it('stays held for a process on another machine until an operator clears it', async () => {
     const held = await lockByProcessId(path);
     const mine = await owner();
     await held.release();
@@ -157,7 +157,7 @@ describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))('a l
     expect(held.weak).toBe(false);
   });
 
-  it('holds whatever the file says, and against a starter that knows no guard', async () => {
+  it("holds regardless of the lock file's contents, even against a starter that does not know the guard", async () => {
     const held = await lockFile(path);
     await expect(lockByProcessId(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
     await writeFile(path, '');
@@ -176,7 +176,7 @@ describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))('a l
   });
 
   it.runIf(existsSync('/bin/ps'))(
-    'replaces the lock of an earlier release whose id a later process has',
+    'replaces the lock of an earlier release whose process id has been reused',
     async () => {
       await writeFile(path, JSON.stringify({ ...mine, guard: undefined, since: '2020-01-01T00:00:00Z' }));
       const held = await lockFile(path);

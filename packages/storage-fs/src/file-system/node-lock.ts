@@ -31,7 +31,7 @@ import { describeThisProcess, isAlive, parseOwner, whereIs, type Owner } from '.
 
 const RETRY_MS = 1000;
 
-/** Takes the lock that `path` stands for; see {@link FileLock}. */
+/** Takes the lock represented by `path`; see {@link FileLock}. */
 export async function lockFile(path: string): Promise<FileLock> {
   return await (process.platform === 'linux' ? lockByFlock(path) : lockByGuard(path));
 }
@@ -81,7 +81,7 @@ async function keepLock(path: string, handle: FileHandle): Promise<FileLock> {
   let retries = Promise.resolve();
   try {
     const owner = parseOwner(await readText(path));
-    // Who has no `flock` program does not see ours.
+    // A process without the `flock` program cannot see our kernel lock, and holds a weak lock instead.
     if (owner?.more?.weak === true) await assertGone(path, owner);
     await nameOwner();
   } catch (error) {
@@ -95,7 +95,8 @@ async function keepLock(path: string, handle: FileHandle): Promise<FileLock> {
   const release = async (): Promise<void> => {
     released.abort();
     await retries;
-    // The file stays: to remove it is to let two processes lock two files of one name. An empty one names no owner.
+    // The file is not removed, because two processes could then lock two different files of one name. An empty file
+    // names no owner.
     await handle.truncate(0).finally(() => handle.close());
   };
   return { weak: false, release };
@@ -159,10 +160,12 @@ async function claim(path: string, text: string, guard: string): Promise<void> {
   while (!(await createOwned(path, text))) {
     const found = await readText(path);
     const owner = parseOwner(found);
-    // An owner that had the guard which the caller has now is gone, whatever became of its id and its host name.
+    // If the caller now holds the guard that the owner held, the owner is gone, whatever has happened to its process id
+    // and host name.
     const hasLostGuard = guard !== '' && owner?.more?.guard === guard;
     if (owner !== null && !hasLostGuard) await assertGone(path, owner);
-    // Starters remove one at a time. Otherwise a slow one would remove the file that a quick one has just created.
+    // Only one starter at a time may remove a stale file. Otherwise a slow starter would remove the file that a quick
+    // one has just created.
     const takeover = `${path}.takeover`;
     await claim(takeover, text, guard);
     try {
@@ -174,7 +177,7 @@ async function claim(path: string, text: string, guard: string): Promise<void> {
   }
 }
 
-/** The file appears under its name with its contents, by a link: an empty one would look abandoned. */
+/** Uses a hard link, so that the file appears together with its contents. An empty file would look abandoned. */
 async function createOwned(path: string, text: string): Promise<boolean> {
   const draft = besides(path, 'new');
   await writeFile(draft, text, { mode: 0o640 });

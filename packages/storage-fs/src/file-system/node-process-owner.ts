@@ -8,28 +8,28 @@ const LOCAL_FILE_SYSTEMS = [0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f520
 /** Covers the rounding of `ps` and small corrections of the clock. */
 const START_TOLERANCE_MS = 2000;
 
-/** What tells one machine from another, and one start of it from the next. */
+/** Identifies a machine, and its current boot. */
 interface Machine {
   readonly host: string;
   /** The id that was given to the system when it was installed; empty where there is none, as in many containers. */
   readonly machine: string;
-  /** The kernel's name for its own start, the same in all containers; empty where the kernel gives none. */
+  /** The kernel's boot id, which is the same in all containers; empty if the kernel has none. */
   readonly boot: string;
   /** Whether the lock file is known to be on a disk that this machine alone has mounted. */
   readonly localDisk: boolean;
 }
 
-/** The process that holds a lock, as its lock file tells. */
+/** The process that holds a lock, according to the lock file. */
 export interface Owner {
   readonly pid: number;
   readonly host: string;
   /** When the process started, in the kernel's own ticks; empty where the kernel does not tell. */
   readonly started: string;
-  /** The kernel's name for the set of process ids that `pid` is from; empty where there is but one. */
+  /** The PID namespace that `pid` belongs to; empty if the system has only one. */
   readonly processes: string;
   /** When it took the lock, in milliseconds since 1970; NaN if the file does not tell. */
   readonly sinceMs: number;
-  /** What release 0.1.0 does not tell. */
+  /** The fields that release 0.1.0 does not write. */
   readonly more: (Machine & LockKind) | null;
 }
 
@@ -80,13 +80,13 @@ export function parseOwner(text: string): Owner | null {
 
 /** Where a process is, as seen from here. */
 export type Whereabouts =
-  /** Among the processes of this one: {@link isAlive} tells. */
+  /** In the same PID namespace as this process, so {@link isAlive} can check it. */
   | 'here'
   /** On this machine, in another container; its socket (`door`) tells whether it runs. */
   | 'beside'
-  /** On this machine before it was started anew: gone. */
+  /** On this machine before its last reboot, so the process is gone. */
   | 'before'
-  /** On another machine, or nothing tells that it is not. */
+  /** On another machine, or not known to be on this one. */
   | 'elsewhere';
 
 export function whereIs(path: string, { host, processes, more }: Owner): Whereabouts {
@@ -105,7 +105,7 @@ export function whereIs(path: string, { host, processes, more }: Owner): Whereab
   return more.door === '' ? 'elsewhere' : 'beside';
 }
 
-/** Whether a process lives that is {@link whereIs} here. */
+/** Whether a process is alive that {@link whereIs} has located `here`. */
 export function isAlive({ pid, started, sinceMs }: Owner): boolean {
   try {
     process.kill(pid, 0);
@@ -117,7 +117,7 @@ export function isAlive({ pid, started, sinceMs }: Owner): boolean {
   return [started, ''].includes(startOf(pid));
 }
 
-/** False where it cannot be told: Windows has no `ps`, and on Linux its times move when the clock is set. */
+/** False if that cannot be determined: Windows has no `ps`, and on Linux its times shift when the clock is set. */
 function hasStartedAfter(pid: number, timeMs: number): boolean {
   if (process.platform === 'win32' || process.platform === 'linux') return false;
   const options = { encoding: 'utf8', env: { LC_ALL: 'C', TZ: 'UTC' }, timeout: 10_000 } as const;
@@ -150,7 +150,7 @@ function firstLineOf(path: string): string {
   }
 }
 
-/** Process ids are used again; together with the time of its start, one names a process for good. */
+/** Process ids are reused, but an id together with its start time identifies a process for good. */
 function startOf(pid: number): string {
   try {
     const line = readFileSync(`/proc/${pid}/stat`, 'utf8');

@@ -9,15 +9,15 @@ import type { DirectoryEntry, FileHandle, FileKind, FileLock, FileSystem, OpenMo
 const RETRY_MS = 100;
 
 /**
- * A file system that waits where no file can be opened because too many are, by this process or on the whole machine. The
- * system says so before it does anything, so that the call can be made again.
+ * A file system that waits and retries when too many files are open, in this process or on the whole machine. The
+ * system reports that error before it does anything, so the call can safely be repeated.
  */
 export class PatientFileSystem implements FileSystem {
   readonly #inner: FileSystem;
   readonly #shortage: Shortage;
   readonly #limitMs: number;
 
-  /** After `limitMs` milliseconds a call fails with what the system said. */
+  /** After `limitMs` milliseconds, a call fails with the system's error. */
   constructor(inner: FileSystem, clock: Clock, onWarning: WarningListener, limitMs: number) {
     this.#inner = inner;
     this.#limitMs = limitMs;
@@ -30,7 +30,7 @@ export class PatientFileSystem implements FileSystem {
     return this.#shortage.isOn;
   }
 
-  /** Waits no longer, whatever for. */
+  /** Makes all calls stop waiting. */
   giveUp(): void {
     this.#shortage.giveUp();
   }
@@ -59,7 +59,7 @@ export class PatientFileSystem implements FileSystem {
     return this.#inner.remove(path);
   }
 
-  /** Waits without a limit: until a name that was changed is durable, nothing can be said of it. */
+  /** Waits without a limit, because the state of a changed name is unknown until it is durable. */
   syncDirectory(path: string): Promise<void> {
     return this.#shortage.overcome(path, () => this.#inner.syncDirectory(path));
   }

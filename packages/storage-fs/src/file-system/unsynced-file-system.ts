@@ -1,6 +1,8 @@
 import type { DirectoryEntry, FileHandle, FileKind, FileLock, FileSystem, OpenMode } from './file-system.ts';
 
-/** A file system whose syncs do nothing: what durability costs is the difference. A power cut loses what it likes. */
+/**
+ * A file system whose syncs do nothing, which shows what durability costs. A power failure can lose any of its data.
+ */
 export class UnsyncedFileSystem implements FileSystem {
   readonly #inner: FileSystem;
 

@@ -3,10 +3,10 @@ import { dirname } from 'node:path';
 import { attempt, errno } from '../errors.ts';
 import type { FileHandle, FileSystem } from './file-system.ts';
 
-/** Files and directories end in this while they are not yet what their name will say. */
+/** The suffix of files and directories that are not complete yet. */
 export const TEMPORARY = '.tmp';
 
-/** The names of files that were given up, and kept for people to look at, end in this. */
+/** The suffix of damaged files that are no longer used, but are kept for inspection. */
 export const DAMAGED = '.damaged';
 
 /** Runs `use` on an open file and closes it in any case. */
@@ -41,7 +41,7 @@ export async function readWhole(fileSystem: FileSystem, path: string): Promise<B
   );
 }
 
-/** Writes a small file so that after a crash either the old or the new one stands there, whole. */
+/** Replaces a small file so that after a crash either the old or the new version exists, complete. */
 export async function replaceFile(fileSystem: FileSystem, path: string, bytes: Uint8Array): Promise<void> {
   const temporary = `${path}${TEMPORARY}`;
   await removeTemporary(fileSystem, path);
@@ -60,13 +60,15 @@ export async function removeTemporary(fileSystem: FileSystem, path: string): Pro
     await attempt('remove', temporary, () => fileSystem.remove(temporary));
 }
 
-/** Gives a file another name, for good; one that is to be kept must be synced. */
+/** Renames a file durably. If its contents matter, the caller must have synced them. */
 export async function publish(fileSystem: FileSystem, from: string, path: string): Promise<void> {
   await attempt('rename', from, () => fileSystem.rename(from, path));
   await syncParent(fileSystem, path);
 }
 
-/** Renames what was damaged, in the place of anything that was set aside under this name before. Returns the new path. */
+/**
+ * Sets a damaged file aside, replacing any file that was set aside under the same name before. Returns the new path.
+ */
 export async function setFileAside(fileSystem: FileSystem, path: string): Promise<string> {
   const aside = `${path}${DAMAGED}`;
   await publish(fileSystem, path, aside);

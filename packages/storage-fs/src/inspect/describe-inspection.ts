@@ -2,7 +2,7 @@ import type { Configuration, HardState, LogPosition } from '@seaworthy/core';
 
 import type { Inspection, SegmentInspection, SnapshotInspection } from './inspection.ts';
 
-/** An inspection as people read it: several lines, the last one ended. */
+/** Formats an inspection as lines of text, with a final line break. */
 export function describeInspection(inspection: Inspection): string {
   const { path, identity, watermark, segments, log, remains, snapshots, note } = inspection;
   const { configuration, otherFiles, problems } = inspection;

@@ -18,7 +18,7 @@ function imageOf(fileSystem: SimulatedFileSystem): string {
 }
 
 describe('inspectStorage', () => {
-  it('tells what a sound directory holds, and changes nothing', async () => {
+  it('reports the contents of an intact directory, and changes nothing', async () => {
     const fileSystem = await smallDirectory('stopped');
     const before = imageOf(fileSystem);
     const inspection = await inspectStorage(DIRECTORY, fileSystem);
@@ -44,7 +44,7 @@ describe('inspectStorage', () => {
     expect(imageOf(fileSystem)).toBe(before);
   });
 
-  it('is readable', async () => {
+  it('gives a report that a person can read', async () => {
     const text = describeInspection(await inspectStorage(DIRECTORY, await smallDirectory('stopped')));
     expect(text.split('\n').slice(0, 6)).toEqual([
       '/data/n1: node n1 of cluster harbour',
@@ -61,7 +61,7 @@ describe('inspectStorage', () => {
     expect(text.endsWith('problems:\n  none\n')).toBe(true);
   });
 
-  it('tells everything that is wrong at once, and what can be read all the same', async () => {
+  it('reports all problems at once, together with what is still readable', async () => {
     const fileSystem = await smallDirectory('stopped');
     fileSystem.flipBit(SECOND, 700, 1);
     fileSystem.flipBit(fileSystem.files().find((path) => path.endsWith('.snap')) ?? '', 300, 1);
@@ -74,7 +74,7 @@ describe('inspectStorage', () => {
     expect(describeInspection(inspection)).toContain('cannot be verified');
   });
 
-  it('tells how far a damaged log stands, which is where a start with repair goes on', async () => {
+  it('reports how far a damaged log is intact, which is where a start with repair continues', async () => {
     const fileSystem = await smallDirectory('stopped');
     fileSystem.flipBit(SECOND, 1900, 1);
     const { remains, log } = await inspectStorage(DIRECTORY, fileSystem);
@@ -84,7 +84,7 @@ describe('inspectStorage', () => {
     expect(remains?.index).toBeGreaterThan(15);
   });
 
-  it('tells of a log whose snapshot is gone, of a torn tail, and of what was lost to damage', async () => {
+  it('reports a missing snapshot, a torn tail, and entries that were lost to damage', async () => {
     const dangling = await smallDirectory('stopped');
     await dangling.remove(dangling.files().find((path) => path.endsWith('.snap')) ?? '');
     expect(await inspectStorage(DIRECTORY, dangling)).toMatchObject({
@@ -108,7 +108,7 @@ describe('inspectStorage', () => {
     expect(describeInspection(inspection)).toContain('continues after byte');
   });
 
-  it('tells the members, by the newest configuration that is in effect', async () => {
+  it('reports the members of the newest configuration in effect', async () => {
     const fileSystem = new SimulatedFileSystem();
     const members = async (): Promise<readonly string[] | undefined> =>
       (await inspectStorage(DIRECTORY, fileSystem)).configuration?.voters;
@@ -151,7 +151,7 @@ describe('inspectStorage', () => {
     expect(inspection).toMatchObject({ note: null, problems: [{ code: 'corrupt_note' }] });
   });
 
-  it('says that a directory is nobody’s, or none', async () => {
+  it('reports a directory without an identity, and a path that is not a directory', async () => {
     const fileSystem = new SimulatedFileSystem();
     expect((await failureOf(inspectStorage(DIRECTORY, fileSystem))).code).toBe('not_a_directory');
     await fileSystem.makeDirectory('/data');

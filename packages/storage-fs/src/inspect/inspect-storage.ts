@@ -21,8 +21,9 @@ import { printable } from './printable.ts';
 import type { Inspection, Problem, SegmentInspection, SnapshotInspection } from './inspection.ts';
 
 /**
- * Reads and verifies a data directory and changes nothing, not even its lock: what a node is writing at the same time may
- * look torn. Fails with `not_a_directory` where there is none; whatever else is wrong is in the answer.
+ * Reads and verifies a data directory. It changes nothing and does not take the lock, so data that a running node is
+ * writing may look torn. Fails with `not_a_directory` if there is no directory. All other problems are reported in the
+ * result.
  */
 export async function inspectStorage(
   directory: string,
@@ -78,7 +79,7 @@ class Inspector {
     };
   }
 
-  /** What `look` finds; null where it fails, which is noted. */
+  /** Returns the result of `look`. If `look` fails, records the problem and returns null. */
   async #look<Value>(look: () => Promise<Value>): Promise<Value | null> {
     try {
       return await look();
@@ -137,7 +138,7 @@ class Inspector {
     });
   }
 
-  /** Whether there is a snapshot of what the log does not hold any more. */
+  /** Checks that a snapshot covers the entries that the log no longer holds. */
   #checkSnapshot({ replay }: LogExamination, snapshots: readonly SnapshotInspection[]): boolean {
     const { index } = replay.base;
     const newest = snapshots.at(-1)?.index ?? 0;
@@ -145,7 +146,7 @@ class Inspector {
     return index <= newest;
   }
 
-  /** What of a damaged log a start with `repair` would go on with. */
+  /** The part of a damaged log with which a start with `repair` would continue. */
   async #salvage(
     identity: StorageIdentity | null,
     snapshots: readonly SnapshotInspection[],

@@ -15,14 +15,14 @@ export interface Problem {
 export interface SegmentInspection {
   readonly path: string;
   readonly sequence: number;
-  /** Size of the file, and what of it is used by the header and by records that verify, in bytes. */
+  /** The size of the file, and how much of it the header and the valid records use, in bytes. */
   readonly bytes: number;
   readonly used: number;
   /** Records that verify. */
   readonly records: number;
   /** First and last entry written to it, overwritten ones too; null where it holds none. */
   readonly entries: { readonly first: LogPosition; readonly last: LogPosition } | null;
-  /** Set where the log went on here after damage: behind which byte of which segment. */
+  /** Set if the log continued in this segment after damage: the segment and the byte from which it continued. */
   readonly resumes: { readonly sequence: number; readonly at: number } | null;
 }
 
@@ -43,13 +43,13 @@ export interface SnapshotInspection {
 export interface Inspection {
   readonly path: string;
   readonly identity: StorageIdentity | null;
-  /** What is written outside of the log about the log; null where neither half is good. */
+  /** The watermark, which records outside the log how far the log reaches; null if neither of its slots is valid. */
   readonly watermark: {
     readonly sequence: number;
     readonly durable: number;
     readonly hardState: HardState;
   } | null;
-  /** Those that can be read, oldest first. */
+  /** The readable segments, oldest first. */
   readonly segments: readonly SegmentInspection[];
   /** The log as a node would find it; null where it cannot be verified. */
   readonly log: {
@@ -57,24 +57,23 @@ export interface Inspection {
     readonly base: LogPosition;
     readonly last: LogPosition;
     readonly entries: number;
-    /** Bytes behind the last good record that were being written when the node stopped; the next start erases them. */
+    /**
+     * The bytes after the last valid record that were being written when the node stopped. The next start erases them.
+     */
     readonly tornBytes: number;
-    /** Set where entries are missing to damage. */
+    /** Set if entries were lost to damage. */
     readonly lost: LostEntries | null;
   } | null;
   /**
-   * Of a log that cannot be verified, the last entry that stands before the damage: from there a start with `repair` goes on.
-   * Null where there is none, or no damage.
+   * For a log that cannot be verified, the last entry before the damage, from which a start with `repair` continues.
+   * Null if there is no such entry, or no damage.
    */
   readonly remains: LogPosition | null;
-  /** Those that verify, oldest first. */
+  /** The snapshots that pass verification, oldest first. */
   readonly snapshots: readonly SnapshotInspection[];
-  /** The members, by the newest configuration in the log, or else in a snapshot; null where neither tells. */
+  /** The newest configuration in the log, or else in a snapshot; null if neither has one. */
   readonly configuration: Configuration | null;
-  /**
-   * What the program keeps beside log and snapshots: its JSON, or hexadecimal digits where it is none. Null where there is
-   * none, or it does not verify.
-   */
+  /** The program's note, as JSON, or in hexadecimal if it is not JSON. Null if there is no note, or it is damaged. */
   readonly note: { readonly bytes: number; readonly text: string } | null;
   /** Files that were set aside, are temporary, or do not belong here. */
   readonly otherFiles: readonly string[];

@@ -1,7 +1,7 @@
-/** What a terminal or a reader's eye might take for something else than a character. */
+/** Characters that a terminal might interpret, or that a reader cannot see. */
 const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
-/** Bytes as one line that is safe to print: as JSON where they are that, otherwise in hexadecimal. */
+/** Formats bytes as one line that is safe to print: as JSON if they are JSON, and otherwise in hexadecimal. */
 export function printable(bytes: Uint8Array): string {
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
@@ -12,7 +12,7 @@ export function printable(bytes: Uint8Array): string {
 }
 
 function escaped(character: string): string {
-  // Beyond the first 65,536 characters JSON writes two escapes.
+  // JSON writes a character above U+FFFF as two escapes.
   return character
     .split('')
     .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)

@@ -56,7 +56,7 @@ describe('FileSnapshotStore', () => {
   });
 
   it.each([0, 1, CHUNK_BYTES - 1, CHUNK_BYTES, CHUNK_BYTES + 1, 3 * CHUNK_BYTES + 17])(
-    'gives %i bytes back, in whatever pieces they came',
+    'returns the %i bytes that were written, however they were split into chunks',
     async (length) => {
       const random = new SeededRandom(length);
       const bytes = randomBytes(random, length);
@@ -76,7 +76,7 @@ describe('FileSnapshotStore', () => {
     },
   );
 
-  it('reads several chunks at once, and leaves those alone that it handed out', async () => {
+  it('reads several chunks at once, and does not overwrite chunks that it has returned', async () => {
     const bytes = Buffer.concat(Array.from({ length: 9 }, (_, at) => Buffer.alloc(CHUNK_BYTES, at)));
     let reads = 0;
     const fileSystem = new SimulatedFileSystem({
@@ -89,7 +89,7 @@ describe('FileSnapshotStore', () => {
     expect(reads).toBeLessThan(9);
   });
 
-  it('verifies the newest snapshot once for a start, and anew when it is asked later', async () => {
+  it('verifies the newest snapshot once during a start, and again when it is asked later', async () => {
     const fileSystem = await withSnapshot();
     const { snapshotStore, logStore } = await openOn(fileSystem, { repair: true });
     const open = vi.spyOn(fileSystem, 'open');
@@ -102,7 +102,7 @@ describe('FileSnapshotStore', () => {
     expect(verifications()).toBe(2);
   });
 
-  it('takes pieces whose memory is used again', async () => {
+  it('accepts chunks whose memory the source reuses', async () => {
     const { snapshotStore } = await load(new SimulatedFileSystem());
     const memory = new Uint8Array(1000);
     async function* reusing(): AsyncGenerator<Uint8Array> {
@@ -148,7 +148,7 @@ describe('FileSnapshotStore', () => {
     expect(fileSystem.files().filter((path) => path.startsWith(SNAPSHOTS))).toEqual([]);
   });
 
-  it('closes the file when a reader stops early, and reads on when it was pruned meanwhile', async () => {
+  it('closes the file when a reader stops early, and keeps reading a snapshot that was pruned meanwhile', async () => {
     const { snapshotStore } = await load(await withSnapshot(new Uint8Array(3 * CHUNK_BYTES)));
     for await (const chunk of snapshotStore.read(meta(7))) {
       expect(chunk.byteLength).toBe(CHUNK_BYTES);
@@ -250,7 +250,7 @@ describe('receiving a snapshot', () => {
     await close();
   }
 
-  it('goes on where it was interrupted, after a restart too', async () => {
+  it('resumes where it was interrupted, even after a restart', async () => {
     const fileSystem = new SimulatedFileSystem();
     await interrupted(fileSystem, 2 * CHUNK_BYTES + 5);
     const { snapshotStore } = await load(fileSystem);
@@ -262,7 +262,7 @@ describe('receiving a snapshot', () => {
     expect(await snapshotStore.received(meta(7))).toBe(0);
   });
 
-  it('keeps only what verifies when power was cut before anything was synced', async () => {
+  it('keeps only the chunks that pass verification after a power failure before any sync', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const fileSystem = new SimulatedFileSystem();
       await interrupted(fileSystem, 3 * CHUNK_BYTES);
@@ -275,7 +275,7 @@ describe('receiving a snapshot', () => {
     }
   });
 
-  it('begins anew with another snapshot, even of the same position', async () => {
+  it('starts over for a different snapshot, even one at the same position', async () => {
     const fileSystem = new SimulatedFileSystem();
     await interrupted(fileSystem, 2 * CHUNK_BYTES);
     const { snapshotStore } = await load(fileSystem);
@@ -288,7 +288,7 @@ describe('receiving a snapshot', () => {
     });
   });
 
-  it('refuses to go on from where it is not', async () => {
+  it('refuses to resume at an offset that it has not reached', async () => {
     const fileSystem = new SimulatedFileSystem();
     await interrupted(fileSystem, CHUNK_BYTES);
     const { snapshotStore } = await load(fileSystem);

@@ -23,15 +23,15 @@ export interface SnapshotContext {
 }
 
 /**
- * A {@link SnapshotStore} on files, one for each snapshot. A file gets its name when all of it is durable, so a name
- * stands for a whole snapshot, and one that does not verify was damaged afterwards.
+ * A {@link SnapshotStore} with one file per snapshot. A file gets its final name only once all of it is durable. So a
+ * file with such a name was complete, and if it fails verification, it was damaged later.
  */
 export class FileSnapshotStore implements SnapshotStore {
   readonly #context: SnapshotContext;
   readonly #partial: PartialSnapshot;
   readonly #writes = new Map<AbortController, Promise<void>>();
   #written = 0;
-  /** What was verified last. A start asks for it before it loads the log, meanwhile and afterwards. */
+  /** The snapshot that was verified last. A start asks for it before, while and after it loads the log. */
   #verified: SnapshotMeta | null = null;
   /** Whether the next {@link latest} may rely on {@link #verified}. */
   #isVerifiedFresh = false;
@@ -41,7 +41,7 @@ export class FileSnapshotStore implements SnapshotStore {
     this.#partial = new PartialSnapshot(context);
   }
 
-  /** Removes what an earlier process left unfinished. Comes before anything else. */
+  /** Removes the files that an earlier process left unfinished. Must be called first. */
   async recover(): Promise<void> {
     const { fileSystem, directory, onWarning } = this.#context;
     for (const { name, kind } of await this.#list()) {
@@ -95,8 +95,8 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Reads all snapshots again and yields what is wrong with them, one after the other; with `repair`, a damaged one is set
-   * aside. One that is pruned meanwhile is not missed.
+   * Reads all snapshots again, and yields each problem that it finds. With `repair`, a damaged snapshot is set aside. A
+   * snapshot that is pruned meanwhile is not reported.
    */
   async *scrub(): AsyncGenerator<StorageError, void, undefined> {
     for (const name of await this.#names()) {
@@ -104,7 +104,7 @@ export class FileSnapshotStore implements SnapshotStore {
         await this.#verify(name);
       } catch (error) {
         if (!(error instanceof StorageError)) throw error;
-        // One that cannot be opened now may be as sound as ever.
+        // A snapshot that cannot be opened right now may still be intact.
         if (error.retryable || !(await this.#names()).includes(name)) continue;
         if (this.#context.repair && isDamage(error)) await this.#setAside(name, error);
         yield error;
@@ -131,7 +131,7 @@ export class FileSnapshotStore implements SnapshotStore {
     return withFile(file, path, async (open) => {
       const reader = new SnapshotReader(open, path);
       const meta = await this.#header(reader, path, newest);
-      // Reading to the end is what verifies.
+      // Reading to the end verifies the snapshot.
       for await (const chunk of reader.chunks()) void chunk;
       return meta;
     });
@@ -188,7 +188,8 @@ export class FileSnapshotStore implements SnapshotStore {
   async *read(meta: SnapshotMeta, offset = 0): AsyncGenerator<Uint8Array, void, undefined> {
     const name = snapshotName(meta);
     const path = `${this.#context.directory}/${name}`;
-    if (!Number.isSafeInteger(offset) || offset < 0) throw wrongOffset(offset, 'a whole number of 0 or more', path);
+    if (!Number.isSafeInteger(offset) || offset < 0)
+      throw wrongOffset(offset, 'a whole number of 0 or more', path);
     const file = await this.#openStored(path, meta);
     try {
       const reader = new SnapshotReader(file, path);

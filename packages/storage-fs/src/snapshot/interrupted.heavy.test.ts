@@ -52,8 +52,8 @@ async function expectSound(fileSystem: SimulatedFileSystem, acknowledged: boolea
   return latest === null ? there : BYTES.byteLength;
 }
 
-describe('a reception', () => {
-  it('can be gone on with after the power went in any of its calls', async () => {
+describe('an incoming snapshot', () => {
+  it('can be resumed after a power failure during any of its calls', async () => {
     const found = new Set<number>();
     for (const chance of [0, 0.5, 0.9, 1]) {
       let acknowledged = false;
@@ -82,7 +82,7 @@ describe('a reception', () => {
     ]);
   });
 
-  it('can be gone on with after the process ended in any of its calls, whatever the disk loses later', async () => {
+  it('can be resumed after the process ended during any of its calls, whatever the disk loses later', async () => {
     let acknowledged = false;
     for (let call = 1; !acknowledged; call++) {
       const fileSystem = new SimulatedFileSystem();
@@ -101,7 +101,7 @@ describe('a reception', () => {
     }
   });
 
-  it('is durable when it is acknowledged, though any of its calls failed before and was made up for', async () => {
+  it('is durable once it is acknowledged, even if any of its calls failed earlier and was repeated', async () => {
     const undisturbed = new SimulatedFileSystem();
     const { snapshotStore: store } = await load(undisturbed);
     const before = undisturbed.calls;
@@ -129,7 +129,7 @@ describe('a reception', () => {
     expect(failures).toBeGreaterThan(calls / 2);
   });
 
-  it('is found again where a bit of its beginning is flipped, up to there', async () => {
+  it('is kept up to the damage if a bit of the received part is flipped', async () => {
     const random = new SeededRandom(3);
     const whole = new SimulatedFileSystem();
     const first = await load(whole);
@@ -150,7 +150,7 @@ describe('a reception', () => {
     }
   });
 
-  it('begins anew where what is there cannot be read', async () => {
+  it('starts over if the received part cannot be read', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore } = await load(fileSystem);
     const long = Buffer.concat([BYTES, BYTES]);
@@ -164,7 +164,7 @@ describe('a reception', () => {
     await expectWhole(snapshotStore, long);
   });
 
-  it('gives way to a later one, though its source is stuck, and never touches its file again', async () => {
+  it('yields to a later transfer even if its source is stuck, and never touches its file again', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore } = await load(fileSystem);
     let goOnWith: (chunk: Uint8Array) => void = () => undefined;

@@ -17,13 +17,13 @@ interface PartialContext {
 }
 
 /**
- * A snapshot on its way in: the beginning of a snapshot's file, without its footer. Whatever interrupts it, the chunks
- * that verify are kept and gone on from; what is torn behind them is cut off.
+ * An incoming snapshot: the beginning of a snapshot file, without its footer. After any interruption, the transfer
+ * resumes from the chunks that pass verification, and a torn part after them is cut off.
  */
 export class PartialSnapshot {
   readonly #context: PartialContext;
   readonly #path: string;
-  /** Stands for the newest reception; an older one, whose source is perhaps stuck for ever, gives way to it. */
+  /** Identifies the newest transfer. An older transfer, whose source may be stuck for ever, yields to it. */
   #newest: symbol | null = null;
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -32,7 +32,7 @@ export class PartialSnapshot {
     this.#path = `${context.directory}/${PARTIAL_NAME}`;
   }
 
-  /** Bytes of snapshot `meta` that are there and verify. */
+  /** How many bytes of the snapshot `meta` have been received and pass verification. */
   async received(meta: SnapshotMeta): Promise<number> {
     const { fileSystem } = this.#context;
     const kind = await attempt('look for', this.#path, () => fileSystem.kind(this.#path));
@@ -45,7 +45,7 @@ export class PartialSnapshot {
     });
   }
 
-  /** Adds what `chunks` bring from `offset` on, and makes it the complete snapshot `name`. */
+  /** Writes `chunks` from `offset` on, and stores the result as the complete snapshot `name`. */
   async receive(
     meta: SnapshotMeta,
     offset: number,
@@ -67,7 +67,9 @@ export class PartialSnapshot {
     });
   }
 
-  /** Runs one piece of work at a time, and only for the newest reception: no two ever write to the file. */
+  /**
+   * Runs one piece of work at a time, and only for the newest transfer, so that two transfers never write to the file.
+   */
   #inTurn<Value>(mine: symbol, work: () => Promise<Value>): Promise<Value> {
     const result = this.#turn.then(() => {
       if (this.#newest === mine) return work();
@@ -99,8 +101,8 @@ export class PartialSnapshot {
   }
 
   /**
-   * Writes what is kept once more, over itself: had a sync failed, before or after the process started anew, the kernel
-   * might show pages that the disk never got, and call them clean.
+   * Rewrites the kept chunks in place. If a sync failed, in this process or an earlier one, the kernel may show pages
+   * that never reached the disk, and consider them clean.
    */
   async #begin(writer: SnapshotWriter, file: FileHandle, meta: SnapshotMeta, offset: number): Promise<void> {
     await writer.begin(this.#context.clusterId, meta);
@@ -116,13 +118,16 @@ export class PartialSnapshot {
     await attempt('truncate', this.#path, () => file.truncate(writer.at));
   }
 
-  /** The chunks that verify, from the first one on; none where the file is of another snapshot, or cannot be read. */
+  /**
+   * The valid chunks from the start of the file. There are none if the file belongs to another snapshot or cannot be
+   * read.
+   */
   async *#intact(meta: SnapshotMeta, file: FileHandle): AsyncGenerator<Uint8Array, void, undefined> {
     const reader = new SnapshotReader(file, this.#path);
     try {
       if (await reader.isOf(this.#context.clusterId, meta)) yield* reader.fullChunks();
     } catch (error) {
-      // Nothing depends on a beginning: what cannot be read of it is sent once more.
+      // Nothing depends on a partial snapshot, so an unreadable part is simply sent again.
       if (!(error instanceof StorageError) || !PASSED_OVER.has(error.code)) throw error;
     }
   }

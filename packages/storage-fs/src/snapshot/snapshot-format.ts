@@ -10,11 +10,11 @@ const FORMAT = 2;
 
 /** Magic, format and the length of what follows. */
 export const PREAMBLE_BYTES = 16;
-/** Length and checksum stand before each chunk's data. */
+/** The length and the checksum that precede each chunk's data. */
 export const CHUNK_HEADER_BYTES = 8;
 /** A chunk's data is never longer. */
 export const CHUNK_BYTES: number = 256 * 1024;
-/** Behind the last chunk: a length of zero, the number of chunks, the number of bytes, a checksum. */
+/** The footer after the last chunk: a length of zero, the number of chunks, the number of bytes and a checksum. */
 export const FOOTER_BYTES = 20;
 const MAX_META_BYTES = 1 << 20;
 
@@ -40,7 +40,7 @@ export function encodeSnapshotHeader(
 ): { bytes: Buffer; checksum: number } {
   const { index, term, id } = meta;
   const { voters, learners, outgoing, addresses, target: wanted } = meta.configuration;
-  // One order, whatever the order in a message: one snapshot has one header.
+  // The fields have a fixed order, whatever their order in a message, so that a snapshot always has the same header.
   const target = wanted === null ? null : { voters: wanted.voters, learners: wanted.learners };
   const configuration = { voters, learners, outgoing, target, addresses };
   const json = Buffer.from(JSON.stringify({ clusterId, index, term, id, configuration }));
@@ -81,7 +81,7 @@ export function decodeSnapshotHeader(
   return { clusterId, meta, checksum };
 }
 
-/** Names what `meta` should have and has not; null when all is well. */
+/** Names the field of `meta` that is missing or invalid; null if `meta` is valid. */
 export function wrongMeta(meta: SnapshotMeta): string | null {
   if (!isWhole(meta.index)) return 'whole index';
   if (!isWhole(meta.term)) return 'whole term';

@@ -16,12 +16,12 @@ import {
 } from './snapshot-format.ts';
 
 /**
- * Read-ahead behind a full chunk: three more, and the header of the next. Each read waits for a turn of the event loop, which
- * is long on a busy node. With more, a restore would keep the loop from other work for too long.
+ * The read-ahead after a full chunk: three more chunks, and the header of the next. Each read waits for a turn of the
+ * event loop, which takes long on a busy node. With a larger read-ahead, a restore would block the loop for too long.
  */
 const AHEAD_BYTES = 3 * (CHUNK_HEADER_BYTES + CHUNK_BYTES) + CHUNK_HEADER_BYTES;
 
-/** Reads one snapshot from an open file, front to back, and vouches for all it hands out. */
+/** Reads one snapshot sequentially from an open file, and verifies all data before it returns them. */
 export class SnapshotReader {
   readonly #file: FileHandle;
   readonly #path: string;
@@ -50,9 +50,9 @@ export class SnapshotReader {
   }
 
   /**
-   * Passes over the first chunks, of full size, as many as fit into `bytes` and as the file may have, without reading
-   * them; says how many bytes they hold. Comes right after {@link header}. What follows is verified against what the
-   * last of them says of itself.
+   * Skips, without reading them, as many full chunks as fit into `bytes` and into the file. Returns how many bytes they
+   * hold. Call it right after {@link header}. The following chunks are verified against the stored checksum of the last
+   * skipped chunk.
    */
   async skip(bytes: number): Promise<number> {
     const room = (await attempt('read', this.#path, () => this.#file.size())) - this.#at - FOOTER_BYTES;
@@ -70,7 +70,7 @@ export class SnapshotReader {
     return this.#bytes;
   }
 
-  /** Whether this file has, to the byte, the header of that snapshot. Comes first, in the place of {@link header}. */
+  /** Whether this file has exactly the header of the given snapshot. Call it first, instead of {@link header}. */
   async isOf(clusterId: string, meta: SnapshotMeta): Promise<boolean> {
     const { bytes, checksum } = encodeSnapshotHeader(clusterId, meta);
     const found = await this.#readAt(0, bytes.byteLength);
@@ -89,7 +89,7 @@ export class SnapshotReader {
     }
   }
 
-  /** The data, in chunks; ends normally only if the whole snapshot was as it was written. */
+  /** The data, in chunks. The iteration ends normally only if the whole snapshot is intact. */
   async *chunks(): AsyncGenerator<Uint8Array, void, undefined> {
     for (;;) {
       const data = await this.#chunk();
@@ -98,7 +98,8 @@ export class SnapshotReader {
       yield data;
     }
     const footer = await this.#readAt(this.#at, FOOTER_BYTES + 1);
-    if (footer.byteLength > FOOTER_BYTES) throw corruptSnapshot(this.#path, 'it has extra data after its footer');
+    if (footer.byteLength > FOOTER_BYTES)
+      throw corruptSnapshot(this.#path, 'it has extra data after its footer');
     checkSnapshotFooter(
       footer,
       { chunks: this.#chunks, bytes: this.#bytes, checksum: this.#checksum },

@@ -9,7 +9,10 @@ import {
   encodeSnapshotHeader,
 } from './snapshot-format.ts';
 
-/** How many bytes are synced at a time: all at once at the end would hold up the syncs of the log for as long as that takes. */
+/**
+ * How many bytes are synced at a time. One large sync at the end would delay the syncs of the log for as long as it
+ * takes.
+ */
 const SYNC_BYTES = 4 * 1024 * 1024;
 
 /** Runs a sync, and notes how long it took. */
@@ -45,7 +48,7 @@ export class SnapshotWriter {
     await this.#write([bytes]);
   }
 
-  /** Takes a copy, for the source may use its memory again; pieces of any length become chunks of one size. */
+  /** Copies `piece`, because the source may reuse its memory. Pieces of any length become chunks of one size. */
   async add(piece: Uint8Array): Promise<void> {
     if (!(piece instanceof Uint8Array))
       throw new StorageError(

@@ -2,14 +2,14 @@ import type { Random } from '@seaworthy/core';
 
 import { SECTOR_BYTES, type FileWrite, type SimulatedFile } from './simulated-file.ts';
 
-/** Where the disk is to do wrong, and by whose chance. */
+/** Which files the disk damages, and the random source that decides how. */
 export interface DamageOptions {
   readonly random: Random;
   /** Only files whose path contains this. Default: all. */
   readonly path?: string;
 }
 
-/** What the disk did. Places are in bytes. */
+/** Damage that the disk has done. Positions are in bytes. */
 export type Damage =
   | { readonly type: 'rot'; readonly path: string; readonly at: number; readonly bit: number }
   | {
@@ -33,7 +33,7 @@ type Files = () => Iterable<readonly [path: string, file: SimulatedFile]>;
 type Planned = DamageOptions &
   ({ readonly type: 'tear' } | { readonly type: 'misdirect'; readonly onto: string });
 
-/** What the disk does wrong without saying so. */
+/** Plans the faults that the disk does not report. */
 export class DamagePlan {
   readonly #files: Files;
   readonly done: Damage[] = [];
@@ -65,7 +65,7 @@ export class DamagePlan {
     return damage;
   }
 
-  /** What is to become of this write on its way to the platters; null where all goes well. */
+  /** The fault that this write suffers on its way to the disk; null if it suffers none. */
   next(file: SimulatedFile): FileWrite['goesWrong'] {
     if (this.#planned.length === 0) return null;
     // A file that is open may have got another name since.

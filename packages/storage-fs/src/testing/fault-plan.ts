@@ -15,7 +15,7 @@ export type FileOperation =
   | 'truncate'
   | 'close';
 
-/** A failure to come. */
+/** A planned failure. */
 export interface Fault {
   /** Default: any call. */
   readonly operation?: FileOperation;
@@ -29,10 +29,10 @@ export interface Fault {
   readonly times?: number;
 }
 
-/** What becomes of the next call. */
+/** What happens to the next call. */
 export type Step =
   | { readonly type: 'run' }
-  /** It runs, and is the last thing that happens. */
+  /** The call runs, and then the power fails. */
   | { readonly type: 'last' }
   | { readonly type: 'fail'; readonly error: Error };
 

@@ -1,4 +1,7 @@
-/** Bytes that cost, on average, what is added and changed, however long they get. What was cut off comes back as zeros. */
+/**
+ * A growable byte array whose amortised cost depends only on the bytes that are added or changed. Truncated bytes read
+ * as zeros when it grows again.
+ */
 export class GrowingBytes {
   /** Zeros behind {@link byteLength}. */
   #memory: Buffer = Buffer.alloc(0);
@@ -26,7 +29,7 @@ export class GrowingBytes {
     this.#memory.set(bytes, at);
   }
 
-  /** Makes one range, and the length, what they are in `other`. */
+  /** Copies one range, and the length, from `other`. */
   takeFrom(other: GrowingBytes, from: number, to: number): void {
     if (this.#length !== other.#length) this.resize(other.#length);
     const end = Math.min(to, other.#length);

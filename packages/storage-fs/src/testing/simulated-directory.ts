@@ -4,17 +4,19 @@ import { happens, SimulatedFile, type Survival } from './simulated-file.ts';
 /** What a name stands for. */
 export type SimulatedNode = SimulatedFile | SimulatedDirectory;
 
-/** `node` is to have the name `name`, or none where it is null; `from` is the name it gives up. */
+/** Gives `node` the name `name`, or removes that name if `node` is null. `from` is the node's former name. */
 interface NameChange {
   readonly name: string;
   readonly node: SimulatedNode | null;
   readonly from?: string;
 }
 
-/** What became of each node in a copy: one node may have several names. */
+/** The copy of each node, so that a node with several names is copied once. */
 type Copies = Map<SimulatedNode, SimulatedNode>;
 
-/** A directory: its names as seen, its names on the platters, and the changes between the two, in order. */
+/**
+ * A directory: its names as readers see them, its durable names, and the unsynced changes between the two, in order.
+ */
 export class SimulatedDirectory {
   names = new Map<string, SimulatedNode>();
   durable = new Map<string, SimulatedNode>();
@@ -45,7 +47,7 @@ export class SimulatedDirectory {
     for (const node of this.names.values()) node.crash(survival);
   }
 
-  /** A copy of everything in it, what is not synced too. */
+  /** A deep copy, including unsynced changes. */
   copy(copies: Copies = new Map()): SimulatedDirectory {
     const copy = new SimulatedDirectory();
     for (const [name, node] of this.names) copy.names.set(name, copyOf(node, copies));
@@ -85,7 +87,7 @@ function copyOf(node: SimulatedNode, copies: Copies): SimulatedNode {
   return copy;
 }
 
-/** What stands under a path, or null. The functions below fail as a file system does. */
+/** The node at a path, or null. The functions below fail as a file system does. */
 export function findNode(root: SimulatedDirectory, path: string): SimulatedNode | null {
   let node: SimulatedNode = root;
   for (const name of path.split('/').filter((part) => part !== '')) {
@@ -110,7 +112,7 @@ export function fileAt(root: SimulatedDirectory, path: string): SimulatedFile {
   return node;
 }
 
-/** The directory that a path leads to, and the name in it, whether or not anything stands there. */
+/** The parent directory of a path and the name in it, whether or not that name exists. */
 export function placeOf(
   root: SimulatedDirectory,
   path: string,

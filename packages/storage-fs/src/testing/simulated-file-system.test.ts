@@ -11,7 +11,7 @@ async function withFile(bytes: Uint8Array): Promise<SimulatedFileSystem> {
 }
 
 describe('SimulatedFileSystem', () => {
-  it('loses what was not synced: contents and names, each by itself', async () => {
+  it('loses unsynced contents and unsynced names independently', async () => {
     const fileSystem = new SimulatedFileSystem();
     const named = await fileSystem.open('/named', 'create');
     await named.write([Buffer.from('x')], 0);
@@ -92,7 +92,7 @@ describe('SimulatedFileSystem', () => {
     expect(Buffer.from(fileSystem.contents('/a')).toString()).toBe('abcdxy');
   });
 
-  it('answers as a file system does', async () => {
+  it('responds like a real file system', async () => {
     const fileSystem = await withFile(Buffer.from('abc'));
     await expect(fileSystem.open('/none', 'read')).rejects.toMatchObject({ code: 'ENOENT' });
     await expect(fileSystem.open('/a', 'create')).rejects.toMatchObject({ code: 'EEXIST' });
@@ -145,7 +145,7 @@ describe('SimulatedFileSystem', () => {
     await file.size();
   });
 
-  it('tears a write that it calls synced; it shows when the power goes', async () => {
+  it('can tear a write that it reports as synced, which shows after a power failure', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const fileSystem = await withFile(new Uint8Array(40));
       const file = await fileSystem.open('/a', 'write');
@@ -187,7 +187,7 @@ describe('SimulatedFileSystem', () => {
     expect([...hit].sort()).toEqual(['/a 0', '/a 2', '/a 3', '/b 0', '/b 1']);
   });
 
-  it('rots in a durable place that chance chooses, the same for the same seed', async () => {
+  it('corrupts durable data at a random place, which is the same for the same seed', async () => {
     const rotten = async (seed: number): Promise<SimulatedFileSystem> => {
       const fileSystem = await withFile(new Uint8Array(1000));
       fileSystem.put('/b', new Uint8Array(10));
@@ -207,7 +207,7 @@ describe('SimulatedFileSystem', () => {
     expect(new SimulatedFileSystem().rot({ random: new SeededRandom(1) })).toBe(null);
   });
 
-  it('costs what is written, however long the file is', async () => {
+  it('has a cost that depends on the bytes written, not on the length of the file', async () => {
     const fileSystem = new SimulatedFileSystem({ capacityBytes: 1 << 30 });
     const file = await fileSystem.open('/a', 'create');
     const zeros = new Uint8Array(4096);

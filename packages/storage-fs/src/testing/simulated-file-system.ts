@@ -12,7 +12,7 @@ import { DamagePlan, type Damage, type DamageOptions } from './damage.ts';
 import { directoryAt, fileAt, findNode, placeOf, SimulatedDirectory } from './simulated-directory.ts';
 import { SimulatedFile, type Survival } from './simulated-file.ts';
 
-/** How a {@link SimulatedFileSystem} differs from one that is quick, endless and sound. */
+/** How a {@link SimulatedFileSystem} differs from an instant, unlimited and flawless one. */
 export interface SimulatedFileSystemOptions {
   /** The sum of all file sizes beyond which a write fails with `ENOSPC`, in bytes. Default: none. */
   readonly capacityBytes?: number;
@@ -21,10 +21,12 @@ export interface SimulatedFileSystemOptions {
 }
 
 /**
- * A file system in memory that keeps what was synced apart from what was not. {@link crash} loses the latter, all of
- * it or any sectors of it; calls fail by {@link fail}, {@link cutPowerAfter} and {@link fullAfter}; the disk lies and rots
- * by {@link tearNext}, {@link misdirectNext}, {@link rot} and {@link flipBit}. Paths are POSIX; `/` exists. It knows no
- * time and no chance but what it is given, and every call costs what it changes.
+ * A file system in memory that keeps synced and unsynced data apart. {@link crash} loses all unsynced data, or any
+ * sectors of them. {@link fail}, {@link cutPowerAfter} and {@link fullAfter} make calls fail. {@link tearNext},
+ * {@link misdirectNext}, {@link rot} and {@link flipBit} damage data silently.
+ *
+ * Paths are POSIX, and `/` exists. It uses no clock and no randomness of its own, and the cost of a call depends only
+ * on what the call changes.
  */
 export class SimulatedFileSystem implements FileSystem {
   /** See {@link SimulatedFileSystemOptions.capacityBytes}. */
@@ -33,10 +35,10 @@ export class SimulatedFileSystem implements FileSystem {
   #root = new SimulatedDirectory();
   #plan = new FaultPlan();
   #damage = new DamagePlan(() => this.#root.files());
-  /** Handles and locks of a boot end with it. */
+  /** Handles and locks are valid only within one boot. */
   #boot = 1;
   #locks = new Set<string>();
-  /** The sum of all file sizes; null where it is to be counted anew. */
+  /** The sum of all file sizes; null if it must be recomputed. */
   #used: number | null = 0;
 
   constructor(options: SimulatedFileSystemOptions = {}) {
@@ -74,8 +76,8 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   /**
-   * Of the next write to a file whose path contains `path`, a beginning that `random` chooses reaches the platters, though
-   * its sync succeeds. Readers see all of it until the next {@link crash}.
+   * Tears the next write to a file whose path contains `path`. Only a prefix, which `random` chooses, reaches the disk,
+   * although the sync succeeds. Readers see the whole write until the next {@link crash}.
    */
   tearNext(options: DamageOptions): void {
     this.#damage.tearNext(options);
@@ -99,7 +101,10 @@ export class SimulatedFileSystem implements FileSystem {
     return this.#damage.done;
   }
 
-  /** Forgets what was not synced, save what `survival` lets through, and starts anew: faults, handles and locks are gone. */
+  /**
+   * Simulates a power failure and a reboot. Unsynced data are lost, except what `survival` lets through, and so are
+   * planned faults, handles and locks.
+   */
   crash(survival: Survival | null = null): void {
     this.#root.crash(survival);
     this.#used = null;
@@ -114,7 +119,7 @@ export class SimulatedFileSystem implements FileSystem {
     this.#boot += 1;
   }
 
-  /** A copy of the whole disk, what is not synced too. Faults, handles and locks are not part of it. */
+  /** A copy of the whole disk, including unsynced data. Faults, handles and locks are not copied. */
   copy(options: Pick<SimulatedFileSystemOptions, 'before'> = {}): SimulatedFileSystem {
     const copy = new SimulatedFileSystem({ ...options, capacityBytes: this.capacityBytes });
     copy.#root = this.#root.copy();
@@ -238,7 +243,7 @@ export class SimulatedFileSystem implements FileSystem {
     });
   }
 
-  /** `run` learns whether the power goes with this call; then what it does must not become durable by itself. */
+  /** `run` is told whether the power fails during this call. If so, it must not make its changes durable. */
   async #call<Value>(
     operation: FileOperation,
     path: string,
@@ -301,7 +306,7 @@ export class SimulatedFileSystem implements FileSystem {
     const missing = Math.max(0, grows - Math.max(0, room));
     const taken = bytes.subarray(0, Math.max(0, bytes.byteLength - missing));
     file.write(position, taken, this.#damage.next(file));
-    // A file that was removed while it is open counts for nothing; then the sum is too large until it is counted anew.
+    // A file that was removed while it is open should not count, so the sum may be too large until it is recomputed.
     if (this.#used !== null) this.#used += grows - missing;
     if (missing > 0) throw fault('ENOSPC', path);
   }

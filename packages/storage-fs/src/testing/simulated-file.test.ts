@@ -56,7 +56,7 @@ function applied(content: Uint8Array, change: Change): Uint8Array {
 }
 
 describe('SimulatedFile', () => {
-  it('is what a file that copies everything is', () => {
+  it('behaves like a naive model that copies the whole file', () => {
     let survivals = 0;
     for (let seed = 1; seed <= 200; seed++) {
       const random = new SeededRandom(seed);

@@ -3,8 +3,8 @@ import type { Random } from '@seaworthy/core';
 import { GrowingBytes } from './growing-bytes.ts';
 
 /**
- * Which un-synced effects outlive a power cut: each by chance, `chance` from 0 to 1, or those for which `survives`, asked
- * once for each in a fixed order, says so.
+ * Which unsynced effects survive a power failure. Either each survives with the probability `chance`, from 0 to 1, or
+ * `survives` is called once for each, in a fixed order.
  */
 export type Survival =
   { readonly random: Random; readonly chance: number } | { readonly survives: () => boolean };
@@ -17,7 +17,7 @@ export function happens(survival: Survival): boolean {
   return survival.random.uint32() < survival.chance * 0x1_0000_0000;
 }
 
-/** A part of a file, in bytes; `to` is behind it. */
+/** A range of a file, in bytes. `to` is exclusive. */
 interface Range {
   readonly from: number;
   readonly to: number;
@@ -27,7 +27,7 @@ interface Range {
 export interface FileWrite extends Range {
   readonly type: 'write';
   readonly bytes: Uint8Array;
-  /** What the disk does in the place of writing where it should; it says that it did as it was told. */
+  /** What the disk does instead of the correct write. It still reports success. */
   readonly goesWrong: ((write: FileWrite) => void) | null;
 }
 
@@ -39,14 +39,14 @@ interface Truncation extends Range {
 type Change = FileWrite | Truncation;
 
 /**
- * A file: what a reader sees, what the platters hold, and the changes between the two. Everything costs what it changes:
- * the two sides are equal but where something is pending, or astray.
+ * A file: what a reader sees, what the disk holds, and the changes between the two. The two sides differ only where a
+ * change is pending or went astray, so each operation costs only what it changes.
  */
 export class SimulatedFile {
   #content = new GrowingBytes();
   #durable = new GrowingBytes();
   #pending: Change[] = [];
-  /** Where a reader sees what no sync will ever bring to the platters. */
+  /** The ranges in which a reader sees data that no sync will ever bring to the disk. */
   #astray: Range[] = [];
 
   get size(): number {
@@ -64,7 +64,7 @@ export class SimulatedFile {
 
   /** Takes `bytes`, which must not change any more. */
   write(at: number, bytes: Uint8Array, goesWrong: FileWrite['goesWrong'] = null): void {
-    // Where it begins behind the end, zeros come between.
+    // If the write begins after the end of the file, the gap is filled with zeros.
     const from = Math.min(at, this.#content.byteLength);
     this.#content.write(at, bytes);
     this.#pending.push({ type: 'write', from, to: at + bytes.byteLength, bytes, goesWrong });
@@ -82,13 +82,16 @@ export class SimulatedFile {
     this.#pending = [];
   }
 
-  /** As a kernel that drops dirty pages when it cannot write them: readers see them still, the disk never will. */
+  /**
+   * Acts like a kernel that drops dirty pages when it cannot write them: readers still see them, but the disk never
+   * gets them.
+   */
   failSync(): void {
     for (const change of this.#pending) this.#goAstray(change);
     this.#pending = [];
   }
 
-  /** Shows what the platters hold: what was synced, and of the rest any sectors that survive. */
+  /** Resets the file to what the disk holds: the synced data, and any unsynced sectors that survive. */
   crash(survival: Survival | null): void {
     const pending = this.#pending;
     this.#pending = [];
@@ -104,7 +107,7 @@ export class SimulatedFile {
     this.#durable.flip(byte, bit);
   }
 
-  /** What was meant for elsewhere lands here, as far as there is a place for it; readers see it where nothing is pending. */
+  /** Takes a misdirected write, as far as it fits into the file. Readers see it wherever no change is pending. */
   strike(at: number, bytes: Uint8Array): void {
     const fitting = bytes.subarray(0, Math.max(0, this.#durable.byteLength - at));
     if (fitting.byteLength === 0) return;

@@ -17,7 +17,7 @@ const ENOUGH_BYTES = 32 * 1024;
 export class CommitDelay {
   readonly #clock: Clock;
   #expected = 0;
-  /** What waits for the next sync. */
+  /** The number of entries that wait for the next sync. */
   #entries = 0;
   #bytes = 0;
   #isUrgent = false;
@@ -29,7 +29,7 @@ export class CommitDelay {
     this.#clock = clock;
   }
 
-  /** Counts a call of the log. Null stands for one that is no append. Only plain entries may wait. */
+  /** Counts a call of the log. `write` is null for a call that is not an append. Only plain entries may wait. */
   add(write: LogWrite | null): void {
     if (write === null || write.hardState !== null || write.entries.length === 0) this.#isUrgent = true;
     else {
@@ -54,7 +54,7 @@ export class CommitDelay {
     });
   }
 
-  /** A sync takes all that waits. */
+  /** Call when a sync begins. It covers all waiting entries. */
   syncBegins(): void {
     this.#syncing = this.#entries;
     this.#entries = 0;

@@ -17,7 +17,7 @@ import { SegmentList } from './segment-list.ts';
 import { readSegment, type SegmentReader } from './segment-reader.ts';
 import { WATERMARK_NAME, whatIsMissing, type Watermark } from './watermark.ts';
 
-/** The last segment, to which the log goes on. */
+/** The last segment, to which new records are appended. */
 export interface LiveSegment {
   readonly path: string;
   readonly header: SegmentHeader;
@@ -31,13 +31,13 @@ export interface LogExamination {
   readonly replay: Replay;
   readonly segments: SegmentList;
   readonly live: LiveSegment;
-  /** The last segment that goes on where the log was damaged before; null where there is none. */
+  /** The last segment that continues the log after earlier damage; null if there is none. */
   readonly resumed: SegmentHeader | null;
-  /** Segments that were damaged, and those behind them, up to the one that went on instead. */
+  /** The discarded segments: those that were damaged and those after them, up to the segment that continued the log. */
   readonly givenUp: readonly string[];
 }
 
-/** What is good of a log that is damaged: a beginning of it, as the log was at some time before. */
+/** The intact prefix of a damaged log, which is the log as it was at some earlier time. */
 export interface Salvage {
   readonly replay: Replay;
   /** Where the last good record ends, and its checksum. */
@@ -50,7 +50,7 @@ interface NumberedFile {
   readonly path: string;
 }
 
-/** The names in a log's directory, by what they are. */
+/** The files in a log's directory, grouped by kind. */
 export interface LogFiles {
   /** Oldest first. */
   readonly sequences: readonly NumberedFile[];
@@ -77,12 +77,12 @@ export async function listLogFiles(fileSystem: FileSystem, directory: string): P
   return { sequences: sequences.sort((a, b) => a.sequence - b.sequence), temporary, damaged, unexpected };
 }
 
-/** What a log is examined by. */
+/** The options for examining a log. */
 export interface ExaminationOptions {
   readonly identity: StorageIdentity;
-  /** There is none while a directory is being made. */
+  /** Null while the directory is being initialised. */
   readonly watermark: Watermark | null;
-  /** Only the terms of entries up to this index are kept. Default: of all. */
+  /** For entries up to this index, only the terms are kept. Default: for all entries. */
   readonly omitThrough?: number;
 }
 
@@ -98,7 +98,7 @@ export async function examineLog(
   return examiner.finish(directory, watermark);
 }
 
-/** Finds what is good of a log that {@link examineLog} failed on; null where nothing is. Changes nothing. */
+/** Finds the intact prefix of a log on which {@link examineLog} failed; null if no part is intact. Changes nothing. */
 export async function salvageLog(
   fileSystem: FileSystem,
   files: LogFiles,
@@ -113,7 +113,7 @@ export async function salvageLog(
   return examiner.salvage();
 }
 
-/** Whether an error says that the log is not what was written, or that the disk cannot read it any more. */
+/** Whether an error means that the log is corrupt, or that the disk can no longer read it. */
 export function isDamage(error: unknown): error is StorageError {
   if (!(error instanceof StorageError)) return false;
   return error.code === 'corrupt_log' || isUnreadable(error);
@@ -175,7 +175,10 @@ class Examiner {
     return { replay: this.#replay, cut: this.#good };
   }
 
-  /** From the newest segment back: where one goes on from a damaged log, what was given up is passed over. */
+  /**
+   * Works backwards from the newest segment. If a segment continues a damaged log, the discarded segments before it are
+   * skipped.
+   */
   async #plan(files: readonly NumberedFile[]): Promise<readonly Stage[]> {
     const stages: Stage[] = [];
     let until = Infinity;
@@ -201,7 +204,7 @@ class Examiner {
       });
     } catch (error) {
       if (!isDamage(error)) throw error;
-      // It is told when the segment has its turn, so that what stands before it can be salvaged.
+      // The error is thrown when this segment's turn comes, so that the segments before it can be salvaged.
       this.#unreadable.set(path, error);
       return null;
     }
@@ -235,7 +238,10 @@ class Examiner {
     if (this.#previous.sequence !== (header.resumes?.sequence ?? sequence - 1))
       throw corrupt(path, `follows segment ${this.#previous.sequence}: the segments between are missing`);
     if (header.chain !== this.#previous.chain)
-      throw corrupt(path, 'does not continue the log: records are missing at the end of the previous segment');
+      throw corrupt(
+        path,
+        'does not continue the log: records are missing at the end of the previous segment',
+      );
   }
 
   async #scan(reader: SegmentReader, header: SegmentHeader, replay: Replay, until: number): Promise<Scan> {

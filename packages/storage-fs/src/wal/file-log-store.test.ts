@@ -41,7 +41,7 @@ function gated(): { fileSystem: SimulatedFileSystem; syncs: string[]; shut: () =
 }
 
 describe('FileLogStore', () => {
-  it('begins empty, and finds term, vote and entries again', async () => {
+  it('begins empty, and returns the stored term, vote and entries after it is reopened', async () => {
     const fileSystem = new SimulatedFileSystem();
     const first = await load(fileSystem);
     expect(describeLog(first.log)).toBe(describeLog(EMPTY));
@@ -91,7 +91,7 @@ describe('FileLogStore', () => {
     expect(lastOf(model).index).toBeGreaterThan(500);
   });
 
-  it('serves everything that arrives during one sync by the next one, in order', async () => {
+  it('makes all writes that arrive during one sync durable with the next sync, in order', async () => {
     const { fileSystem, syncs, shut } = gated();
     const { logStore } = await load(fileSystem, { segmentBytes: 1 << 20 });
     const before = syncs.length;
@@ -119,7 +119,7 @@ describe('FileLogStore', () => {
     expect(syncs.length - before).toBe(1);
   });
 
-  it('goes on in new segments and repeats term and vote in each', async () => {
+  it('continues in new segments, and repeats the term and vote in each', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     await logStore.append({ hardState: hardState(2, 'n3'), entries: [] });
@@ -173,7 +173,7 @@ describe('FileLogStore', () => {
     expect((await load(fileSystem)).log).toMatchObject({ base: position(10, 1), entries: [] });
   });
 
-  it('takes smaller or larger segments from one start to the next', async () => {
+  it('accepts a different segment size at each start', async () => {
     const fileSystem = new SimulatedFileSystem();
     let index = 0;
     for (const segmentBytes of [4096, 65_536, 5000, 4096]) {
@@ -186,7 +186,7 @@ describe('FileLogStore', () => {
     expect((await load(fileSystem)).log.entries.length).toBe(120);
   });
 
-  it('closes twice, serves what was asked before, and nothing afterwards', async () => {
+  it('can be closed twice, completes earlier calls, and refuses later ones', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     const served = logStore.append(write(entry(1, 1)));
@@ -196,7 +196,7 @@ describe('FileLogStore', () => {
     expect((await load(fileSystem)).log.entries.length).toBe(1);
   });
 
-  it('expects to be loaded first, and once', async () => {
+  it('requires load() to be called first, and only once', async () => {
     const { logStore } = await load(new SimulatedFileSystem());
     expect((await failureOf(logStore.load())).code).toBe('invalid_argument');
   });

@@ -24,19 +24,22 @@ interface Waiting {
 /** A log that was loaded. */
 interface OpenLog {
   readonly wal: Wal;
-  /** The log as it is when everything asked for so far is done. */
+  /** The log as it will be once all calls so far have completed. */
   readonly outline: LogOutline;
 }
 
 /**
- * A {@link LogStore} on files. One sync is under way at a time; every call made meanwhile waits for the next, and one
- * sync then serves them all (group commit). The first failure is the last word: nothing is tried again, since after a
- * failed sync it is unknown what the disk holds.
+ * A {@link LogStore} on files. One sync runs at a time. All calls that are made meanwhile wait, and share the next sync
+ * (group commit). The first failure is final and nothing is retried, since after a failed sync it is unknown what the
+ * disk holds.
  */
 export class FileLogStore implements LogStore {
   readonly #context: WalContext;
   readonly #delay: CommitDelay | null;
-  /** Resolves when the load is over, without its entries: they would stay in memory as long as the store. */
+  /**
+   * Resolves when loading is over. It does not hold the loaded entries, which would otherwise stay in memory as long as
+   * the store.
+   */
   #loading: Promise<void> | null = null;
   #open: OpenLog | null = null;
   #waiting: Waiting[] = [];
@@ -52,12 +55,12 @@ export class FileLogStore implements LogStore {
     this.#delay = context.delaysCommits ? new CommitDelay(context.clock) : null;
   }
 
-  /** Reads and verifies everything that is stored; of entries up to `omitThrough`, none is put into memory. */
+  /** Reads and verifies all stored data. Entries up to `omitThrough` are not loaded into memory. */
   async load(omitThrough: LogIndex = logIndex(0)): Promise<StoredLog> {
     if (this.#closing !== null) throw this.#closed();
     if (this.#loading !== null) throw this.#invalid('load() may be called only once');
     const loaded = this.#load(omitThrough);
-    // A load that failed has told its caller.
+    // If loading failed, its caller has already received the error.
     this.#loading = loaded.then(
       () => undefined,
       () => undefined,
@@ -65,10 +68,7 @@ export class FileLogStore implements LogStore {
     return loaded;
   }
 
-  /**
-   * See {@link LogStore.read}. Waits for no sync. An entry that is not what was written any more ends the store with
-   * `corrupt_log`.
-   */
+  /** See {@link LogStore.read}. It does not wait for a sync. A corrupt entry stops the store with `corrupt_log`. */
   async read(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[] | null> {
     const open = this.#atWork();
     if (open instanceof StorageError) throw open;
@@ -133,7 +133,10 @@ export class FileLogStore implements LogStore {
     return this.#open?.wal.syncMs ?? 0;
   }
 
-  /** Reads the whole log again, while it goes on, and yields what is wrong with it. Nothing before {@link load}. */
+  /**
+   * Reads the whole log again while it is in use, and yields the damage that it finds. Yields nothing before
+   * {@link load}.
+   */
   async *scrub(): AsyncGenerator<StorageError, void, undefined> {
     if (this.#open !== null && this.#closing === null) yield* this.#open.wal.scrub();
   }
@@ -180,7 +183,7 @@ export class FileLogStore implements LogStore {
     });
   }
 
-  /** A call that must not have been made ends the store too, after the calls before it were served. */
+  /** An invalid call also stops the store, once the calls before it have completed. */
   async #refuse(what: string): Promise<void> {
     const error = this.#invalid(what);
     this.#failure = error;
@@ -189,7 +192,7 @@ export class FileLogStore implements LogStore {
   }
 
   async #commitAll(wal: Wal): Promise<void> {
-    // Lets the caller finish its turn, so that all it has to say goes into the first write.
+    // Lets the caller finish its turn, so that all of its calls go into the first write.
     await Promise.resolve();
     while (this.#waiting.length > 0) {
       const others = this.#delay?.wait(wal.syncMs);

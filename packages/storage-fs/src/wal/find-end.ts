@@ -10,8 +10,9 @@ import { readSegment, type SegmentReader } from './segment-reader.ts';
 import type { Watermark } from './watermark.ts';
 
 /**
- * Where a damaged log ended, as its last entry tells that can still be read; null where what comes behind that entry may
- * have been one, too. Never less than what the log held: this is what the node may have acknowledged.
+ * Where a damaged log ended, according to its last readable entry. Null if the damaged data after that entry may have
+ * been an entry too. The result is never earlier than the real end, because the node may have acknowledged everything
+ * up to there.
  */
 export async function findEnd(
   fileSystem: FileSystem,
@@ -35,10 +36,13 @@ export async function findEnd(
   }
 }
 
-/** No record begins in this many bytes of zeros; a header that begins behind them may reach back by its first fields. */
+/**
+ * No record begins within this many bytes of zeros. The first fields of a header that follows may be zeros too, and so
+ * lie within them.
+ */
 const STEP_BYTES = 4096;
 
-/** Where the next record may begin, where none does at `at`; and whether there are only zeros before that. */
+/** Finds where the next record may begin if none begins at `at`, and whether only zeros lie before it. */
 export async function skipToRecord(
   reader: SegmentReader,
   at: number,
@@ -48,9 +52,9 @@ export async function skipToRecord(
 }
 
 /**
- * Reads on behind damage; what stood there may have been an entry, until a later one tells more. A record's checksum does not
- * cover its offset, so a misdirected write can put an intact old record behind the newest. The durable part gives it away: it
- * never shrinks from one write to the next.
+ * Keeps reading after damage. The damaged part may have been an entry, unless a later entry shows more. A record's
+ * checksum does not cover its offset, so a misdirected write can put an intact old record after the newest. The
+ * record's durable part reveals that, because it never shrinks from one write to the next.
  */
 async function lastOf(
   reader: SegmentReader,
@@ -79,7 +83,7 @@ async function lastOf(
   return { last, end };
 }
 
-/** A log that lacked something before reached at least as far as that did. */
+/** If the log had already lost entries earlier, its end is at least the end that was recorded then. */
 function withEarlier(last: LogPosition | null, lost: LostEntries | null): LogPosition | null {
   if (lost === null || last === null) return last;
   if (lost.last === null) return null;

@@ -37,7 +37,7 @@ async function open(disk: HeldDisk, sync: SyncMode = 'group'): Promise<Opened> {
 }
 
 describe('group commit', () => {
-  it('makes a vote wait for the sync under way and its own, however much was waiting before it', async () => {
+  it('makes a vote wait only for the sync in progress and for its own, however many writes were queued before it', async () => {
     const disk = new HeldDisk();
     const { logStore } = await open(disk);
     disk.holds = true;
@@ -67,7 +67,7 @@ describe('group commit', () => {
     expect(disk.syncs).toBe(syncs);
   });
 
-  it('writes large entries from the very memory they came in', async () => {
+  it('writes large entries without copying them', async () => {
     const disk = new SimulatedFileSystem();
     const written: Uint8Array[] = [];
     const open = disk.open.bind(disk);

@@ -2,7 +2,7 @@ const LOW = 0x1_0000_0000;
 
 /** Writes a whole number below 2^53 as 64 bits, without the cost of a BigInt. */
 export function writeUint53(target: Buffer, value: number, offset: number): void {
-  // One check for both words: those of Buffer's methods take longer than all else in a short record.
+  // One check covers both words. The checks in Buffer's methods would take longer than the rest of a short record.
   if (!(value >= 0 && value < LOW * LOW && offset >= 0 && offset + 8 <= target.length))
     throw new RangeError(`cannot write ${value} at ${offset} of ${target.length} bytes`);
   const high = Math.floor(value / LOW);

@@ -19,8 +19,8 @@ export interface OutlinedLog {
 }
 
 /**
- * Which indices the log has, and their terms, but no data: enough to refuse a write that would leave a log that could
- * not be read again. Methods return null, or a phrase that says what was expected.
+ * The indices and terms of the log, without the data. That is enough to refuse a write which would make the log
+ * unreadable. Methods return null, or a phrase that says what was expected.
  */
 export class LogOutline {
   #hardState: HardState;

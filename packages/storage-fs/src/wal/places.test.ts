@@ -45,8 +45,8 @@ class Writer {
   }
 }
 
-describe('places', () => {
-  it('lead to the newest record of every entry, however often the log was written anew', () => {
+describe('the index of record positions', () => {
+  it('leads to the newest record of every entry, however often the log was overwritten', () => {
     for (let seed = 1; seed <= 30; seed++) {
       const random = new SeededRandom(seed);
       const writer = new Writer(random.pick([40, 3000, 65_536, 200_000]), 1 + random.below(60));
@@ -64,7 +64,7 @@ describe('places', () => {
     }
   });
 
-  it('lead, for one who goes along, where they led when it set out', () => {
+  it('gives a reader in progress the positions that were valid when it began', () => {
     const writer = new Writer(70_000, 4);
     for (let index = 1; index <= 20; index++) writer.write(index);
     const before = [...writer.places.find(3, 20)];
@@ -77,7 +77,7 @@ describe('places', () => {
     expect(stretches).toEqual(before);
   });
 
-  it('forget what stands in files that are gone, and find what stands behind', () => {
+  it('forgets the records of deleted files, and still finds the later records', () => {
     const writer = new Writer(100, 10);
     for (let index = 1; index <= 40; index++) writer.write(index);
     writer.places.dropThrough(writer.files[1] ?? fileOf(0));
@@ -85,7 +85,7 @@ describe('places', () => {
     expect([...writer.places.find(5, 25)].map(({ first }) => first)).toEqual([]);
   });
 
-  it('are few: one for 64 KiB', () => {
+  it('keeps only one position per 64 KiB', () => {
     const writer = new Writer(64, 100_000);
     for (let index = 1; index <= 10_240; index++) writer.write(index);
     const stretches = [...writer.places.find(1, 10_240)];

@@ -7,7 +7,7 @@ interface Place {
   readonly at: number;
 }
 
-/** Entries `first` to `last`: their records stand one behind the other in one file, the first of them at byte `at`. */
+/** The entries `first` to `last`, whose records are consecutive in one file, starting at byte `at`. */
 export interface Stretch {
   readonly file: SegmentFile;
   readonly at: number;
@@ -26,11 +26,12 @@ export function distanceIn(fileBytes: number): number {
 }
 
 /**
- * Where the entries of the log stand: one place every 64 KiB at least, and wherever an entry does not stand behind the one before it.
- * Both indices and places ascend, since whatever is written again is written behind.
+ * A sparse index of where the log's entries are stored. It has a place at least every 64 KiB, and wherever an entry
+ * does not directly follow its predecessor. Both indices and places ascend, since an entry that is rewritten is
+ * appended.
  */
 export class Places {
-  /** Never changed but by adding to it: a reader that iterates over it is not disturbed. */
+  /** This array is only ever appended to, so a reader can iterate over it safely. */
   #places: Place[] = [];
   #last = 0;
 
@@ -47,18 +48,18 @@ export class Places {
     this.#places = [];
   }
 
-  /** Forgets what stands in files up to this one. */
+  /** Forgets the places in `file` and in all earlier files. */
   dropThrough(file: SegmentFile): void {
     this.#places = this.#places.filter((place) => place.file.sequence > file.sequence);
   }
 
-  /** Where entries `from` to `through` stand now, whatever is written while one goes along. */
+  /** Where the entries `from` to `through` are stored now. Later writes do not affect the iteration. */
   find(from: number, through: number): Generator<Stretch, void, undefined> {
     return stretches(this.#places, lastNotAfter(this.#places, from), through);
   }
 }
 
-/** Where the last place is that is not behind entry `index`; -1 where there is none. */
+/** The position of the last place that is not after the entry `index`; -1 if there is none. */
 function lastNotAfter(places: readonly Place[], index: number): number {
   let [low, high] = [-1, places.length - 1];
   while (low < high) {

@@ -84,7 +84,7 @@ function watched(): { fileSystem: SimulatedFileSystem; asked: () => number; shut
 }
 
 describe('reading entries', () => {
-  it('goes from segment to segment', async () => {
+  it('continues across segments', async () => {
     const { fileSystem, storage } = await manySegments();
     expect(segments(fileSystem).length).toBeGreaterThan(4);
     for (const from of range(1, ENTRIES)) {
@@ -94,7 +94,7 @@ describe('reading entries', () => {
     }
   });
 
-  it('takes from the disk little more than what is asked for', async () => {
+  it('reads little more from the disk than was asked for', async () => {
     const { fileSystem, asked } = watched();
     const { logStore, close } = await load(fileSystem, { segmentBytes: 16 << 20 });
     for (let batch = 0; batch < 40; batch++) {
@@ -118,7 +118,7 @@ describe('reading entries', () => {
     expect(indicesOf(await read(logStore, 2, 70_000))).toEqual(range(2, 65_537));
   });
 
-  it('keeps nothing of what was read', async () => {
+  it('retains no entries in memory after a read', async () => {
     setFlagsFromString('--expose-gc');
     const collectGarbage = runInNewContext('gc') as () => void;
     const { storage } = await manySegments();
@@ -132,7 +132,7 @@ describe('reading entries', () => {
     await storage.close();
   });
 
-  it('keeps nothing of what was loaded', async () => {
+  it('retains no entries in memory after loading', async () => {
     setFlagsFromString('--expose-gc');
     const collectGarbage = runInNewContext('gc') as () => void;
     const { fileSystem, storage } = await manySegments();
@@ -159,7 +159,7 @@ describe('reading entries', () => {
     expect(await read(storage.logStore, ENTRIES, ENTRIES + 2)).toBeNull();
   });
 
-  it('gives the entries that were there at the call, though they are replaced before it gets to them', async () => {
+  it('returns the entries as they were at the call, even if they are replaced before they are read', async () => {
     const { fileSystem, shut } = watched();
     const { storage } = await manySegments(fileSystem);
     const lift = shut();
@@ -176,7 +176,7 @@ describe('reading entries', () => {
     );
   });
 
-  it('gives nothing when a compaction removes a segment before it gets to it', async () => {
+  it('returns nothing if a compaction removes a segment before it is read', async () => {
     const { fileSystem, shut } = watched();
     const { storage } = await manySegments(fileSystem);
     const before = segments(fileSystem).length;
@@ -190,7 +190,7 @@ describe('reading entries', () => {
     expect(indicesOf(await read(storage.logStore, ENTRIES, ENTRIES))).toEqual([ENTRIES]);
   });
 
-  it('is over with before the storage is closed', async () => {
+  it('finishes before the storage is closed', async () => {
     const { fileSystem, shut } = watched();
     const { storage } = await manySegments(fileSystem);
     const lift = shut();
@@ -206,14 +206,14 @@ describe('reading entries', () => {
     ['no range', [5, 4, 1]],
     ['no number', [Number.NaN, 4, 1]],
     ['less than nothing', [1, 4, -1]],
-  ] as const)('refuses %s, and goes on', async (_, [from, through, maxBytes]) => {
+  ] as const)('refuses %s, and the store keeps working', async (_, [from, through, maxBytes]) => {
     const { storage } = await manySegments();
     const wrong = storage.logStore.read(from as never, through as never, maxBytes);
     expect((await failureOf(wrong)).code).toBe('invalid_argument');
     expect(indicesOf(await read(storage.logStore, 1, 2))).toEqual([1, 2]);
   });
 
-  it('comes after loading', async () => {
+  it('requires the log to be loaded first', async () => {
     const { logStore } = await openStorage({
       directory: DIRECTORY,
       clusterId: 'harbour',
@@ -225,7 +225,7 @@ describe('reading entries', () => {
 });
 
 describe('reading entries that were damaged', () => {
-  it('ends the store for good, whichever bit it is', async () => {
+  it('stops the store for good, whichever bit is flipped', async () => {
     const { fileSystem: sound, storage } = await manySegments();
     const { path, at } = placeOf(sound, 30);
     await storage.close();
@@ -244,7 +244,7 @@ describe('reading entries that were damaged', () => {
     expect(tried).toBeGreaterThan(40);
   });
 
-  it('does not matter to what stands elsewhere', async () => {
+  it('does not affect reads of other entries', async () => {
     const { fileSystem, storage } = await manySegments();
     const { path, at } = placeOf(fileSystem, 59);
     fileSystem.flipBit(path, at, 0);
@@ -252,7 +252,7 @@ describe('reading entries that were damaged', () => {
     expect((await failureOf(read(storage.logStore, 41, 60))).code).toBe('corrupt_log');
   });
 
-  it('misses a segment that was not removed by a compaction', async () => {
+  it('fails if a segment is missing that no compaction removed', async () => {
     const { fileSystem, storage } = await manySegments();
     await fileSystem.remove(segments(fileSystem)[1] ?? '');
     const error = await failureOf(read(storage.logStore, 1, ENTRIES));
@@ -260,7 +260,7 @@ describe('reading entries that were damaged', () => {
     expect(error.message).toMatch(/is missing$/);
   });
 
-  it('takes a sector that the disk cannot read for the end, too', async () => {
+  it('also stops the store if the disk cannot read a sector', async () => {
     const { fileSystem, storage } = await manySegments();
     fileSystem.fail({ operation: 'read', code: 'EIO', times: Infinity });
     const error = await failureOf(read(storage.logStore, 1, ENTRIES));
@@ -268,7 +268,7 @@ describe('reading entries that were damaged', () => {
     expect(await failureOf(storage.logStore.append(write(entry(ENTRIES + 1, 1))))).toBe(error);
   });
 
-  it('notices at the start what was damaged of entries that are left out', async () => {
+  it('detects at the start the damage in entries that are not loaded into memory', async () => {
     const { fileSystem, storage } = await manySegments();
     await storage.close();
     const { path, at } = placeOf(fileSystem, 30);
@@ -283,7 +283,7 @@ describe('reading entries that were damaged', () => {
     await close();
   });
 
-  it('is noticed on the files of this machine', async () => {
+  it('is detected on real files too', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'storage-fs-read-'));
     try {
       const storage = await openStorage({

@@ -8,7 +8,7 @@ import { SegmentScan } from './scan.ts';
 import type { SegmentFile } from './segment-list.ts';
 import { readSegment, type SegmentReader } from './segment-reader.ts';
 
-/** What of the log is wanted. */
+/** The range of the log to read. */
 interface Wanted {
   /** The index of the first entry. */
   readonly from: number;
@@ -18,15 +18,15 @@ interface Wanted {
   readonly maxBytes: number;
 }
 
-/** The minimum size of a read: what is wanted is found within half of it. */
+/** The minimum size of a read. The first wanted entry is found within half of it. */
 const MIN_WINDOW_BYTES = 128 * 1024;
 const MAX_WINDOW_BYTES = 4 * 1024 * 1024;
-/** Entries without data weigh nothing by their bytes; no more of them are taken all the same. */
+/** Limits the number of entries too, since entries without data do not count towards the byte limit. */
 const MAX_ENTRIES = 65_536;
 
 /**
- * Reads entries where they stand. Null where a file of theirs was removed; fails with `corrupt_log` where they are not what
- * was written. `files` are those that the log has by then.
+ * Reads entries from their places. Returns null if one of their files was removed, and fails with `corrupt_log` if they
+ * are damaged. `files` are the files that the log has at that time.
  */
 export async function readEntries(
   fileSystem: FileSystem,

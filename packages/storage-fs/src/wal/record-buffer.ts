@@ -25,11 +25,11 @@ export class RecordBuffer {
   readonly #blockBytes: number;
   #block: Buffer;
   #used = 0;
-  /** Where the piece begins that is still growing in the block. */
+  /** The start of the piece that is still growing in the block. */
   #open = 0;
   #bytes = 0;
 
-  /** `segmentBytes`: no more records than that come between two {@link clear}. */
+  /** At most `segmentBytes` of records are added between two calls of {@link clear}. */
   constructor(seal: SegmentSeal, chain: number, segmentBytes: number) {
     this.#seal = seal;
     this.#chain = chain;
@@ -46,7 +46,7 @@ export class RecordBuffer {
     return this.#bytes;
   }
 
-  /** `durable`: the part of the segment, in bytes, that a sync covered already. */
+  /** `durable` is the number of bytes of the segment that a sync has already covered. */
   addEntry(entry: Entry, durable: number): void {
     const { data, kind } = entry;
     const fields: FrameFields = {

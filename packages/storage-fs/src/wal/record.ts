@@ -14,7 +14,7 @@ import { align8, readUint53, writeUint53 } from './numbers.ts';
 
 /** See docs/internals/storage-format.md. Every record begins with a header of this size, at a multiple of eight. */
 export const RECORD_HEADER_BYTES = 24;
-/** Term and index of an entry stand before its data. */
+/** The term and the index, which precede an entry's data. */
 export const ENTRY_PREFIX_BYTES = 16;
 /** The longest data one entry may have. */
 export const MAX_ENTRY_BYTES: number = 1 << 30;
@@ -46,7 +46,10 @@ export interface RecordFrame {
   readonly durable: number;
 }
 
-/** An entry as it stands in a record. Nothing of its data is copied before {@link entry}, which comes soon or never. */
+/**
+ * An entry within a record. Its data are copied only by {@link entry}, which must be called before the buffer is
+ * reused.
+ */
 export class EntryRecord implements LogPosition {
   readonly type = 'entry';
   readonly index: LogIndex;
@@ -77,7 +80,7 @@ export class EntryRecord implements LogPosition {
   }
 }
 
-/** What one record says. An entry is read from memory that is soon used again. */
+/** The contents of one record. An entry refers to memory that is soon reused. */
 export type LogRecord =
   | EntryRecord
   | { readonly type: 'hard-state'; readonly hardState: HardState }
@@ -88,7 +91,7 @@ export type LogRecord =
 export interface SegmentSeal {
   /** The lower 32 bits of the segment's sequence number. */
   readonly sequence: number;
-  /** Where every checksum begins, by chance: bytes a client chose cannot pass for a record. */
+  /** The random initial value of every checksum, so that bytes which a client chose cannot pass for a record. */
   readonly salt: number;
 }
 
@@ -120,7 +123,9 @@ export function writePosition(target: Buffer, at: number, position: LogPosition)
   writeUint53(target, position.index, at + 8);
 }
 
-/** Reads the header at `at`; null when no record of this segment can begin so. `end` is the segment's size. */
+/**
+ * Reads the header at `at`; null if it cannot be the header of a record of this segment. `end` is the segment's size.
+ */
 export function readFrame(
   source: Buffer,
   offset: number,
@@ -148,7 +153,7 @@ export function verifyRecord(source: Buffer, offset: number, frame: RecordFrame,
   return true;
 }
 
-/** Reads a verified record; null when it makes no sense, which its checksum excludes unless a writer was wrong. */
+/** Decodes a verified record; null if it is invalid, which after a correct checksum means a bug in the writer. */
 export function decodeRecord(source: Buffer, offset: number, frame: RecordFrame): LogRecord | null {
   const from = offset + RECORD_HEADER_BYTES;
   switch (frame.type) {

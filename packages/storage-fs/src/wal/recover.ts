@@ -23,14 +23,14 @@ import { readWatermark, WatermarkFile, type Watermark } from './watermark.ts';
 /** A log that was read, and can be written to. */
 export interface RecoveredLog {
   readonly replay: Replay;
-  /** What of a log that lost entries stands behind the damage; see {@link readSavedEntries}. */
+  /** The entries that survive after the damage in a log that lost entries; see {@link readSavedEntries}. */
   readonly salvaged: readonly Entry[] | null;
   readonly wal: Wal;
 }
 
 /**
- * Reads the log, of entries up to `omitThrough` the terms alone, and makes it ready for writing. Nothing is changed unless
- * all of it could be verified, or unless the context allows to go on without what was damaged.
+ * Reads the log and makes it ready for writing. For entries up to `omitThrough`, only the terms are kept. Nothing is
+ * changed unless the whole log was verified, or the context allows continuing without the damaged part.
  */
 export async function recoverLog(context: WalContext, omitThrough: number): Promise<RecoveredLog> {
   const { fileSystem, directory, identity } = context;
@@ -58,7 +58,7 @@ export async function recoverLog(context: WalContext, omitThrough: number): Prom
   }
 }
 
-/** Examines the log, and where it is damaged and may be repaired by peers, what remains of it once that is cut off. */
+/** Examines the log. If it is damaged and peers may repair it, examines what remains once the damage is cut off. */
 async function examineForDuty(
   context: WalContext,
   watermark: Watermark,
@@ -108,17 +108,18 @@ async function tidy({ fileSystem, directory, onWarning }: WalContext): Promise<v
 }
 
 /**
- * Erases a torn tail and makes sure that what was read is durable. An earlier process may have died, or failed, between
- * a write and its sync; after a failed sync a kernel may hold pages in memory that it will never write and calls clean
- * (Rebello et al., "Can Applications Recover from fsync Failures?", ATC '20). So what no record proves to have been
- * durable is written once more.
+ * Erases a torn tail, and makes sure that the data just read are durable. An earlier process may have died or failed
+ * between a write and its sync. After a failed sync, the kernel may hold pages in memory that it considers clean and
+ * will never write (Rebello et al., "Can Applications Recover from fsync Failures?", ATC '20). So all data that no
+ * record proves to be durable are written again.
  */
 async function repairTail({ fileSystem, onWarning }: WalContext, live: LiveSegment): Promise<SegmentEnd> {
   const { path, scan, dirtyEnd } = live;
   const torn = dirtyEnd > scan.end;
   const file = await attempt('open', path, () => fileSystem.open(path, 'write'));
   try {
-    // A mark proves what stands before it, not itself: its own sync may have been the one that failed.
+    // A mark proves that the records before it are durable, but not that the mark is: its own sync may be the one that
+    // failed.
     await rewrite(file, path, Math.max(scan.proven, HEADER_BYTES), scan.end);
     for (let at = scan.end; at < dirtyEnd; at += ZEROS.byteLength) {
       const zeros = ZEROS.subarray(0, Math.min(ZEROS.byteLength, dirtyEnd - at));

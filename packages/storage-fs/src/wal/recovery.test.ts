@@ -46,7 +46,7 @@ async function expectCorrupt(fileSystem: SimulatedFileSystem, message: RegExp): 
 }
 
 describe('recovery of a log', () => {
-  it('erases a torn tail, says so, and goes on', async () => {
+  it('erases a torn tail, warns, and continues', async () => {
     const fileSystem = await killedAfter(5);
     // The last entry was not completed: its data lack a bit.
     fileSystem.flipBit(FIRST, dataOf(fileSystem, 5) + 3, 1);
@@ -110,7 +110,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /is damaged/);
   });
 
-  it('takes no client data for a record', async () => {
+  it('does not mistake client data for a record', async () => {
     const fileSystem = await killedAfter(6);
     const image = fileSystem.contents(FIRST);
     const other = new SimulatedFileSystem();
@@ -178,7 +178,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /the watermark confirms/);
   });
 
-  it('gets by with half of a watermark, not without one, and with none of a newer format', async () => {
+  it('works with one valid watermark slot, but not without a watermark or with one of a newer format', async () => {
     const path = `${WAL}/watermark`;
     const half = await killedAfter(3);
     half.flipBit(path, 20, 0);
@@ -243,7 +243,7 @@ describe('recovery of a log', () => {
     }
   });
 
-  it('removes temporary files and leaves unknown ones alone, and says so', async () => {
+  it('removes temporary files, leaves unknown files alone, and warns of both', async () => {
     const fileSystem = await killedAfter(3);
     fileSystem.put(`${WAL}/next-0.tmp`, new Uint8Array(4096));
     fileSystem.put(`${WAL}/0000000000000001.wal.bak`, Uint8Array.of(1));

@@ -45,13 +45,13 @@ function indices(log: StoredLog): string {
 }
 
 describe('a damaged log that peers can repair', () => {
-  it('is refused, unless that is allowed', async () => {
+  it('is refused unless repair is enabled', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 20);
     expect((await failureOf(load(fileSystem))).code).toBe('corrupt_log');
   });
 
-  it('goes on behind what is good of it, in a later term, and says what it lost', async () => {
+  it('continues after its intact part, in a later term, and reports what it lost', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 20);
     const { log, warnings } = await repaired(fileSystem);
@@ -80,7 +80,7 @@ describe('a damaged log that peers can repair', () => {
     expect(third.log.hardState).toEqual(hardState(7));
   });
 
-  it('has lost nothing any more once it holds the entry again that was its last', async () => {
+  it('is complete again once it has regained its former last entry', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 20);
     const first = await repaired(fileSystem);
@@ -96,7 +96,7 @@ describe('a damaged log that peers can repair', () => {
     expect(third.log.entries).toEqual(entriesOf(1, 40));
   });
 
-  it('has lost nothing any more behind a snapshot of a later term, but has behind one of the same', async () => {
+  it('is complete again after a snapshot of a later term, but not after a snapshot of the same term', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 3);
     const first = await repaired(fileSystem);
@@ -121,7 +121,7 @@ describe('a damaged log that peers can repair', () => {
     expect(second.log).toMatchObject({ hardState: hardState(10), lost: { term: 9, last: position(30, 9) } });
   });
 
-  it('does not know where it ended where the damage may have hit its last entry', async () => {
+  it('does not know its former end if the damage may have hit its last entry', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     for (let index = 1; index <= 5; index++)
@@ -135,7 +135,7 @@ describe('a damaged log that peers can repair', () => {
     expect((await repaired(fileSystem)).log).toMatchObject({ lost: { term: 3, last: null } });
   });
 
-  it('begins anew where nothing of it is good, and where its newest segment is gone', async () => {
+  it('starts over if no part of it is intact, or if its newest segment is gone', async () => {
     const nothing = await worked();
     nothing.flipBit(`${WAL}/0000000000000001.wal`, 100, 0);
     expect(describeLog((await repaired(nothing)).log)).toBe('term 6 vote - base 0:0 entries ');
@@ -148,7 +148,7 @@ describe('a damaged log that peers can repair', () => {
     expect(log.lost).toEqual({ term: 5, last: null });
   });
 
-  it('takes a sector that cannot be read for damage', async () => {
+  it('treats an unreadable sector as damage', async () => {
     const fileSystem = await worked();
     const path = `${WAL}/0000000000000003.wal`;
     fileSystem.fail({ operation: 'read', code: 'EIO', path, times: 3 });
@@ -157,14 +157,14 @@ describe('a damaged log that peers can repair', () => {
     expect(log.lost?.term).toBe(5);
   });
 
-  it('is not repaired where the vote is lost with it', async () => {
+  it('is not repaired if the vote was lost too', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 20);
     for (const at of [0, 4096]) fileSystem.flipBit(`${WAL}/watermark`, at + 40, 0);
     expect((await failureOf(repaired(fileSystem))).code).toBe('corrupt_log');
   });
 
-  it('sets a damaged snapshot aside, and gives up what stood upon it', async () => {
+  it('sets a damaged snapshot aside, and discards the entries that depended on it', async () => {
     const fileSystem = await worked();
     const first = await load(fileSystem);
     await first.snapshotStore.write(metaAt(10), chunksOf(Buffer.from('ten')));
@@ -196,7 +196,7 @@ describe('a damaged log that peers can repair', () => {
     expect(await snapshotStore.latest()).toBe(null);
   });
 
-  it('is repaired all the same when the power goes in any call of the repair', async () => {
+  it('is still repaired after a power failure during any call of the repair', async () => {
     const random = new SeededRandom(5);
     const sound = await worked();
     damage(sound, 20);

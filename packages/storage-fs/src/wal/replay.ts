@@ -12,7 +12,7 @@ import {
 
 import type { EntryRecord, LogRecord } from './record.ts';
 
-/** Where the log stands at one place in its records; each segment's header repeats it. */
+/** The bounds of the log at one point in its records. Each segment's header repeats them. */
 export interface LogBounds {
   readonly base: LogPosition;
   readonly last: LogPosition;
@@ -21,11 +21,10 @@ export interface LogBounds {
 }
 
 /**
- * Rebuilds a log from its records, in the order they were written. The first segments may be gone, so entries before
- * the first one seen may be missing; {@link finish} allows that only for those that a compaction gave up. Of the entries up
- * to an index, only the terms are kept.
- *
- * Every method that takes something returns null, or a phrase that says why it cannot be.
+ * Rebuilds a log from its records, in the order in which they were written. The first segments may be gone, so entries
+ * before the first one seen may be missing. {@link finish} allows that only for compacted entries. For entries up to a
+ * given index, only the terms are kept. Each method that takes input returns null, or a phrase that says why the input
+ * is invalid.
  */
 export class Replay {
   #hardState: HardState = { term: term(0), votedFor: null };
@@ -63,17 +62,17 @@ export class Replay {
     return this.#lost;
   }
 
-  /** The terms of all entries behind the base. */
+  /** The terms of all entries after the base. */
   get terms(): TermRuns {
     return this.#terms;
   }
 
-  /** The newest entry with a configuration, also where a compaction has given it up; null without any. */
+  /** The newest configuration entry, even if it has been compacted; null if there is none. */
   get configuration(): Entry | null {
     return this.#configurations.at(-1) ?? null;
   }
 
-  /** The log, as its store answers it. */
+  /** The log in the form that its store returns. */
   get stored(): StoredLog {
     const through = Math.min(this.#omitThrough, this.#last.index);
     const terms = this.#terms.runs.filter(({ first }) => first <= through);
@@ -113,7 +112,7 @@ export class Replay {
     return null;
   }
 
-  /** Says why the log is not whole at its end. */
+  /** Says why the log is incomplete once all records have been read. */
   finish(): string | null {
     const needed = this.#base.index + 1;
     if (this.#last.index >= needed && this.#first > needed)

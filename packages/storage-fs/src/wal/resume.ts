@@ -12,9 +12,9 @@ import { laterOf, type Watermark } from './watermark.ts';
 const NOTHING = { index: logIndex(0), term: term(0) };
 
 /**
- * Lets a damaged log go on behind what is good of it, in a new segment. From then on the log holds less than this node may
- * have acknowledged, and says so ({@link SegmentHeader.lost}). The term is raised: no leader of a term in which this node
- * acknowledged or voted can count on it any more, and the next one is elected without its vote.
+ * Continues a damaged log after its intact prefix, in a new segment. From then on the log holds less than this node may
+ * have acknowledged, and records that ({@link SegmentHeader.lost}). The term is raised, so that no leader of a term in
+ * which this node acknowledged or voted can count on it any more. The next leader is elected without this node's vote.
  */
 export async function resumeLog(
   context: WalContext,
@@ -45,7 +45,7 @@ export async function resumeLog(
   await segment.close();
 }
 
-/** Renames what was given up. It means nothing any more; people may want to look at it. */
+/** Renames the discarded files. They are no longer used, but an operator may want to inspect them. */
 export async function setAside(
   { fileSystem, onWarning }: WalContext,
   paths: readonly string[],
@@ -60,7 +60,7 @@ export async function setAside(
   }
 }
 
-/** What is wrong with a log whose base no snapshot stands for. */
+/** The error for a log whose base no snapshot covers. */
 export function danglingLog(path: string, base: number, snapshot: number): StorageError {
   const newest = snapshot === 0 ? 'there is none' : `the newest is at ${snapshot}`;
   return new StorageError(

@@ -58,8 +58,8 @@ function places(entries: readonly Entry[] | undefined): string | undefined {
   return entries?.map(({ index, term }) => `${term}/${index}`).join(' ');
 }
 
-describe('what stands behind damage', () => {
-  it('is saved, entry by entry, over any number of gaps', async () => {
+describe('the part of a log after the damage', () => {
+  it('is salvaged entry by entry, across any number of gaps', async () => {
     const fileSystem = await wrote(run(1, 40, 1));
     for (const index of [10, 11, 25, 31]) damage(fileSystem, index, 1);
     const { entries, lost, salvaged } = await repaired(fileSystem);
@@ -68,7 +68,7 @@ describe('what stands behind damage', () => {
     expect(salvaged).toEqual([...run(12, 24, 1), ...run(26, 30, 1), ...run(32, 40, 1)]);
   });
 
-  it('is saved again at every start, until the log is whole', async () => {
+  it('is salvaged again at every start, until the log is complete', async () => {
     const fileSystem = await wrote(run(1, 40, 1));
     damage(fileSystem, 10, 1);
     await repaired(fileSystem);
@@ -85,7 +85,7 @@ describe('what stands behind damage', () => {
     expect(whole.entries).toEqual(run(1, 40, 1));
   });
 
-  it('is saved behind a segment whose header is damaged, and behind one that is gone', async () => {
+  it('is salvaged after a segment whose header is damaged, and after a missing segment', async () => {
     for (const harm of ['header', 'removal'] as const) {
       const fileSystem = await wrote(run(1, 60, 1));
       const [, second = '', third = ''] = segments(fileSystem);
@@ -99,14 +99,14 @@ describe('what stands behind damage', () => {
     }
   });
 
-  it('is what it became, where it was written again', async () => {
+  it('is salvaged in its newest version if it was overwritten', async () => {
     const fileSystem = await wrote(run(1, 30, 1), run(25, 28, 2), run(27, 35, 3));
     damage(fileSystem, 10, 1);
     const { salvaged } = await repaired(fileSystem);
     expect(salvaged).toEqual([...run(11, 24, 1), ...run(25, 26, 2), ...run(27, 35, 3)]);
   });
 
-  it('is saved over damage to what was written again later', async () => {
+  it('is salvaged if the damage hit only records that were overwritten later', async () => {
     const fileSystem = await wrote(run(1, 30, 1), run(25, 35, 2));
     damage(fileSystem, 10, 1);
     damage(fileSystem, 27, 1);
@@ -126,7 +126,7 @@ describe('what stands behind damage', () => {
     ],
     ['where the log was written again from before the damage on', [run(1, 20, 1), run(5, 30, 2)], [[10, 1]]],
     ['where the first entry is damaged', [run(1, 20, 1)], [[1, 1]]],
-  ] as const)('is not made use of %s', async (_, runs, damaged) => {
+  ] as const)('is not used %s', async (_, runs, damaged) => {
     const fileSystem = await wrote(...runs);
     for (const [index, ofTerm] of damaged) damage(fileSystem, index, ofTerm);
     const { lost, salvaged } = await repaired(fileSystem);
@@ -134,7 +134,7 @@ describe('what stands behind damage', () => {
     expect(salvaged).toBe(undefined);
   });
 
-  it('is not made use of where the log was reset behind the damage', async () => {
+  it('is not used if the log was reset after the damaged place', async () => {
     const fileSystem = await wrote(run(1, 20, 1));
     const { logStore, snapshotStore, close } = await load(fileSystem);
     await logStore.reset(position(50, 1));
@@ -147,7 +147,7 @@ describe('what stands behind damage', () => {
     expect(salvaged).toBe(undefined);
   });
 
-  it('is never anything but what was there, whatever is damaged, once or twice', async () => {
+  it('is never salvaged with wrong contents, whatever is damaged, once or twice', async () => {
     const found = { saved: 0, gaps: 0, again: 0 };
     for (let seed = 1; seed <= share(150); seed++) {
       const random = new SeededRandom(seed);

@@ -15,19 +15,20 @@ import {
 } from './segment-header.ts';
 import { readSegment, type SegmentReader } from './segment-reader.ts';
 
-/** More data than this is not kept in memory for the case that it is asked for. */
+/** The maximum amount of salvaged data that is kept in memory in case it is needed. */
 const MAX_SAVED_BYTES = 64 << 20;
 
-/** A file behind the place where a damaged log was cut off, and where its part begins that was given up. */
+/** A file after the point where a damaged log was cut off, and the offset at which its discarded part begins. */
 interface GivenUp {
   readonly path: string;
   readonly from: number;
 }
 
 /**
- * The entries behind the damage of a log that goes on without what was damaged, where it can be told what the log held: every
- * entry that can still be read, up to its end, and between them only gaps within one term. Null where it cannot be told, or
- * where they are too many. `resumed` is the header of the segment that goes on.
+ * Salvages the entries after the damage in a log that continues without its damaged part. The result has every entry
+ * that is still readable, up to the old end of the log, with gaps only within one term. It is null if the former
+ * contents of the log cannot be determined, or if there are too many entries. `resumed` is the header of the segment
+ * that continues the log.
  */
 export async function readSavedEntries(
   fileSystem: FileSystem,
@@ -63,7 +64,7 @@ async function filesBehind(
   return [...cutOff.map(({ path }) => ({ path, from: at })), ...aside.map((path) => ({ path, from: 0 }))];
 }
 
-/** Reads on behind all damage in one file; from its header where `from` is 0. */
+/** Reads one file past all damage, starting at its header if `from` is 0. */
 async function follow(track: Track, reader: SegmentReader, from: number): Promise<void> {
   const header = decodeSegmentHeader(await reader.read(0, HEADER_BYTES), reader.path);
   if (from === 0) track.enter(header.chain);
@@ -79,15 +80,15 @@ async function follow(track: Track, reader: SegmentReader, from: number): Promis
   }
 }
 
-/** Goes along what a log held, over its gaps, as long as nothing in them can have changed what stood before. */
+/** Follows the former contents of a log across gaps, as long as nothing in a gap can have replaced earlier entries. */
 class Track {
   readonly #beginning: LogPosition;
   #last: LogPosition;
   /** The checksum of the last good record. */
   #chain: number;
-  /** Whether something may be missing behind the last good record. */
+  /** Whether records may be missing after the last valid record. */
   #isCut = true;
-  /** Whether something is missing behind the last entry. */
+  /** Whether records are missing after the last entry. */
   #hasGap = false;
   #isLost = false;
   #bytes = 0;
@@ -108,7 +109,7 @@ class Track {
     this.#isCut = chain !== this.#chain;
   }
 
-  /** Comes to where no good record follows. */
+  /** Call at a position where no valid record follows. */
   leave(chain = this.#chain): void {
     this.#chain = chain;
     this.#isCut = true;
@@ -139,9 +140,10 @@ class Track {
   }
 
   /**
-   * Over a gap, only to an entry of the same term: the leader of that term made both and never took one back, so the log that
-   * held the later one held the earlier one, and between them entries of that term (Raft §5.3, §5.4). What is written again
-   * comes right behind an entry that is known; not before the damage, where the log goes on as it is.
+   * A gap may be crossed only to an entry of the same term. The leader of that term created both entries and never
+   * withdrew any, so a log that held the later entry also held the earlier one, with only entries of that term between
+   * them (Raft §5.3, §5.4). A rewritten entry must directly follow a known entry, and must not lie before the damage,
+   * where the log continues unchanged.
    */
   #leadsTo({ index, term }: LogPosition): boolean {
     if (this.#hasGap) return index > this.#last.index && term === this.#last.term;

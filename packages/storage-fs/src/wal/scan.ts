@@ -27,7 +27,7 @@ export interface Scan {
 
 /** Where a {@link SegmentScan} begins and ends, in bytes. */
 interface ScanRange {
-  /** Where a record begins; default: behind the header. */
+  /** The start of a record. Default: right after the header. */
   readonly from?: number;
   /** Default: at the first record that is not good. */
   readonly until?: number;
@@ -35,7 +35,7 @@ interface ScanRange {
   readonly chain: number | null;
 }
 
-/** Goes from record to record, up to the first that is not good. */
+/** Reads record after record, up to the first invalid one. */
 export class SegmentScan implements Scan {
   readonly #reader: SegmentReader;
   readonly #seal: SegmentSeal;
@@ -74,8 +74,8 @@ export class SegmentScan implements Scan {
   }
 
   /**
-   * Reads on and shows each record, with the place where it begins, before it counts: where `onRecord` throws, the scan
-   * stands before that record. Fails with `corrupt_log` where a good record does not follow the one before it.
+   * Continues the scan, and passes each record and its offset to `onRecord` before advancing. If `onRecord` throws, the
+   * scan stays before that record. Fails with `corrupt_log` if a valid record does not follow its predecessor.
    */
   async run(onRecord: (record: LogRecord, at: number) => void): Promise<Scan> {
     for (;;) {
@@ -87,12 +87,15 @@ export class SegmentScan implements Scan {
     }
   }
 
-  /** Ends the scan behind the record that is being shown. */
+  /** Ends the scan after the current record. */
   stop(): void {
     this.#until = 0;
   }
 
-  /** Takes the records that are in memory. Returns how many bytes must be there to go on; 0 where it does not go on. */
+  /**
+   * Processes the records that are in memory. Returns how many bytes are needed to continue, or 0 if the scan has
+   * ended.
+   */
   #takeFromWindow(onRecord: (record: LogRecord, at: number) => void): number {
     const { window, start, size } = this.#reader;
     while (this.#end < this.#until) {
@@ -144,7 +147,7 @@ export async function recordAt(
   return record === null ? null : { record, bytes: scan.end - at, durable: scan.proven };
 }
 
-/** What lies behind the last good record of the last segment. */
+/** The data after the last valid record of the last segment. */
 export interface Tail {
   /** Where the last byte that is not zero ends; the end of the records in an untouched tail. */
   readonly dirtyEnd: number;
@@ -153,14 +156,15 @@ export interface Tail {
 const STEP_BYTES = 256 * 1024;
 
 /**
- * Tells a torn tail from corruption (FAST '18, "Protocol-Aware Recovery", §3.3.1). The bad record at `scan.end` was
- * acknowledged if any record behind it was written after a sync that covered it, and each record says how far the
- * last sync before it reached. Records of the same unfinished write prove nothing: a disk may keep any part of it.
+ * Distinguishes a torn tail from corruption (FAST '18, "Protocol-Aware Recovery", §3.3.1). The invalid record at
+ * `scan.end` was acknowledged if any later record was written after a sync that covered it, and each record says how
+ * far the last sync before it reached. Records of the same unfinished write prove nothing, because a disk may keep any
+ * part of that write.
  */
 export async function examineTail(reader: SegmentReader, seal: SegmentSeal, scan: Scan): Promise<Tail> {
   let dirtyEnd = scan.end;
   for (let at = scan.end; at < reader.size; at += STEP_BYTES) {
-    // The overlap shows a header whole that begins in this block and ends in the next.
+    // The blocks overlap, so that a header which crosses their boundary is read whole.
     const block = await reader.read(at, Math.min(STEP_BYTES + RECORD_HEADER_BYTES, reader.size - at));
     if (isZero(block)) continue;
     dirtyEnd = at + lastNonZero(block) + 1;
@@ -175,7 +179,7 @@ export async function examineTail(reader: SegmentReader, seal: SegmentSeal, scan
   return { dirtyEnd };
 }
 
-/** Where headers stand in `block` that say that bytes beyond `end` were durable. */
+/** The offsets of the headers in `block` which claim that bytes beyond `end` were durable. */
 function witnesses(block: Buffer, start: number, end: number, size: number, seal: SegmentSeal): number[] {
   const found: number[] = [];
   for (let offset = 0; offset + RECORD_HEADER_BYTES <= block.byteLength; offset += 8) {

@@ -6,19 +6,19 @@ import { decodeSegmentHeader, HEADER_BYTES, sealOf, type SegmentHeader } from '.
 import type { SegmentFile } from './segment-list.ts';
 import { readSegment, type SegmentReader } from './segment-reader.ts';
 
-/** A log at work, as far as a look at its files needs it. */
+/** What a scrub needs to know about an open log. */
 export interface LogAtWork {
   readonly fileSystem: FileSystem;
   readonly identity: StorageIdentity;
-  /** Oldest first; the last one is live. It may have lost its oldest by the next call. */
+  /** The log's files, oldest first. The last one is live. The oldest may be gone by the next call. */
   files(): readonly SegmentFile[];
   /** Bytes of the live segment that are durable. */
   durable(): number;
 }
 
 /**
- * Reads all segments again, while the log goes on, and verifies every record and every seam. Yields what is wrong, at
- * most one thing for each segment. A segment that is removed meanwhile is not missed.
+ * Reads all segments again while the log is in use, and verifies every record and every boundary between segments.
+ * Yields at most one problem per segment. A segment that is removed meanwhile is not reported.
  */
 export async function* scrubLog(log: LogAtWork): AsyncGenerator<StorageError, void, undefined> {
   const files = [...log.files()];

@@ -6,7 +6,7 @@ import { publish, syncParent, TEMPORARY } from '../file-system/whole-files.ts';
 import type { Shortage } from '../shortage.ts';
 import { ZEROS } from './numbers.ts';
 
-/** A file of zeros under a temporary name, durable as such. */
+/** A synced file of zeros under a temporary name. */
 export interface BlankFile {
   readonly file: FileHandle;
   readonly path: string;
@@ -28,31 +28,33 @@ export interface AllocatorContext {
   readonly fileSystem: FileSystem;
   readonly directory: string;
   readonly clock: Clock;
-  /** What there may be too little of. */
+  /** Retries calls while disk space is short. */
   readonly space: Shortage;
 }
 
-/** Segments that are kept: about as many as are filled between two snapshots. */
+/** How many old segments are kept for reuse: about as many as are filled between two snapshots. */
 const MAX_SPARES = 4;
 
 /**
- * The pause between two pieces of a file, in milliseconds, while no append waits for it: making one at a stretch would hold
- * up what the process and the disk are there for.
+ * The pause between two pieces of a file, in milliseconds, while no append waits for the file. Writing it in one go
+ * would delay the real work of the process and the disk.
  */
 const REST_MS = 4;
 
 const PIECE_BYTES = 512 * 1024;
 
 /**
- * Makes the files that become segments, ahead of time and in the background. Overwriting bytes that exist costs a sync a
- * third less than appending them, and a full disk shows while there is room in the segment at hand. Space that is short
- * is asked for again and again. Some segments that the log no longer needs are kept, for the next files to be made of: their
- * pages are in memory and their blocks on the disk, so that they are made zeros at a fraction of what a new file costs.
+ * Prepares the files that become segments, ahead of time and in the background. A sync after overwriting existing bytes
+ * costs a third less than a sync after appending, and a full disk is noticed while the current segment still has room.
+ * If space is short, the allocator keeps retrying.
+ *
+ * Some segments that the log no longer needs are kept and reused. Their pages are in memory and their blocks are
+ * allocated, so zeroing them costs a fraction of creating a new file.
  */
 export class SegmentAllocator {
   readonly #context: AllocatorContext;
   readonly #ready: BlankFile[] = [];
-  /** The paths of files to be made blank ones; not durable as anything. */
+  /** The paths of old segments that can be zeroed and reused. Nothing relies on their contents. */
   readonly #spares: string[] = [];
   #count = 0;
   #making: Promise<void> | null = null;
@@ -72,7 +74,7 @@ export class SegmentAllocator {
     this.#context = context;
   }
 
-  /** Sees to it that `count` files of `bytes` bytes are there, in the background; without pauses where it is urgent. */
+  /** Prepares `count` files of `bytes` bytes in the background. If it is urgent, there are no pauses. */
   prepare(bytes: number, count: number, isUrgent: boolean): void {
     this.#isUrgent = isUrgent;
     if (isUrgent) this.#hurry();
@@ -96,7 +98,7 @@ export class SegmentAllocator {
     return blank.bytes < bytes ? await this.#lengthen(blank, bytes) : blank;
   }
 
-  /** Takes a segment that the log no longer needs off its name, for good: the next file is made of it, or it is removed. */
+  /** Durably removes the name of a segment that the log no longer needs. The file is then reused or deleted. */
   async retire(path: string): Promise<void> {
     const { fileSystem, directory } = this.#context;
     if (this.#spares.length >= MAX_SPARES || this.#stopped) {
@@ -104,7 +106,7 @@ export class SegmentAllocator {
       await syncParent(fileSystem, path);
     } else {
       const spare = `${directory}/spare-${this.#count++}${TEMPORARY}`;
-      // What it holds counts until its name is gone for good.
+      // The segment's contents remain part of the log until the removal of its name is durable.
       await publish(fileSystem, path, spare);
       this.#spares.push(spare);
     }
@@ -127,7 +129,7 @@ export class SegmentAllocator {
       await attempt('remove', spare, () => this.#context.fileSystem.remove(spare));
   }
 
-  /** Makes a file, and where the disk is full, tries until it is not. */
+  /** Creates a file, and keeps retrying while the disk is full. */
   async #makeOne(bytes: number): Promise<void> {
     const { fileSystem, directory, space } = this.#context;
     const make = async (): Promise<BlankFile> =>
@@ -142,7 +144,7 @@ export class SegmentAllocator {
     }
   }
 
-  /** Makes a blank file of a spare one; null where there is none of that size. */
+  /** Turns a spare file into a blank file; null if there is no spare of that size. */
   async #reuse(bytes: number): Promise<BlankFile | null> {
     const { fileSystem } = this.#context;
     const path = this.#spares.shift();
@@ -157,7 +159,7 @@ export class SegmentAllocator {
     return blank;
   }
 
-  /** Lets everything else have its turn, until the file is wanted now. */
+  /** Pauses to let other work run. The pause ends early if the file becomes urgent. */
   #rest(): Promise<void> {
     return new Promise((resolve) => {
       const cancel = this.#context.clock.schedule(REST_MS, resolve);
@@ -176,7 +178,7 @@ export class SegmentAllocator {
   }
 }
 
-/** Makes a blank file now; fails with `disk_full` where there is no space. One that is stopped on its way is not full. */
+/** Creates a blank file now, or fails with `disk_full`. If it is stopped midway, the file is incomplete. */
 export async function makeBlank(
   { fileSystem, directory }: Pick<AllocatorContext, 'fileSystem' | 'directory'>,
   bytes: number,

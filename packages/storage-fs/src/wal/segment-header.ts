@@ -18,7 +18,10 @@ const RESUMES_AT = 72;
 const LOST_AT = 304;
 const CHECKSUM_AT = HEADER_BYTES - 4;
 
-/** Where a log goes on that was damaged: behind `at` bytes of segment `sequence`, or, where that is 0, behind nothing. */
+/**
+ * The point from which a damaged log continues: after `at` bytes of the segment `sequence`, or from nothing if
+ * `sequence` is 0.
+ */
 export interface Resumption {
   readonly sequence: number;
   readonly at: number;
@@ -31,7 +34,7 @@ export interface SegmentHeader {
   readonly sequence: number;
   /** The size of the file, all of it written and durable before the segment got its name. */
   readonly bytes: number;
-  /** Where the checksums of this segment's records begin. */
+  /** The initial value of the checksums of this segment's records. */
   readonly salt: number;
   /** The checksum of the last record before; 0 where there is none. */
   readonly chain: number;
@@ -39,9 +42,11 @@ export interface SegmentHeader {
   readonly base: LogPosition;
   /** The log's last position when the segment was begun. */
   readonly last: LogPosition;
-  /** Set where the log was damaged before: what stands between is given up. */
+  /**
+   * Set if this segment continues the log after damage. Everything between that point and this segment is discarded.
+   */
   readonly resumes: Resumption | null;
-  /** What the log lacked to damage when the segment was begun; null where nothing. */
+  /** The entries that were missing because of damage when the segment was created; null if none were. */
   readonly lost: LostEntries | null;
 }
 
@@ -107,7 +112,7 @@ export function decodeSegmentHeader(bytes: Buffer, path: string): SegmentHeader 
   };
 }
 
-/** Whether this is a header of ours whose number of the format was changed: damage, not a newer format. */
+/** Whether this is one of our headers with a corrupted format number, as opposed to a header of a newer format. */
 function isDamagedFormat(bytes: Buffer): boolean {
   const ours = Buffer.from(bytes);
   ours.writeUInt32LE(FORMAT, 8);

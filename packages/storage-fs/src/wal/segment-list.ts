@@ -15,7 +15,7 @@ export interface SegmentFile {
 export class SegmentList {
   #files: SegmentFile[] = [];
   readonly #places = new Places();
-  /** Of the places in the live file. */
+  /** The distance between the places in the live file. */
   #distance = 0;
 
   get files(): readonly SegmentFile[] {
@@ -35,15 +35,15 @@ export class SegmentList {
     this.#places.add(index, live, at, this.#distance);
   }
 
-  /** A reset was written to the live file: it leaves no use for the entries before it. */
+  /** A reset was written to the live file, which makes all earlier entries obsolete. */
   noteReset(): void {
     for (const file of this.#files) file.highest = 0;
     this.#places.clear();
   }
 
   /**
-   * Takes out the files that hold nothing beyond `base`: always the oldest, so that what stays is whole, and never the
-   * live one. Everything noted must be durable.
+   * Removes from the list and returns the files that hold nothing beyond `base`. These are always the oldest files, so
+   * that no gap arises, and never the live file. Everything noted so far must be durable.
    */
   takeDead(base: number): readonly SegmentFile[] {
     let count = 0;
@@ -54,7 +54,7 @@ export class SegmentList {
     return dead;
   }
 
-  /** Where entries `from` to `through` stand, which are in the log; see {@link Places.find}. */
+  /** Where the entries `from` to `through` are stored. They must be in the log; see {@link Places.find}. */
   find(from: number, through: number): Generator<Stretch, void, undefined> {
     return this.#places.find(from, through);
   }

@@ -3,10 +3,10 @@ import type { FileHandle, FileSystem } from '../file-system/file-system.ts';
 import { withFile } from '../file-system/whole-files.ts';
 
 const WINDOW_BYTES = 1 << 20;
-/** Room before what is read ahead, for the beginning of a record that ends in it. */
+/** Space in front of the read-ahead data, for the beginning of a record that ends in them. */
 const ROOM_BYTES = 64 * 1024;
 
-/** What is being read of the file behind the window. */
+/** The read-ahead of the part of the file that follows the window. */
 interface Ahead {
   readonly memory: Buffer;
   readonly bytes: Promise<number>;
@@ -21,8 +21,8 @@ export interface ReaderOptions {
 }
 
 /**
- * Reads a file by a window that moves, and the next one ahead. Two pieces of memory take turns, so that to read a long log
- * takes no more than a short one: what was handed out is good until the next call.
+ * Reads a file through a sliding window, and reads the next window ahead. Two buffers take turns, so a long log needs
+ * no more memory than a short one. Returned data are therefore valid only until the next call.
  */
 export class SegmentReader {
   readonly path: string;
@@ -55,7 +55,7 @@ export class SegmentReader {
     return this.#start;
   }
 
-  /** The `length` bytes at `position`, fewer at the end of the file; good until the next call. */
+  /** The `length` bytes at `position`, or fewer at the end of the file. They are valid until the next call. */
   async read(position: number, length: number): Promise<Buffer> {
     const from = position - this.#start;
     if (from >= 0 && from + length <= this.#window.byteLength)
@@ -68,7 +68,7 @@ export class SegmentReader {
     return this.#window.subarray(0, length);
   }
 
-  /** Resolves when nothing is being read: before, the file must not be closed. */
+  /** Resolves when no read is in progress. The file must not be closed before that. */
   async settled(): Promise<void> {
     await this.#ahead?.bytes.catch(() => undefined);
     this.#ahead = null;
@@ -84,7 +84,7 @@ export class SegmentReader {
     this.#start = position;
   }
 
-  /** Moves on to what was read ahead, where that holds all that is wanted; returns whether it did. */
+  /** Moves the window to the read-ahead data if they hold the whole range. Returns whether it moved. */
   async #move(position: number, length: number): Promise<boolean> {
     const kept = this.#start + this.#window.byteLength - position;
     if (this.#ahead === null || kept < 0 || kept > ROOM_BYTES) return false;
@@ -109,7 +109,7 @@ export class SegmentReader {
     const memory = this.#spare.byteLength === size ? this.#spare : Buffer.allocUnsafeSlow(size);
     const target = memory.subarray(ROOM_BYTES, ROOM_BYTES + wanted);
     const bytes = attempt('read', this.path, () => this.#file.read(target, position));
-    // The read that needs these bytes gets the error; most likely one does.
+    // The error is reported by the read that needs these bytes.
     bytes.catch(() => undefined);
     this.#spare = memory;
     this.#ahead = { memory, bytes };

@@ -34,7 +34,7 @@ async function live({ logStore }: Opened, from: number, through: number): Promis
 }
 
 describe('segments that a compaction freed', () => {
-  it('become the next ones', async () => {
+  it('are reused as the next segments', async () => {
     const { fileSystem, made } = counting();
     const opened = await load(fileSystem);
     await live(opened, 1, 40);
@@ -53,7 +53,7 @@ describe('segments that a compaction freed', () => {
     );
   });
 
-  it('do not come back where the power is cut while they are made', async () => {
+  it('do not reappear after a power failure while they are being prepared for reuse', async () => {
     const { fileSystem } = counting();
     await live(await load(fileSystem), 1, 60);
     for (let calls = 1; calls <= 40; calls++) {
@@ -70,7 +70,7 @@ describe('segments that a compaction freed', () => {
     }
   });
 
-  it('are removed where their size is not that of the next', async () => {
+  it('are removed if their size differs from that of the next segment', async () => {
     const { fileSystem } = counting();
     const opened = await load(fileSystem);
     await opened.logStore.append(write(entry(1, 1, new Uint8Array(10_000))));

@@ -16,7 +16,7 @@ import {
 
 /** Where the records of a segment end. */
 export interface SegmentEnd {
-  /** Bytes; all before it are durable. */
+  /** The offset of the end. All bytes before it are durable. */
   readonly at: number;
   /** The checksum of the last record. */
   readonly chain: number;
@@ -56,7 +56,7 @@ export class SegmentWriter {
     return this.#durable + this.#records.bytes;
   }
 
-  /** Whether a record of `bytes` bytes, and a mark behind it, find room. */
+  /** Whether a record of `bytes` bytes fits, together with a mark after it. */
   fits(bytes: number): boolean {
     return this.used + bytes + MARK_BYTES <= this.header.bytes;
   }
@@ -84,7 +84,10 @@ export class SegmentWriter {
     this.#marked = false;
   }
 
-  /** Proves that everything before was durable, so that none of it can pass for a torn tail. */
+  /**
+   * Writes a mark, which proves that all earlier records were durable, so that damage to them cannot pass for a torn
+   * tail.
+   */
   async mark(): Promise<void> {
     await this.flush();
     if (this.#marked || this.#durable + MARK_BYTES > this.header.bytes) return;
@@ -102,8 +105,8 @@ export class SegmentWriter {
 export type SegmentStart = Omit<SegmentHeader, 'bytes'> & { readonly hardState: HardState };
 
 /**
- * Makes a segment of a blank file, which it closes. It gets its name when its header and its hard state are durable. What may
- * find no space on the disk, and can be done again then, is done by `write`.
+ * Turns a blank file into a segment, and closes the file. The segment gets its name once its header and hard state are
+ * durable. Steps that may run out of disk space, and can then be repeated, are run through `write`.
  */
 export async function createSegment(
   fileSystem: FileSystem,
@@ -128,7 +131,7 @@ export async function createSegment(
   return await openSegment(fileSystem, path, header, end);
 }
 
-/** Goes on with a segment; all before `end` is durable. */
+/** Opens an existing segment for appending. Everything before `end` is durable. */
 export async function openSegment(
   fileSystem: FileSystem,
   path: string,

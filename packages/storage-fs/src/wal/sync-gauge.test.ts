@@ -5,7 +5,7 @@ import { entry, hardState, write } from '../testing/log-model.test.support.ts';
 import { load } from '../testing/opened.test.support.ts';
 import { SimulatedFileSystem } from '../testing/simulated-file-system.ts';
 
-it('tells how long syncs take, also the one that does not end', async () => {
+it('the gauge reports how long syncs take, including a sync that has not finished', async () => {
   const clock = new VirtualClock();
   let syncTakesMs = 0;
   const before = (operation: string): Promise<void> =>

@@ -8,7 +8,7 @@ export class SyncGauge {
   readonly #clock: Clock;
   readonly #onSync: ((ms: number) => void) | undefined;
   #averageMs = 0;
-  /** When the sync began that is under way; null where none is. */
+  /** When the current sync began; null if none is running. */
   #beganMs: number | null = null;
 
   constructor(clock: Clock, onSync?: (ms: number) => void) {
@@ -16,7 +16,10 @@ export class SyncGauge {
     this.#clock = clock;
   }
 
-  /** What the last few syncs took, in milliseconds; what the one under way has taken, where that is longer. */
+  /**
+   * The average duration of the last few syncs, in milliseconds, or the time that the current sync has taken if that is
+   * longer.
+   */
   get ms(): number {
     const underWayMs = this.#beganMs === null ? 0 : this.#clock.monotonicNow() - this.#beganMs;
     return Math.max(this.#averageMs, underWayMs);

@@ -42,17 +42,17 @@ export interface WalContext {
   /** Whether a sync on a slow disk may wait for more entries; see `commit-delay.ts`. */
   readonly delaysCommits: boolean;
   readonly onWarning: WarningListener;
-  /** How a damaged log is gone on with; null where it is not. */
+  /** How to continue a damaged log; null if a damaged log is refused. */
   readonly repair: LogRepair | null;
 }
 
-/** What it takes to go on with a damaged log. */
+/** What is needed to continue a damaged log. */
 export interface LogRepair {
   /** The index of the newest snapshot that verifies, 0 without any. */
   newestSnapshot(): Promise<number>;
 }
 
-/** Where a log goes on. */
+/** The state from which a log continues. */
 export interface WalState extends LogBounds {
   readonly hardState: HardState;
   readonly segments: SegmentList;
@@ -64,8 +64,8 @@ export interface WalState extends LogBounds {
 const RETRY_MS = 1000;
 
 /**
- * A write that finds no space changes nothing but bytes that it would write again. This is not so with a sync, whose failure
- * has a code of its own.
+ * A write that runs out of space can be repeated, because it changed only bytes that it will write again. A sync cannot
+ * be repeated, and its failure has a different code.
  */
 function isOutOfSpace(error: unknown): boolean {
   return error instanceof StorageError && error.code === 'disk_full';
@@ -143,13 +143,13 @@ export class Wal {
     this.#prepare();
   }
 
-  /** Makes durable, outside of the log, how far it reaches. All that was added must be durable. */
+  /** Durably records in the watermark how far the log reaches. Everything that was added must be durable. */
   async recordWatermark(): Promise<void> {
     await this.#write(() => this.#watermark.record(this.#reached()));
     this.#voted = false;
   }
 
-  /** As {@link recordWatermark}, without a sync and without a wait; not at all where the disk has no space for it. */
+  /** Like {@link recordWatermark}, but without syncing or waiting. It is skipped if the disk has no space. */
   async noteWatermark(): Promise<void> {
     try {
       await this.#watermark.note(this.#reached());
@@ -159,14 +159,14 @@ export class Wal {
   }
 
   /**
-   * The segments that compactions and resets left without use. Comes right after a {@link flush}; the caller must
+   * The segments that compactions and resets have made obsolete. Call it right after a {@link flush}. The caller must
    * {@link remove} them in order.
    */
   takeDead(): readonly SegmentFile[] {
     return this.#segments.takeDead(this.#base.index);
   }
 
-  /** Whether there was no space for what must be written, or for the next segment, when it was last asked for. */
+  /** Whether the last attempt to write, or to prepare the next segment, ran out of space. */
   get spaceIsLow(): boolean {
     return this.#space.isOn;
   }
@@ -177,8 +177,9 @@ export class Wal {
   }
 
   /**
-   * Reads entries from `from` on, through `through`, all of them durable, until their data exceed `maxBytes`: those that are
-   * in the log now, whatever is added meanwhile. Null where a compaction removes them meanwhile.
+   * Reads the entries from `from` through `through`, which must be durable, until their data exceed `maxBytes`. It
+   * returns the entries that are in the log now, whatever is added meanwhile, or null if a compaction removes them
+   * meanwhile.
    */
   read(from: number, through: number, maxBytes: number): Promise<readonly Entry[] | null> {
     const files = (): readonly SegmentFile[] => this.#segments.files;
@@ -193,12 +194,12 @@ export class Wal {
     return scrubLog({ fileSystem, identity, files, durable: () => this.#live.durable });
   }
 
-  /** Waits for space no longer: what waits for it, fails. */
+  /** Stops waiting for space, so that the waiting calls fail. */
   giveUpSpace(): void {
     this.#space.giveUp();
   }
 
-  /** Removes segments one by one, oldest first, each for good: a crash never leaves a gap. */
+  /** Removes segments one by one, oldest first and each durably, so that a crash never leaves a gap. */
   async remove(files: readonly SegmentFile[]): Promise<void> {
     for (const { path } of files) await this.#write(() => this.#allocator.retire(path));
   }
@@ -208,7 +209,7 @@ export class Wal {
     return this.#allocator.removeSpares();
   }
 
-  /** Marks everything as durable and lets go of the files. */
+  /** Writes a final mark and closes the files. */
   async close(): Promise<void> {
     try {
       await this.#live.mark();
@@ -218,7 +219,7 @@ export class Wal {
     }
   }
 
-  /** Lets go of the files as they are. */
+  /** Closes the files without writing anything. */
   async release(): Promise<void> {
     try {
       await this.#allocator.close();
@@ -227,7 +228,10 @@ export class Wal {
     }
   }
 
-  /** One of the segments to be kept ready is not asked for before half of this one is used, and is urgent in its last quarter. */
+  /**
+   * One of the segments to keep ready is requested only once the current segment is half full, and becomes urgent in
+   * its last quarter.
+   */
   #prepare(): void {
     const { segmentBytes, segmentsAhead } = this.#context;
     const used = this.#live.used / this.#live.header.bytes;
@@ -251,12 +255,12 @@ export class Wal {
     await this.#write(() => this.#syncs.measure(() => segment.flush()));
   }
 
-  /** Does something until the disk has space for it. */
+  /** Repeats `work` until the disk has space for it. */
   #write<Value>(work: () => Promise<Value>): Promise<Value> {
     return this.#space.overcome(this.#context.directory, work);
   }
 
-  /** Goes on in a new segment, in which a record of `bytes` bytes finds room. The full one is durable first. */
+  /** Continues in a new segment that has room for a record of `bytes` bytes. The full segment is made durable first. */
   async #roll(bytes: number): Promise<void> {
     const full = this.#live;
     await this.#sync(full);
@@ -277,7 +281,7 @@ export class Wal {
     this.#live = await createSegment(fileSystem, directory, blank, start, (work) => this.#write(work));
     this.#segments.add(this.#live.path, this.#live.header);
     await full.close();
-    // Before anything in it is acknowledged: from here on the segment is missed when it is gone.
+    // Record the segment before anything in it is acknowledged, so that its loss would be detected.
     await this.recordWatermark();
   }
 }

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import type { FileSystem } from '../file-system/file-system.ts';
 import { WatermarkFile } from './watermark.ts';
 
-it('closes its file only when a write that nobody waits for is over', async () => {
+it('the watermark closes its file only after a background write has finished', async () => {
   const done: string[] = [];
   const file = {
     write: () => new Promise((resolve) => setImmediate(resolve)).then(() => done.push('write')),
@@ -17,7 +17,7 @@ it('closes its file only when a write that nobody waits for is over', async () =
   expect(done).toEqual(['write', 'close']);
 });
 
-it('writes the newest of the positions that came during a write, as the log may stay idle after them', async () => {
+it('the watermark writes the newest position that arrived during a write, since the log may stay idle afterwards', async () => {
   const written: (readonly [at: number, durable: number])[] = [];
   const file = {
     write: ([slot]: readonly Buffer[], at: number) =>

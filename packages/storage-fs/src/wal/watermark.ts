@@ -12,8 +12,8 @@ import { readUint53, writeUint53 } from './numbers.ts';
 export const WATERMARK_NAME = 'watermark';
 
 /**
- * What is known, outside of the log, about the log. A log that ends before it was shortened or damaged: this is the
- * mark that a torn tail lacks (FAST '18, "Protocol-Aware Recovery", §3.3.1).
+ * A record, kept outside the log, of how far the log is durable. A log that ends before the watermark was truncated or
+ * damaged, which distinguishes it from a log with a torn tail (FAST '18, "Protocol-Aware Recovery", §3.3.1).
  */
 export interface Watermark {
   /** The last segment. */
@@ -38,7 +38,7 @@ interface Slot {
 }
 
 function encodeSlot({ generation, watermark }: Slot, salt: number): Buffer {
-  // From Node's pool: there is one of these for each sync.
+  // Allocated from Node's buffer pool, because every sync needs one.
   const bytes = Buffer.allocUnsafe(SLOT_BYTES).fill(0);
   bytes.set(MAGIC);
   bytes.writeUInt32LE(FORMAT, 8);
@@ -114,7 +114,7 @@ export async function readWatermark(
   });
 }
 
-/** The format that a slot claims; infinite where it is no slot at all. */
+/** The format that a slot claims; infinite if it is not a slot at all. */
 function formatOf(slot: Buffer): number {
   return slot.byteLength === SLOT_BYTES && slot.subarray(0, 8).equals(MAGIC)
     ? slot.readUInt32LE(8)
@@ -162,8 +162,9 @@ export class WatermarkFile {
   }
 
   /**
-   * Writes a watermark without a sync: it outlives the process, and the machine most likely. Costs the log no time. Of
-   * those that come during a write, the newest follows it. Nothing but the position may have changed.
+   * Writes a watermark without a sync, so that it does not delay the log. It survives a crash of the process, and most
+   * likely one of the machine. Of the watermarks that arrive during a write, only the newest is written next. Only the
+   * position may have changed.
    */
   note(watermark: Watermark): Promise<void> {
     this.#unwritten = watermark;
@@ -177,7 +178,7 @@ export class WatermarkFile {
         const slot = encodeSlot({ generation, watermark: this.#unwritten }, this.#salt);
         this.#unwritten = null;
         await attempt('write', this.#path, () => this.#file.write([slot], (generation % 2) * SLOT_DISTANCE));
-        // After a failed write the other slot is the good one: what is written next must not go there.
+        // After a failed write, only the other slot is valid, so the next write must not go there.
         this.#generation = generation;
       }
     } finally {
@@ -191,7 +192,7 @@ export class WatermarkFile {
   }
 }
 
-/** Says what a log lacks of what its watermark vouches for; null when nothing. */
+/** Says what the log lacks compared with its watermark; null if it lacks nothing. */
 export function whatIsMissing(
   { sequence, durable, hardState }: Watermark,
   found: { readonly sequence: number; readonly end: number; readonly hardState: HardState },
