@@ -22,7 +22,7 @@ export function parseAddress(address: string): HostAndPort {
     host.length <= 253 &&
     port >= 1 &&
     port <= MAX_PORT &&
-    // Such as 10.0.0.256, at which dialling would throw.
+    // Rejects hosts such as 10.0.0.256, which would make dialling throw.
     URL.canParse(`ws://${address}`);
   if (!valid) {
     throw new TransportError(

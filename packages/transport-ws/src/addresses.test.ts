@@ -50,7 +50,7 @@ function isOpen(transport: WebSocketTransport, peer: NodeId, address: string): b
 }
 
 describe('a peer', () => {
-  it('is found where it was given when it is not where the configuration tells', async () => {
+  it('is reached at the address from the options if it is not at the address from the cluster configuration', async () => {
     const b = world.create(B);
     b.setPeers(new Map([[A, null]]));
     await b.start(DEAF);
@@ -67,7 +67,7 @@ describe('a peer', () => {
     expect(isOpen(a, B, given.address)).toBe(true);
   });
 
-  it('is looked for at both addresses in turn until it is there, and each is complained of once', async () => {
+  it('is dialled at both addresses in turn until it answers, with one warning for each address', async () => {
     const [there, given] = [await elsewhere(), await elsewhere()];
     let { port } = there;
     const told = await way(() => port);
@@ -87,7 +87,7 @@ describe('a peer', () => {
     await until('the link', () => isOpen(a, B, told.address));
   });
 
-  it('that moved is found where it says that it is, when it calls', async () => {
+  it('that has moved is reached at the address that it reports when it connects', async () => {
     const old = await elsewhere();
     // Its next attempt would come far too late.
     const limits = { minBackoffMs: 600_000, maxBackoffMs: 600_000 };
@@ -105,7 +105,7 @@ describe('a peer', () => {
     await until('the link to where b is', () => isOpen(a, B, formatAddress(b.address())));
   });
 
-  it('whose address nobody tells but itself is dialled there, unless it is none', async () => {
+  it('whose address is known only from its own report is dialled there, unless that address is invalid', async () => {
     const a = world.create(A);
     await a.start(DEAF);
     a.setPeers(new Map([[B, null]]));

@@ -68,7 +68,7 @@ export class TransportError extends Error {
   }
 }
 
-/** The same error with the peer it concerns. */
+/** A copy of `error` that names the peer that it concerns. */
 export function concerning(peer: NodeId, error: TransportError): TransportError {
   if (error.peer !== null) return error;
   const { code, message, cause, retryable } = error;

@@ -1,26 +1,26 @@
 import type { NodeId, PeerFacts } from '@seaworthy/core';
 
-/** Why a node will not have another one as its peer. */
+/** Why a node refuses another node as its peer. */
 export interface PeerRejection {
   readonly code: 'wrong_cluster' | 'outdated';
-  /** For people. About 120 bytes of it reach the other side. */
+  /** A message for the operator. About 120 bytes of it reach the other side. */
   readonly message: string;
 }
 
-/** What a program that runs the nodes adds to introductions and answers. */
+/** What a program adds to the handshake, and how it answers questions. */
 export interface PeerHooks {
-  /** Told in every introduction; asked anew each time. */
+  /** Returns the facts to send. It is called for every handshake. */
   readonly facts: () => PeerFacts;
   /**
-   * Judges a node that has proven who it is by the facts it tells, on both sides of a connection, before anything else is
-   * exchanged. Null admits it.
+   * Judges an authenticated node by the facts that it sent. It is called on both sides of a connection, before anything
+   * else is exchanged. Return null to admit the node.
    */
   readonly judge: (peer: NodeId, facts: PeerFacts) => PeerRejection | null;
-  /** The other side's judge refused this node, after both had proven who they are. */
+  /** Called when the other side's judge has refused this node, after both sides were authenticated. */
   readonly onObjection: (peer: NodeId, objection: PeerRejection) => void;
   /**
-   * Answers a question (JSON value) of any node that speaks for this cluster name and holds the secret, peer or not. A
-   * rejection travels as its message.
+   * Answers a question, a JSON value, from any node that has this cluster's name and secret, whether it is a peer or
+   * not. If the promise rejects, the asker gets the error's message.
    */
   readonly answer: (question: unknown, from: NodeId) => Promise<unknown>;
 }

@@ -1,12 +1,12 @@
 import { TransportError } from './errors.ts';
 
-/** What bounds memory and patience. Sizes are bytes, times milliseconds. */
+/** Limits on memory and waiting times. Sizes are in bytes, and times in milliseconds. */
 export interface TransportLimits {
   /** The largest frame sent or accepted. A message that does not fit is dropped with a warning. All nodes need the same value. */
   readonly maxFrameBytes: number;
   /** Messages to one peer are dropped while more than this waits for its connection. */
   readonly maxQueueBytes: number;
-  /** The largest introduction or snapshot offer. */
+  /** The maximum size of a handshake frame or a snapshot offer. */
   readonly maxHeaderBytes: number;
   /** The largest question, and the largest answer. */
   readonly maxQuestionBytes: number;
@@ -14,20 +14,22 @@ export interface TransportLimits {
   readonly snapshotChunkBytes: number;
   /** Snapshot bytes that a receiver takes in beyond what its handler has read. */
   readonly snapshotWindowBytes: number;
-  /** Connecting, TLS and introduction together must be over after this time. */
+  /** The time limit for connecting, TLS and the handshake together. */
   readonly handshakeTimeoutMs: number;
-  /** A ping leaves this often from the side that dialled, unless the peer's own frames show that the connection works. */
+  /** The side that dialled sends a ping this often, unless the peer's own frames show that the connection works. */
   readonly pingIntervalMs: number;
   /** A connection is given up when nothing at all arrived for this many intervals after a ping was due. */
   readonly maxSilentPings: number;
-  /** The first pause before dialling again; it doubles up to `maxBackoffMs`, and half of it is left to chance. */
+  /** The first pause before dialling again. It doubles up to `maxBackoffMs`, and half of it is random. */
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;
   /** `onUnreachable` is called at most once per peer in this time. */
   readonly unreachableIntervalMs: number;
   /** A connection that was told to close is cut after this time. */
   readonly closeTimeoutMs: number;
-  /** Accepted connections that have not introduced themselves yet; and, apart from them, questions not answered yet. */
+  /**
+   * The limit on accepted connections that have not completed the handshake, and, separately, on unanswered questions.
+   */
   readonly maxPendingConnections: number;
 }
 
@@ -51,7 +53,7 @@ export const DEFAULT_TRANSPORT_LIMITS: TransportLimits = {
 /** The largest snapshot chunk that any node accepts. */
 export const MAX_SNAPSHOT_CHUNK_BYTES: number = 1024 * 1024;
 
-/** The longest time that a timer of Node.js keeps; it takes a longer one for a single millisecond. */
+/** The longest delay of a Node.js timer. A timer with a longer delay fires after one millisecond. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
 /** Fills in the defaults and checks the rest. Fails with `invalid_argument`. */

@@ -111,14 +111,14 @@ describe('a newcomer', () => {
     await until('messages both ways', () => d.rounds.includes(1) && a.rounds.includes(2));
   });
 
-  it('is named to the program of whoever refuses it', async () => {
+  it('is reported to the program of the node that refuses it', async () => {
     const a = await start(A);
     await start(D, { peers: { a: a.address } });
     await until('the refusal', () => refusals(a).length > 0);
     expect(refusals(a)).toMatchObject([{ code: 'unknown_node', peer: D }]);
   });
 
-  it('is called by the leader before its own pause is over', async () => {
+  it('is dialled by the leader before its own backoff has ended', async () => {
     const a = await start(A);
     // Its next attempt would come far too late.
     const d = await start(D, {
@@ -130,7 +130,7 @@ describe('a newcomer', () => {
     await until('the link of the newcomer', () => isOpen(d, A));
   });
 
-  it('without an address is heard, and says why it gets no snapshot', async () => {
+  it('without an address can send messages, and the error says why it gets no snapshot', async () => {
     const a = await start(A);
     const d = await start(D, { peers: { a: a.address } });
     a.transport.setPeers(new Map([[D, null]]));
@@ -147,7 +147,7 @@ describe('a newcomer', () => {
 });
 
 describe('addresses', () => {
-  it('follow the configuration, and go back to what was given', async () => {
+  it('follow the cluster configuration, and fall back to the addresses from the options', async () => {
     const b = await start(B);
     const proxies = [await newProxy(b), await newProxy(b)] as const;
     const a = await start(A, { peers: { b: proxies[0].address } });
@@ -163,7 +163,7 @@ describe('addresses', () => {
     expect(proxies[1].accepted).toBe(accepted);
   });
 
-  it('that are none are reported once and not used', async () => {
+  it('that are invalid are reported once and not used', async () => {
     const b = await start(B);
     const a = await start(A, { peers: { b: b.address } });
     b.transport.setPeer(A, a.address);
@@ -181,7 +181,7 @@ describe('addresses', () => {
 });
 
 describe('a member that is removed', () => {
-  it('stays a peer of those to whom it was given', async () => {
+  it('stays a peer of the nodes whose options name it', async () => {
     const b = await start(B);
     const a = await start(A, { peers: { b: b.address } });
     b.transport.setPeer(A, a.address);
@@ -194,7 +194,7 @@ describe('a member that is removed', () => {
     expect(isOpen(a, B)).toBe(true);
   });
 
-  it('is refused by the others, tries again without harm, and is heard again when it is told again', async () => {
+  it('is refused by the others, retries without harm, and is accepted again once it is added again', async () => {
     const a = await start(A);
     const proxy = await newProxy(a);
     const d = await start(D, { peers: { a: proxy.address } });
@@ -211,7 +211,7 @@ describe('a member that is removed', () => {
     expect([a.rounds, d.rounds]).toEqual([[], []]);
   });
 
-  it('gets all that was sent before, though it takes its time', async () => {
+  it('receives all messages that were sent before its removal, even if it is slow', async () => {
     const a = await start(A, { limits: { ...LIMITS, closeTimeoutMs: 20 } });
     const d = await start(D, { peers: { a: a.address } });
     const proxy = await newProxy(d);
@@ -239,7 +239,7 @@ describe('a member that is removed', () => {
     await a.transport.close();
   });
 
-  it('is refused even when its removal falls in the middle of its introduction', async () => {
+  it('is refused even if it is removed in the middle of its handshake', async () => {
     const a = await start(A);
     a.transport.setPeers(new Map([[D, null]]));
     const socket = new WebSocket(`ws://${a.address}/raft/v1/messages`);

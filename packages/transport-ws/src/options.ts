@@ -21,14 +21,19 @@ export interface WebSocketTransportOptions extends Partial<Omit<PeerHooks, 'fact
   readonly peers: PeerAddresses;
   /** Shared by all nodes of the cluster. Proves membership; does not encrypt. Default: none. */
   readonly secret?: string | Uint8Array;
-  /** Told to every peer in the introduction; a function is asked anew each time. */
+  /** Sent to every peer in the handshake. A function is called for each handshake. */
   readonly facts?: PeerFacts | PeerHooks['facts'];
   readonly clock: Clock;
-  /** Must be unpredictable in production (core's `systemRandom`): the nonces of the introduction come from it. */
+  /**
+   * Must be unpredictable in production, like core's `systemRandom`, because the nonces of the handshake come from it.
+   */
   readonly random: Random;
   readonly limits?: Partial<TransportLimits>;
   readonly tls?: TransportTls;
-  /** Hears of refused introductions, hostile frames, lost peers. The transport goes on by itself. Default: standard error. */
+  /**
+   * Receives warnings about refused handshakes, invalid frames and lost peers. The transport keeps running. Default:
+   * standard error.
+   */
   readonly onWarning: (error: TransportError) => void;
 }
 
@@ -42,7 +47,7 @@ export interface ResolvedOptions {
 }
 
 const CLUSTER_ID = /^[\x21-\x7e]{1,128}$/;
-/** What a greeting holds besides the facts; generously. */
+/** A generous bound on the size of a greeting without its facts. */
 const GREETING_BYTES = 1_024;
 
 /** @internal Fails with `invalid_argument`. */
@@ -117,7 +122,7 @@ function isMap(peers: PeerAddresses): peers is ReadonlyMap<NodeId, string> {
   return peers instanceof Map;
 }
 
-/** Checks facts that are there now, and others whenever they are asked for. */
+/** Checks fixed facts now, and the result of a function each time it is called. */
 function checkFacts(facts: PeerFacts | PeerHooks['facts'], limits: TransportLimits): Identity['facts'] {
   const maxBytes = limits.maxHeaderBytes - GREETING_BYTES;
   if (typeof facts !== 'function') return checked(facts, maxBytes);

@@ -10,7 +10,7 @@ function book(): PeerBook {
 }
 
 describe('PeerBook', () => {
-  it('knows who was given and who is told', () => {
+  it('knows the peers from the options and those from the cluster configuration', () => {
     const peers = book();
     peers.give(C, 'c:1');
     peers.tell(new Map([[D, null]]));
@@ -19,7 +19,7 @@ describe('PeerBook', () => {
     expect([B, C, D].map((id) => peers.addressOf(id))).toEqual(['b:1', 'c:1', null]);
   });
 
-  it('prefers an address that is told, as long as it is', () => {
+  it('prefers an address from the cluster configuration for as long as it is listed there', () => {
     const peers = book();
     peers.tell(new Map([[B, 'b:2']]));
     expect(peers.addressOf(B)).toBe('b:2');
@@ -29,7 +29,7 @@ describe('PeerBook', () => {
     expect(peers.addressOf(B)).toBe('b:3');
   });
 
-  it('forgets who is told no more, and keeps who was given', () => {
+  it('forgets a peer that leaves the cluster configuration, unless the options name it', () => {
     const peers = book();
     peers.tell(
       new Map([
@@ -43,14 +43,14 @@ describe('PeerBook', () => {
     expect(peers.addressOf(D)).toBeNull();
   });
 
-  it('keeps the last address of a member whose address is told no more', () => {
+  it('keeps the last address of a member whose address is no longer in the configuration', () => {
     const peers = book();
     peers.tell(new Map([[D, 'd:1']]));
     peers.tell(new Map([[D, null]]));
     expect(peers.addressOf(D)).toBe('d:1');
   });
 
-  it('names each address that is none once, and does not use it', () => {
+  it('reports each invalid address once, and does not use it', () => {
     const peers = book();
     const told = new Map([
       [B, 'nowhere'],
@@ -74,7 +74,7 @@ describe('PeerBook', () => {
     expect(peers.knows(A)).toBe(false);
   });
 
-  it('removes a peer wherever it is known from, until it is told again', () => {
+  it('removes a peer whatever its source, until the configuration lists it again', () => {
     const peers = book();
     const told = new Map([[B, 'b:2']]);
     peers.tell(told);

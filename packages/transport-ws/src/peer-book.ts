@@ -3,14 +3,15 @@ import type { NodeId } from '@seaworthy/core';
 import { isAddress } from './address.ts';
 
 /**
- * Who the peers are, and where they are dialled. What was given (options, `setPeer`) stays until it is removed; what the
- * cluster's configuration tells replaces what it told before, and its addresses count before given ones.
+ * Who the peers are, and where they are dialled. A peer is either "given", by the options or `setPeer`, or "told" by
+ * the cluster's configuration. A given peer stays until it is removed. Each configuration replaces the peers of the
+ * previous one, and its addresses take precedence over given addresses.
  */
 export class PeerBook {
   #me: NodeId;
   readonly #given: Map<NodeId, string>;
   #told: ReadonlyMap<NodeId, string | null> = new Map();
-  /** What the configuration told last that is no address. */
+  /** The invalid addresses in the latest configuration. */
   #unusable: ReadonlyMap<NodeId, string> = new Map();
 
   /** `given` has been checked. */
@@ -19,7 +20,7 @@ export class PeerBook {
     this.#given = new Map(given);
   }
 
-  /** This node has another id from now on, which is no peer's. */
+  /** Changes this node's id. The new id no longer counts as a peer. */
   rename(me: NodeId): void {
     this.#me = me;
     this.remove(me);
@@ -39,7 +40,7 @@ export class PeerBook {
     return this.addressesOf(peer)[0] ?? null;
   }
 
-  /** Where `peer` may be: first where the configuration tells, then where it was given. */
+  /** The addresses at which `peer` may be: first the one from the configuration, then the given one. */
   addressesOf(peer: NodeId): readonly string[] {
     return [this.#told.get(peer), this.#given.get(peer)].filter((address) => typeof address === 'string');
   }
@@ -49,7 +50,9 @@ export class PeerBook {
     this.#given.set(peer, address);
   }
 
-  /** Takes what the configuration tells now. Gives the addresses that are none, each when it is told first. */
+  /**
+   * Takes the peers of the current configuration. Returns the invalid addresses, each only the first time it appears.
+   */
   tell(peers: ReadonlyMap<NodeId, string | null>): readonly (readonly [NodeId, string])[] {
     const told = new Map<NodeId, string | null>();
     const unusable = new Map<NodeId, string>();
@@ -70,7 +73,7 @@ export class PeerBook {
     this.#told = new Map([...this.#told].filter(([id]) => id !== peer));
   }
 
-  /** A member whose address is told no more is still where it was, as far as this node knows. */
+  /** If the configuration no longer has a member's address, its last known address is kept. */
   #lastTold(peer: NodeId): string | null {
     return this.#given.has(peer) ? null : (this.#told.get(peer) ?? null);
   }

@@ -4,7 +4,7 @@ import { TransportError } from './errors.ts';
 
 const MAX_PER_INTERVAL = 20;
 const INTERVAL_MS = 1_000;
-/** A node that is refused tries again and again; that it does need not be said every time. */
+/** A refused node keeps retrying, so the same warning is repeated only after this long. */
 const REPEAT_AFTER_MS = 60_000;
 const MAX_REMEMBERED = 64;
 
@@ -18,7 +18,7 @@ export class WarningGate {
   #intervalStartMs = Number.NEGATIVE_INFINITY;
   #passed = 0;
   #withheld = 0;
-  /** When each text passed, oldest first. */
+  /** When each text was last let through, oldest first. */
   readonly #said = new Map<string, number>();
 
   constructor(clock: Clock, onWarning: (error: TransportError) => void) {

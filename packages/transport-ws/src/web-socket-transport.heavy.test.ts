@@ -268,7 +268,7 @@ describe('limits', () => {
   });
 });
 
-describe('introductions over sockets', () => {
+describe('handshakes over sockets', () => {
   it.each<[string, Partial<WebSocketTransportOptions>, string]>([
     ['another cluster', { clusterId: 'other' }, 'wrong_cluster'],
     ['another secret', { secret: 'wrong' }, 'unauthenticated'],
@@ -429,7 +429,7 @@ describe('createWebSocketTransport', () => {
     await transport.close();
   });
 
-  it('says when its address is taken, and closes all the same', async () => {
+  it('reports that its address is in use, and can still be closed', async () => {
     const world = newWorld();
     const { port } = (await world.start(A, handler())).address();
     const second = world.create(B, { listen: { host: '127.0.0.1', port } });
@@ -437,7 +437,7 @@ describe('createWebSocketTransport', () => {
     await second.close();
   });
 
-  it('starts once, and not after its end', async () => {
+  it('can be started only once, and not after it was closed', async () => {
     const world = newWorld();
     const a = world.create(A);
     expect(() => a.address()).toThrow('does not listen');
@@ -506,7 +506,7 @@ describe('TLS', () => {
     await until('the message', () => atB.messages.length === 1);
   });
 
-  it('refuses as a peer whose certificate was not made for that', async (context) => {
+  it('refuses a peer whose certificate was not issued for use by a peer', async (context) => {
     const tls = mutualTls();
     if (tls === null) return context.skip('no openssl here');
     const world = newWorld({ tls: { ...tls, admits: ({ subject }) => subject.CN !== 'localhost' } });

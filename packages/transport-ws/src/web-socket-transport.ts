@@ -34,8 +34,9 @@ import type { TrafficObserver } from './traffic-observer.ts';
 import { WarningGate } from './warning-gate.ts';
 
 /**
- * Raft's peers over WebSocket. Every node dials every peer and sends its messages on the connection it dialled; what
- * arrives on an accepted connection is the dialler's. Each snapshot has a connection of its own.
+ * A Raft transport over WebSocket. Every node dials every peer, and sends its messages on the connection that it
+ * dialled. So the messages on an accepted connection always come from the dialler. Each snapshot has a connection of
+ * its own.
  */
 export class WebSocketTransport implements Transport {
   readonly #options: WebSocketTransportOptions;
@@ -51,9 +52,9 @@ export class WebSocketTransport implements Transport {
   readonly #facts = new Map<NodeId, PeerFacts>();
   /** The newest connection from each peer for each channel. */
   readonly #inbound = new Map<string, Connection>();
-  /** Each with the peer that it goes to. */
+  /** The connections of outgoing snapshots, each with its recipient. */
   readonly #outgoingSnapshots = new Map<Connection, NodeId>();
-  /** Links to nodes that are no peers any more, until they have ended. */
+  /** Links to former peers, until they have closed. */
   readonly #dropped = new Set<PeerLink>();
   #handler: TransportHandler | null = null;
   #observe: (peer: NodeId) => TrafficObserver | null = () => null;
@@ -103,8 +104,8 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Begins to dial and to take peers in, and opens unless it is open; resolves when the own address is bound. Fails with
-   * `listen_failed` or `closed`.
+   * Begins to dial and to accept peers, and opens the transport if it is not open yet. Resolves once this node's
+   * address is bound. Fails with `listen_failed` or `closed`.
    */
   async start(handler: TransportHandler): Promise<void> {
     if (this.#handler !== null || this.#closed !== null)
@@ -116,7 +117,8 @@ export class WebSocketTransport implements Transport {
 
   /** Takes another id, before {@link start}: a node may learn from others which one is free. */
   rename(id: NodeId): void {
-    if (this.#handler !== null) throw new TransportError('closed', 'the id of a started transport cannot be changed');
+    if (this.#handler !== null)
+      throw new TransportError('closed', 'the id of a started transport cannot be changed');
     if (!isNodeId(id))
       throw new TransportError('invalid_argument', `expected a node id, got ${JSON.stringify(id)}`);
     this.#resolved.me.id = id;
@@ -124,10 +126,12 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Asks the node that listens at `address`, peer or not, this node itself included; see {@link PeerHooks.answer}. Question and
-   * answer are JSON values of up to `maxQuestionBytes`. Without an answer after `timeoutMs` (default:
-   * `handshakeTimeoutMs`) it fails, always with a {@link TransportError}: `refused` with the message of the node that did not
-   * want to answer, `unsupported` by a node of a release that knows no questions, or any fault of the connection.
+   * Asks the node that listens at `address`, which need not be a peer and may be this node itself; see
+   * {@link PeerHooks.answer}. The question and the answer are JSON values of up to `maxQuestionBytes`. The call fails
+   * if no answer arrives within `timeoutMs`, which defaults to `handshakeTimeoutMs`.
+   *
+   * Every failure is a {@link TransportError}. The code `refused` comes with the message of the node that declined to
+   * answer, and `unsupported` means that its release has no questions. Other codes are faults of the connection.
    */
   async ask(
     address: string,
@@ -163,7 +167,10 @@ export class WebSocketTransport implements Transport {
     return address;
   }
 
-  /** Adds a peer, or changes where it is dialled unless the configuration tells its address. Fails with `invalid_argument`. */
+  /**
+   * Adds a peer, or changes its address. An address in the cluster's configuration takes precedence. Fails with
+   * `invalid_argument`.
+   */
   setPeer(peer: NodeId, address: string): void {
     if (!isNodeId(peer) || peer === this.#resolved.me.id)
       throw new TransportError('invalid_argument', `expected the id of a peer, got ${JSON.stringify(peer)}`);
@@ -173,11 +180,13 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Takes the members of the newest configuration, each with its address where the configuration tells one; an address
-   * that it tells counts before one that was given. A member without any address is heard, and cannot be answered.
-   * Nodes that were given with the options, or by {@link setPeer}, stay peers whether they are members or not: a node
-   * that is about to be added must be heard, and one that was removed must be able to hear so. Links to all others are
-   * ended once what was sent has left, and those nodes are refused.
+   * Takes the members of the newest configuration, with their addresses if the configuration has them. These take
+   * precedence over addresses from the options or {@link setPeer}. A member without any address can send messages, but
+   * cannot be answered.
+   *
+   * Nodes from the options or {@link setPeer} stay peers whether or not they are members. A node that is about to be
+   * added must be able to connect, and a removed node must be able to learn of its removal. Links to all other nodes
+   * are closed once their queued messages are sent, and those nodes are refused.
    */
   setPeers(peers: ReadonlyMap<NodeId, string | null>): void {
     const before = this.#peers.peers();
@@ -189,7 +198,10 @@ export class WebSocketTransport implements Transport {
     for (const peer of this.#peers.peers()) this.#dial(peer);
   }
 
-  /** Forgets a peer, wherever it was known from: dials it no more, and refuses it until it is told or given again. */
+  /**
+   * Forgets a peer, whatever its source. The peer is no longer dialled, and is refused until the configuration or
+   * {@link setPeer} names it again.
+   */
   removePeer(peer: NodeId): void {
     this.#peers.remove(peer);
     this.#drop(peer);
@@ -227,7 +239,7 @@ export class WebSocketTransport implements Transport {
     return this.#facts.get(peer);
   }
 
-  /** How the way to each peer stands. */
+  /** The state of the link to each peer. */
   links(): readonly LinkStatus[] {
     return [...this.#links.values()].map((link) => link.status());
   }
@@ -268,10 +280,13 @@ export class WebSocketTransport implements Transport {
 
   #closedError(): TransportError {
     const { id } = this.#resolved.me;
-    return new TransportError('closed', this.#handler === null ? `${id} was not started` : `${id} is closing`);
+    return new TransportError(
+      'closed',
+      this.#handler === null ? `${id} was not started` : `${id} is closing`,
+    );
   }
 
-  /** Fails when there is none. */
+  /** The address of `peer`. Throws if none is known. */
   #whereIs(peer: NodeId): string {
     const address = this.addressOf(peer);
     if (address !== null) return address;
@@ -290,13 +305,16 @@ export class WebSocketTransport implements Transport {
     this.#dial(peer);
   }
 
-  /** Where `peer` may be, the likeliest first: told by the configuration, given, told by itself. */
+  /**
+   * The addresses at which `peer` may be, likeliest first: from the configuration, from the options, and from its own
+   * report.
+   */
   #addressesOf(peer: NodeId): readonly string[] {
     const own = ownAddress(this.#facts.get(peer));
     return [...new Set([...this.#peers.addressesOf(peer), ...(own === null ? [] : [own])])];
   }
 
-  /** Sees to it that there is a link to `peer`, to where it is now, once this transport is started. */
+  /** Makes sure that there is a link to the current address of `peer`, once this transport is started. */
   #dial(peer: NodeId): void {
     const addresses = this.#addressesOf(peer);
     const isStarted = this.#handler !== null && this.#listener.isOpen && this.#closed === null;
@@ -375,7 +393,7 @@ export class WebSocketTransport implements Transport {
     }
   }
 
-  /** A peer that connects anew has given its older connection up, even where this node has not noticed yet. */
+  /** A peer that reconnects has abandoned its older connection, even if this node has not noticed yet. */
   #replaceInbound(key: string, connection: Connection, from: NodeId): void {
     const older = this.#inbound.get(key);
     this.#inbound.set(key, connection);
@@ -386,7 +404,7 @@ export class WebSocketTransport implements Transport {
   }
 }
 
-/** What a peer tells as its own address, if it is one. */
+/** The address that a peer reports for itself, if it is valid. */
 function ownAddress(facts: PeerFacts | undefined): string | null {
   const address = facts?.['peerAddress'];
   return address !== undefined && isAddress(address) ? address : null;
@@ -409,8 +427,8 @@ function keyBelongsTo(key: string, peer: NodeId): boolean {
 }
 
 /**
- * Prepares the way to the other nodes; nothing is opened before `start`. Fails with a {@link TransportError} of code
- * `invalid_argument` that names what was expected.
+ * Creates the transport to the other nodes. Nothing is opened before `start`. Fails with a {@link TransportError} of
+ * code `invalid_argument` that names what was expected.
  */
 export function createWebSocketTransport(options: WebSocketTransportOptions): WebSocketTransport {
   return new WebSocketTransport(options);

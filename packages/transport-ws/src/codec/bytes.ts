@@ -3,7 +3,7 @@ import { TransportError } from '../errors.ts';
 const TWO_TO_THE_32 = 0x1_0000_0000;
 const MAX_HIGH_WORD = 0x1f_ffff;
 
-/** What arrived does not follow the format. */
+/** The error for received data that violate the format. */
 export function badFrame(message: string, cause?: unknown): TransportError {
   return new TransportError('bad_frame', message, { cause });
 }
@@ -62,7 +62,7 @@ export class ByteReader {
   readonly #end: number;
   #offset: number;
 
-  /** Reads from `begin` to before `end`. */
+  /** Reads from `begin` up to, but not including, `end`. */
   constructor(bytes: Uint8Array, begin = 0, end = bytes.byteLength) {
     this.#bytes = bytes;
     this.#offset = begin;

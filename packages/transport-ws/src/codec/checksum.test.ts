@@ -6,13 +6,13 @@ import { buildFrame, buildNumberFrame } from './frame.ts';
 describe('the checksum of a frame', () => {
   const frame = buildFrame('chunk', Buffer.from('some bytes of a snapshot'));
 
-  it('stands behind it, big-endian, and leaves the frame as it is', () => {
+  it('is appended in big-endian order, and leaves the frame unchanged', () => {
     const whole = Buffer.from(withChecksum(buildNumberFrame('end', 5)));
     expect(whole.toString('hex')).toBe('2200000000000000053a644a04');
     expect(Buffer.from(checkedFrame(withChecksum(frame))).equals(frame)).toBe(true);
   });
 
-  it('tells every flipped bit, and every missing end', () => {
+  it('detects every flipped bit and every truncation', () => {
     const whole = new Uint8Array(withChecksum(frame));
     for (let bit = 0; bit < 8 * whole.byteLength; bit++) {
       const altered = new Uint8Array(whole);

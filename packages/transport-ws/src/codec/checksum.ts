@@ -2,19 +2,19 @@ import { crc32 } from 'node:zlib';
 
 import { badFrame } from './bytes.ts';
 
-/** Stands behind each frame on connections whose sides have agreed on it. */
+/** The size of the checksum that follows each frame, if both sides of the connection have agreed on checksums. */
 export const CHECKSUM_BYTES = 4;
 
-/** Memory of its own costs a short frame more than all its encoding. One that waits keeps no more than a slab alive. */
+/**
+ * Short frames share a slab, because allocating would cost more than encoding them. A queued frame keeps at most one
+ * slab alive.
+ */
 const SHARED_UP_TO_BYTES = 1_024;
 const SLAB_BYTES = 16 * 1_024;
 let slab = new ArrayBuffer(SLAB_BYTES);
 let slabUsed = 0;
 
-/**
- * Memory for a frame, and right behind it for its checksum. Holds anything until all of it is written, which is less work than
- * zeros that are never read.
- */
+/** Memory for a frame, followed by room for its checksum. It is not zeroed, so the caller must write all of it. */
 export function frameMemory(bytes: number): Uint8Array {
   const whole = bytes + CHECKSUM_BYTES;
   if (whole > SHARED_UP_TO_BYTES) return new Uint8Array(Buffer.allocUnsafeSlow(whole).buffer, 0, bytes);
@@ -26,7 +26,7 @@ export function frameMemory(bytes: number): Uint8Array {
   return new Uint8Array(slab, slabUsed - whole, bytes);
 }
 
-/** Writes the checksum behind a frame in {@link frameMemory}, and gives the frame. */
+/** Writes the checksum after a frame in {@link frameMemory}, and returns the frame. */
 export function finishFrame(frame: Uint8Array): Uint8Array {
   const checksum = crc32(frame);
   const whole = withChecksum(frame);
@@ -39,7 +39,10 @@ export function withChecksum(frame: Uint8Array): Uint8Array {
   return new Uint8Array(frame.buffer, frame.byteOffset, frame.byteLength + CHECKSUM_BYTES);
 }
 
-/** The frame in what {@link withChecksum} gave on the other side. Fails with `bad_frame` where it is not what was sent. */
+/**
+ * Verifies and strips the checksum that {@link withChecksum} added on the other side. Fails with `bad_frame` if the
+ * frame was corrupted.
+ */
 export function checkedFrame(whole: Uint8Array): Uint8Array {
   const bytes = whole.byteLength - CHECKSUM_BYTES;
   if (bytes < 0) throw badFrame('a frame without a checksum');

@@ -45,7 +45,7 @@ describe('frames', () => {
     );
   });
 
-  it('do not look beyond themselves in a shared buffer', () => {
+  it('are not read beyond their end in a shared buffer', () => {
     const frame = buildFrame('chunk', new Uint8Array([7, 8, 9]));
     const shared = new Uint8Array(20).fill(0xee);
     shared.set(frame, 5);

@@ -4,7 +4,7 @@ import { buildFrame, type FrameKind } from './frame.ts';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** A frame whose body is any JSON value. Throws a `TypeError` when `value` is none. */
+/** A frame whose body is any JSON value. Throws a `TypeError` if `value` is not one. */
 export function buildValueFrame(kind: FrameKind, value: unknown): Uint8Array {
   const text = JSON.stringify(value) as string | undefined;
   if (text === undefined) throw new TypeError(`expected a JSON value, got ${typeof value}`);

@@ -261,13 +261,13 @@ describe('decodeMessage', () => {
   });
 });
 
-describe('the number of things in a message', () => {
+describe('the number of items in a message', () => {
   const request = (count: number): Message => {
     const commands = Array.from({ length: count }, () => new Uint8Array(0));
     return { type: 'propose-request', term: term(1), incarnation: 1, id: 1, commands };
   };
 
-  it('is bounded before anything is made of them', () => {
+  it('is checked against the limit before any item is allocated', () => {
     const largest = encodeMessage(request(MAX_ITEMS_PER_FRAME - 1));
     expect(itemsOf(decodeMessage(largest))).toBe(MAX_ITEMS_PER_FRAME);
     const tooLarge = encodeMessage(request(MAX_ITEMS_PER_FRAME));

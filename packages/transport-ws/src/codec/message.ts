@@ -38,7 +38,7 @@ const KIND_NAME: readonly EntryKind[] = ['noop', 'command', 'configuration'];
 /** Version, type and term. */
 const HEAD_BYTES = 2 + 8;
 const POSITION_BYTES = 16;
-/** What names a request: the incarnation of its sender, and a number. */
+/** The size of a request's id: the incarnation of its sender, and a number. */
 const NAME_BYTES = 16;
 /** The length of a command. */
 const COMMAND_HEAD_BYTES = 4;
@@ -274,7 +274,10 @@ function readCommands(reader: ByteReader, maxItems: number): readonly Uint8Array
   return Array.from({ length: count }, () => reader.raw(reader.u32()));
 }
 
-/** How many follow, each of which takes at least `minBytes`; judged before anything is made for them. */
+/**
+ * Reads the number of items that follow, each of which takes at least `minBytes`. The number is checked before anything
+ * is allocated.
+ */
 function readCount(reader: ByteReader, what: string, minBytes: number, max: number): number {
   const count = reader.u32();
   if (count * minBytes > reader.remaining)

@@ -150,7 +150,7 @@ describe.each([
     });
   });
 
-  it('lets both hear when both object', async () => {
+  it('tells both sides of the objection when both object', async () => {
     const [a, b] = [create(A), create(B)];
     [a.verdict, b.verdict] = [APART, OLD];
     await meet(a, b);
@@ -162,7 +162,7 @@ describe.each([
     expect([...a.heard, ...b.heard]).toEqual([]);
   });
 
-  it('takes no refusal for an objection of a node that has not proven itself', async () => {
+  it('does not treat a refusal from an unauthenticated node as an objection', async () => {
     const [a, b] = [create(A), create(B, { clusterId: 'other' })];
     await meet(a, b);
     const refused = ({ warnings }: TestNode): boolean =>
@@ -171,7 +171,7 @@ describe.each([
     expect([a.judged, a.objections, b.judged, b.objections]).toEqual([[], [], [], []]);
   });
 
-  it('asks for the facts at each introduction, and says when there are none', async () => {
+  it('asks for the facts at each handshake, and reports when they are unavailable', async () => {
     let facts: () => PeerFacts = () => ({ n: '1' });
     const [a, b] = [create(A, { facts: () => facts() }), create(B)];
     await meet(a, b, false);
@@ -198,7 +198,7 @@ describe.each([
     expect(b.judged).toHaveLength(2);
   });
 
-  it('waits for the start: until then peers are told to come again', async () => {
+  it('tells peers to retry until the transport has started', async () => {
     const [a, b] = [create(A), create(B)];
     await b.transport.open();
     a.transport.setPeer(B, formatAddress(b.transport.address()));
@@ -216,7 +216,7 @@ describe.each([
     });
   });
 
-  it('goes by the id that a node has when it starts', async () => {
+  it('uses the id that a node has when it starts', async () => {
     const b = create(B);
     await b.transport.open();
     const a = create(A, { peers: { c: formatAddress(b.transport.address()) } });
@@ -241,7 +241,7 @@ describe('a node of the first release', () => {
   const world = new SocketWorld({ clock: turnClock });
   afterEach(() => world.close());
 
-  it('is judged by the facts that it tells, and closed with a reason that it can show', async () => {
+  it('is judged by the facts that it sends, and is disconnected with a reason that it can display', async () => {
     const judged: PeerFacts[] = [];
     const b = world.create(B, {
       judge: (_peer, facts) => {

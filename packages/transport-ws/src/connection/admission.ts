@@ -4,12 +4,13 @@ import { reasonOf, TransportError } from '../errors.ts';
 import type { PeerHooks, PeerRejection } from '../hooks.ts';
 import type { Connection, Farewell } from './connection.ts';
 
-/** What a program says about peers that have proven who they are. */
+/** The program's hooks for judging authenticated peers. */
 export type Admission = Pick<PeerHooks, 'judge' | 'onObjection'>;
 
 /**
- * Both sides of `connection` have proven who they are: lets the program judge `peer`, and ends the connection if it
- * objects. Whether it does or not, an objection of the peer will be heard. Gives the reason for which the connection ends.
+ * Call once both sides of `connection` are authenticated. Lets the program judge `peer`, and ends the connection if the
+ * program objects. In either case, an objection from the peer is reported. Returns the reason for which the connection
+ * ends.
  */
 export function admit(
   connection: Connection,

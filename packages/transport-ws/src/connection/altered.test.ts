@@ -67,8 +67,8 @@ afterEach(async () => {
   await new Promise((resolve) => proxy.close(resolve));
 });
 
-describe('what a network alters', () => {
-  it('is not heard: the connection ends, and the next one brings what was meant', async () => {
+describe('data that the network corrupts', () => {
+  it('are not delivered: the connection closes, and the next connection delivers intact data', async () => {
     const data = Buffer.from('here:abc');
     const entries = [{ index: logIndex(1), term: term(1), kind: 'command' as const, data }];
     const previous = { index: logIndex(0), term: term(0) };
@@ -83,7 +83,7 @@ describe('what a network alters', () => {
     expect(world.warnings.some(({ message }) => message.includes('corrupted in transit'))).toBe(true);
   });
 
-  it('is not stored as a snapshot', async () => {
+  it('are not stored as a snapshot', async () => {
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield await Promise.resolve(Buffer.from('here:abc'));
     }

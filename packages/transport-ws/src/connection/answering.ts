@@ -32,7 +32,7 @@ export function answerOn(
   });
 }
 
-/** Takes the body of a notice: a question whose answer, or refusal, is not sent. */
+/** Handles the body of a notice, which is a question whose answer or refusal is not sent back. */
 export function takeNotice(
   body: Uint8Array,
   from: NodeId,
@@ -52,10 +52,7 @@ async function answerFrame(
   try {
     const frame = buildValueFrame('answer', (await answer(question, from)) ?? null);
     if (frame.byteLength <= maxQuestionBytes) return frame;
-    return refusal(
-      `the answer takes ${frame.byteLength} bytes, but the limit is ${maxQuestionBytes}`,
-      false,
-    );
+    return refusal(`the answer takes ${frame.byteLength} bytes, but the limit is ${maxQuestionBytes}`, false);
   } catch (error) {
     return refusal(reasonOf(error), isRetryable(error));
   }

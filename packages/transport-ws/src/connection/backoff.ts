@@ -1,6 +1,6 @@
 import type { Random } from '@seaworthy/core';
 
-/** Growing pauses between attempts; the upper half of each is left to chance, so that nodes do not march in step. */
+/** Growing pauses between attempts. The upper half of each pause is random, so that nodes do not retry in lockstep. */
 export class Backoff {
   readonly #minMs: number;
   readonly #maxMs: number;

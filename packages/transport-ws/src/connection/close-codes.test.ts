@@ -25,7 +25,7 @@ describe('close codes', () => {
     ]);
   });
 
-  it('say a reason as it will come back', () => {
+  it('format a reason exactly as the other side will echo it', () => {
     const broken = 'half a \ud83d character';
     expect(closeReason(broken)).toBe(Buffer.from(broken).toString());
     expect(closeReason(closeReason(broken))).toBe(closeReason(broken));

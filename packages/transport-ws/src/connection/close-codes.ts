@@ -1,6 +1,8 @@
 import type { TransportErrorCode } from '../errors.ts';
 
-/** What a WebSocket close frame says, from the private range and shaped after HTTP's status codes. */
+/**
+ * The WebSocket close code for each error. The codes are from the private range, and are modelled on HTTP status codes.
+ */
 const CLOSE_CODE: ReadonlyMap<TransportErrorCode, number> = new Map([
   ['closed', 1001],
   ['bad_frame', 4400],
@@ -32,7 +34,7 @@ export function errorCodeOf(closeCode: number): TransportErrorCode {
   return ERROR_CODE.get(closeCode) ?? 'unreachable';
 }
 
-/** As much of `reason` as fits in a close frame, letter for letter as the other side reads it and sends it back. */
+/** As much of `reason` as fits into a close frame, exactly as the other side will read and echo it. */
 export function closeReason(reason: string): string {
   let bytes = Buffer.from(reason);
   if (bytes.byteLength <= MAX_REASON_BYTES) return bytes.toString();

@@ -7,7 +7,7 @@ import type { WebSocket } from 'ws';
 import { DEFAULT_TRANSPORT_LIMITS } from '../limits.ts';
 import { Connection } from './connection.ts';
 
-it('pings passively only while the pings of the other side fail to come, and gives up a silent one', () => {
+it('a passive connection pings only while no pings arrive from the other side, and closes if that side stays silent', () => {
   const clock = new VirtualClock();
   const socket = Object.assign(new EventEmitter(), {
     readyState: 1,

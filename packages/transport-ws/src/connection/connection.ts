@@ -14,32 +14,35 @@ const BYTES_PER_TICK = 262_144;
 /** A side that only answers pings waits this many intervals for the next one, and then sends its own. */
 const PATIENCE_INTERVALS = 1.5;
 
-/** The answer to a frame that was not to come. */
+/** The handler for a frame that is not expected. */
 export function refuseFrame(): never {
   throw badFrame('unexpected frame');
 }
 
-/** What the other side said when it closed. */
+/** The code and the reason with which the other side closed the connection. */
 export interface Farewell {
   readonly code: TransportErrorCode;
   readonly message: string;
 }
 
-/** One WebSocket, reduced to binary frames, one reason for its end, and the certainty that silence ends it. */
+/**
+ * Wraps one WebSocket. It carries only binary frames, has a single reason for its end, and always ends if the other
+ * side falls silent.
+ */
 export class Connection implements Pipe {
   onFrame: (frame: Uint8Array) => void = refuseFrame;
   observer: TrafficObserver | null = null;
   readonly ended: Promise<TransportError>;
-  /** Resolves when the WebSocket handshake is over; rejects when the socket went first. */
+  /** Resolves when the WebSocket handshake is complete, and rejects if the socket closes first. */
   readonly opened: Promise<void>;
-  /** How messages about this connection call the other side. */
+  /** The name of the other side in error messages. */
   readonly remote: string;
 
   readonly #socket: WebSocket;
   readonly #clock: Clock;
   readonly #limits: TransportLimits;
   #reason: TransportError | null = null;
-  /** Closing, but not before everything has left. */
+  /** Whether the connection is closing, but first waits until all queued frames are sent. */
   #isPatient = false;
   #cancelDeadline: Cancel;
   #cancelPing: Cancel = () => undefined;
@@ -50,14 +53,20 @@ export class Connection implements Pipe {
   #unthrottledBytes = 0;
   #pings = 0;
   #pongs = 0;
-  /** The one ping whose round trip is being measured. Pongs come in order, so its number tells which is its own. */
+  /**
+   * The one ping whose round trip is being measured. Pongs arrive in order, so counting them identifies the matching
+   * pong.
+   */
   #timed: { readonly ping: number; readonly since: number } | null = null;
   #sentBytes = 0;
   #backlog = { sentBytes: 0, queuedBytes: 0 };
   #farewell: Farewell | null = null;
   #hasChecksums = false;
 
-  /** Wraps a socket that is connecting or just connected; its introduction must be over within `handshakeTimeoutMs`. */
+  /**
+   * Wraps a socket that is connecting or has just connected. The handshake must be complete within
+   * `handshakeTimeoutMs`.
+   */
   constructor(socket: WebSocket, remote: string, clock: Clock, limits: TransportLimits) {
     this.#socket = socket;
     this.remote = remote;
@@ -94,7 +103,7 @@ export class Connection implements Pipe {
     return this.#reason === null && this.#socket.readyState === OPEN;
   }
 
-  /** With what the other side closed; null when it did not, or only agreed to what this side had said. */
+  /** How the other side closed the connection; null if it did not close it, or only echoed this side's close frame. */
   get farewell(): Farewell | null {
     return this.#farewell;
   }
@@ -128,13 +137,16 @@ export class Connection implements Pipe {
     this.#hasChecksums = true;
   }
 
-  /** The introduction succeeded: from now on the connection must show signs of life. */
+  /** Call once the handshake has succeeded. From then on, the connection must show signs of life. */
   keepAlive(): void {
     this.#cancelDeadline();
     this.#schedulePing();
   }
 
-  /** Like {@link keepAlive}, but sends pings only while those of the other side fail to come: one exchange serves both. */
+  /**
+   * Like {@link keepAlive}, but sends pings only while none arrive from the other side, since one exchange serves both
+   * sides.
+   */
   keepAlivePassively(): void {
     this.keepAlive();
     this.#socket.on('ping', () => {
@@ -144,7 +156,7 @@ export class Connection implements Pipe {
     });
   }
 
-  /** The caller watches for silence, until {@link resumePings}. */
+  /** Stops pinging until {@link resumePings}. The caller must watch for silence meanwhile. */
   suspendPings(): void {
     this.#arePingsSuspended = true;
     this.#cancelPing();
@@ -162,7 +174,10 @@ export class Connection implements Pipe {
     this.#schedulePing(Math.ceil(pingIntervalMs - (countedMs % pingIntervalMs)));
   }
 
-  /** Bytes have arrived. Over a slow link, one frame may take longer than the pings behind it are waited for. */
+  /**
+   * Counts arriving bytes as a sign of life. On a slow link, one frame may take longer than the timeout of the pings
+   * behind it.
+   */
   noteBytes(): void {
     this.#heardAt = this.#clock.monotonicNow();
     this.#silentPings = 0;
@@ -176,7 +191,7 @@ export class Connection implements Pipe {
     this.#cancelDeadline = this.#clock.schedule(this.#limits.closeTimeoutMs, () => this.#socket.terminate());
   }
 
-  /** Ends like {@link fail}, but everything that was sent leaves first, as long as silence would be tolerated anyhow. */
+  /** Like {@link fail}, but first sends all queued frames, and waits for that as long as it would tolerate silence. */
   finish(reason: TransportError): void {
     if (this.#reason !== null) return;
     this.#close(reason);
@@ -230,7 +245,7 @@ export class Connection implements Pipe {
   #schedulePing(delayMs = this.#limits.pingIntervalMs): void {
     this.#cancelPing = this.#clock.schedule(delayMs, () => {
       if (this.#drains()) this.#silentPings = 0;
-      // Counting pings instead of reading a clock forgives this process its own pauses.
+      // Pings are counted instead of time, so that a pause of this process is not blamed on the other side.
       if (this.#silentPings >= this.#limits.maxSilentPings) {
         this.abandon();
         return;
@@ -256,7 +271,10 @@ export class Connection implements Pipe {
     this.#timed = null;
   }
 
-  /** Whether the socket took some of what it could not take at the last ping, so that the other side must be taking it. */
+  /**
+   * Whether the socket has taken some of the bytes that were queued at the last ping, which shows that the other side
+   * is reading.
+   */
   #drains(): boolean {
     const before = this.#backlog;
     this.#backlog = { sentBytes: this.#sentBytes, queuedBytes: this.queuedBytes };
@@ -278,7 +296,7 @@ export class Connection implements Pipe {
       : new TransportError('unreachable', `${this.remote} cannot be reached: ${error.message}`, {
           cause: error,
         });
-    // After a protocol fault ws waits for the other side to close; patience ends with the deadline.
+    // After a protocol fault, ws waits for the other side to close. The deadline limits that wait.
     this.#cancelDeadline();
     this.#cancelDeadline = this.#clock.schedule(this.#limits.closeTimeoutMs, () => this.#socket.terminate());
   }

@@ -23,12 +23,12 @@ export interface DiallerOptions {
   readonly admission: Admission;
 }
 
-/** Opens connections to other nodes and introduces this one. */
+/** Opens connections to other nodes, and performs the handshake on them. */
 export class Dialler {
   readonly #options: DiallerOptions;
   #tls: TransportTls | null;
   readonly #verified = new VerifiedSockets();
-  /** Where TLS is optional: addresses that did not answer in it. */
+  /** If TLS is optional, the addresses that did not answer over TLS. */
   readonly #plain = new Set<string>();
 
   constructor(options: DiallerOptions) {
@@ -59,8 +59,8 @@ export class Dialler {
   }
 
   /**
-   * Introduces this node on a connection that it opened; `to` is null where any node that answers will do. Rejects with the
-   * reason for which the connection ends.
+   * Performs the handshake on a connection that this node opened. `to` is null if any node that answers will do.
+   * Rejects with the reason for which the connection ends.
    */
   async introduce(connection: Connection, to: NodeId | null, channel: Channel): Promise<Introduction> {
     await connection.opened;
@@ -71,7 +71,7 @@ export class Dialler {
       try {
         handshake = new DiallerHandshake(me, to, channel, random, limits.maxHeaderBytes);
       } catch (error) {
-        // The program's facts cannot be told.
+        // The program's function for its facts has failed.
         connection.fail(error as TransportError);
         return;
       }
@@ -120,7 +120,7 @@ export class Dialler {
   }
 }
 
-/** What an HTTP answer means where a WebSocket was to open. */
+/** The error for an HTTP response that came instead of the WebSocket upgrade. */
 function refusedBy(address: string, { statusCode = 0 }: IncomingMessage): TransportError {
   switch (statusCode) {
     case 404:

@@ -44,7 +44,7 @@ function shakeHands(a: DiallerHandshake, b: AcceptorHandshake) {
 }
 
 describe('the handshake', () => {
-  it('makes both sides sure of each other', () => {
+  it('authenticates both sides to each other', () => {
     expect(shakeHands(dialler(), acceptor())).toEqual({
       atA: { from: B, channel: 'messages', facts: { id: 'b' }, checksums: false, control: false },
       atB: { from: A, channel: 'messages', facts: { id: 'a' }, checksums: false, control: false },
@@ -61,7 +61,7 @@ describe('the handshake', () => {
     expect([atA?.checksums, atB?.checksums]).toEqual(Array(2).fill(atDialler && atAcceptor));
   });
 
-  it('begins with the words of the first release, so that both work in one cluster', () => {
+  it('begins with the greeting of the first release, so that both releases work in one cluster', () => {
     const ones = { uint32: () => 0x11111111 };
     const a = new DiallerHandshake(identity(A), B, 'messages', ones, MAX_BYTES);
     const { body } = openFrame(a.greeting());
@@ -79,7 +79,7 @@ describe('the handshake', () => {
     expect(a.receive(welcome).send).not.toBeNull();
   });
 
-  it('lets a question be asked without knowing whom, and nothing else', () => {
+  it('allows an unnamed recipient for a question, but on no other channel', () => {
     const a = new DiallerHandshake(identity(nodeId('x')), null, 'question', random, MAX_BYTES);
     expect(shakeHands(a, acceptor(identity(B), 'question'))).toEqual({
       atA: { from: B, channel: 'question', facts: {}, checksums: false, control: false },
@@ -146,7 +146,7 @@ describe('the handshake', () => {
     expect(failure(() => a.receive(proof))).toBe('unauthenticated');
   });
 
-  it('never shows the secret', () => {
+  it('never sends the secret', () => {
     const a = dialler();
     const welcome = acceptor().receive(a.greeting()).send as Uint8Array;
     const proof = a.receive(welcome).send as Uint8Array;

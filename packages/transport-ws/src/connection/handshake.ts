@@ -17,16 +17,19 @@ import { TransportError } from '../errors.ts';
 /** What a connection is for. Each purpose has a path of its own. */
 export type Channel = 'messages' | 'snapshot' | 'question';
 
-/** What a node says about itself, and the secret with which it proves that it may. */
+/** What a node says about itself, and the secret with which it authenticates. */
 export interface Identity {
   /** May change before the node takes part. */
   id: NodeId;
   readonly clusterId: string;
   /** Empty when the cluster has none. */
   readonly secret: Uint8Array;
-  /** Asked anew for each introduction where it is a function. Who asks a question, or answers one, tells none. */
+  /** If this is a function, it is called for each handshake. No facts are sent on a connection for a question. */
   readonly facts: PeerFacts | (() => PeerFacts);
-  /** Whether it can put a checksum behind each frame. Release 0fd5ceb cannot, and passes over that others can. */
+  /**
+   * Whether the node can append a checksum to each frame. Release 0fd5ceb cannot, and ignores this field in the
+   * greetings of others.
+   */
   readonly checksums?: boolean;
   /** Its limits for silence, if it knows the control frames `notice`, `keepalive` and `redial`. Releases up to 0.4.0 do not. */
   readonly control?: string;
@@ -37,7 +40,7 @@ export interface Introduction {
   readonly from: NodeId;
   readonly channel: Channel;
   readonly facts: PeerFacts;
-  /** Whether both sides can put checksums behind their frames, and so do from here on. */
+  /** Whether both sides support checksums, and so append one to every frame from here on. */
   readonly checksums: boolean;
   /** Whether control frames are used. Each side then watches the other's connection, so their limits must be equal. */
   readonly control: boolean;
@@ -59,7 +62,7 @@ const NONCE = /^[0-9a-f]{32}$/;
 const PROOF_BYTES = 32;
 const CHECKSUMS = 'crc32';
 
-/** What a handshake wants done after a frame arrived. */
+/** What to do after a frame of the handshake has arrived. */
 export interface HandshakeStep {
   readonly send: Uint8Array | null;
   /** Set when the handshake is over. */
@@ -67,9 +70,9 @@ export interface HandshakeStep {
 }
 
 /**
- * The introduction of the node that dials. Both sides greet with a nonce; then each proves, first the dialler, that it
- * holds the secret, by an HMAC over both greetings. The secret itself never travels, and a recorded proof is worth
- * nothing for another pair of nonces.
+ * The handshake, also called the introduction, on the side that dials. Both sides send a greeting with a nonce. Then
+ * each side, the dialler first, proves that it holds the secret with an HMAC over both greetings. The secret itself is
+ * never sent, and a recorded proof is useless with another pair of nonces.
  */
 export class DiallerHandshake {
   readonly #me: Identity;
@@ -81,7 +84,7 @@ export class DiallerHandshake {
 
   /** `to` is null where any node that answers will do. */
   constructor(me: Identity, to: NodeId | null, channel: Channel, random: Random, maxBytes: number) {
-    // A node may take another id in the meantime.
+    // Copied, because the node may change its id during the handshake.
     this.#me = { ...me };
     this.#to = to;
     this.#channel = channel;
@@ -122,7 +125,7 @@ export class DiallerHandshake {
   }
 }
 
-/** The introduction of the node that is dialled; see {@link DiallerHandshake}. */
+/** The handshake on the side that is dialled; see {@link DiallerHandshake}. */
 export class AcceptorHandshake {
   #me: Identity;
   readonly #channel: Channel;
@@ -148,7 +151,7 @@ export class AcceptorHandshake {
 
   receive(frame: Uint8Array): HandshakeStep {
     if (this.#greeted === null) {
-      // This node may have taken another id since the connection opened; from here on it keeps to one.
+      // This node may have changed its id since the connection opened. From here on, the handshake uses one fixed id.
       this.#me = { ...this.#me };
       const greeting = this.#checkGreeting(readGreeting(frame, this.#channel, this.#maxBytes));
       const mine = buildGreeting(this.#me, greeting.from, this.#channel, this.#random);

@@ -169,7 +169,7 @@ async function recordTo(port: number): Promise<{
   };
 }
 
-describe('before the introduction', () => {
+describe('a listener, before the handshake,', () => {
   it.each<[string, string | Uint8Array, number]>([
     ['text', 'hello', 4400],
     ['an empty frame', new Uint8Array(0), 4400],
@@ -216,7 +216,7 @@ describe('before the introduction', () => {
     await expectAlive();
   });
 
-  it('refuses what an honest node once said, byte for byte', async () => {
+  it("refuses a byte-for-byte replay of an honest node's handshake", async () => {
     const secretive = new SocketWorld({ clock: turnClock, secret: 'only members know', limits: LIMITS });
     const atB: Message[] = [];
     const b = await secretive.start(B, { ...DEAF, onMessage: (_from, message) => void atB.push(message) });
@@ -244,7 +244,7 @@ describe('before the introduction', () => {
     await secretive.close();
   });
 
-  it('does not gather a large frame from a stranger', async () => {
+  it('does not buffer a large frame from a stranger', async () => {
     const socket = connect(node.address().port, '127.0.0.1');
     const ended = new Promise((resolve) => socket.on('close', resolve));
     socket.on('error', () => undefined);
@@ -263,13 +263,13 @@ describe('before the introduction', () => {
     );
   });
 
-  it('closes on silence', async () => {
+  it('closes a connection that stays silent', async () => {
     const { code } = await closing(await dial());
     expect(code).toBe(4408);
     await until('the warning', () => warned('timeout'));
   });
 
-  it('lets only a limited number wait, and serves peers again when they have gone', async () => {
+  it('limits the number of pending connections, and serves peers again once they have gone', async () => {
     const waiting = await Promise.all([dial(), dial(), dial(), dial()]);
     await expect(dial()).rejects.toThrow('503');
     expect(warned('busy')).toBe(true);
@@ -278,7 +278,7 @@ describe('before the introduction', () => {
   });
 });
 
-describe('after the introduction, on the message channel', () => {
+describe('a listener, after the handshake on the message channel,', () => {
   it.each<[string, string | Uint8Array, number]>([
     ['text', 'hello', 4400],
     ['garbage', new Uint8Array([0x10, 0, 0, 0, 1, 9]), 4400],
@@ -330,7 +330,7 @@ describe('after the introduction, on the message channel', () => {
     await expectAlive();
   });
 
-  it('takes a frame that comes twice for two, as Raft does', async () => {
+  it('delivers a duplicated frame twice, which Raft tolerates', async () => {
     const socket = await introduced('messages');
     const frame = encodeMessages([HEARTBEAT, HEARTBEAT]);
     socket.send(frame);
@@ -339,7 +339,7 @@ describe('after the introduction, on the message channel', () => {
     expect(socket.readyState).toBe(WebSocket.OPEN);
   });
 
-  it('hears nothing of a frame whose connection ends in its middle', async () => {
+  it('delivers nothing from a frame that is cut off by the end of its connection', async () => {
     const socket = await introduced('messages');
     const raw = Reflect.get(socket, '_socket') as Socket;
     const frame = encodeMessages([{ ...HEARTBEAT, round: 99 }, HEARTBEAT]);
@@ -369,7 +369,7 @@ describe('after the introduction, on the message channel', () => {
         return Buffer.concat([Buffer.from([0x10]), Buffer.alloc(count * one.byteLength, one)]);
       },
     ],
-  ])('does not make objects of a frame that is full of the smallest %s', async (_what, build) => {
+  ])('allocates no objects for a frame that is full of the smallest %s', async (_what, build) => {
     const spacious = new SocketWorld({ clock: turnClock });
     const b = await spacious.start(B, DEAF);
     b.setPeer(A, 'localhost:1');
@@ -396,7 +396,7 @@ describe('after the introduction, on the message channel', () => {
   });
 });
 
-describe('after the introduction, on the snapshot channel', () => {
+describe('a listener, after the handshake on the snapshot channel,', () => {
   it.each<[string, readonly Uint8Array[]]>([
     ['a chunk before the offer', [buildFrame('chunk', new Uint8Array(1))]],
     ['an offer that is none', [buildJsonFrame('offer', { term: 'x' })]],
@@ -435,7 +435,7 @@ describe('after the introduction, on the snapshot channel', () => {
     ['a second end', [buildNumberFrame('end', 0), buildNumberFrame('end', 0)]],
     ['a second offer', [OFFER_FRAME]],
     ['an end in the middle', [buildFrame('chunk', new Uint8Array(10)), buildNumberFrame('end', 9)]],
-  ])('answers %s by closing, and the snapshot does not come to its end', async (_what, frames) => {
+  ])('answers %s by closing, and the snapshot does not complete', async (_what, frames) => {
     let begun = false;
     let failure: unknown = null;
     onSnapshot = async (_from, _offer, _offset, chunks) => {
@@ -520,7 +520,7 @@ describe('plain HTTP', () => {
     ['a WebSocket at another path', 'GET /other HTTP/1.1\r\nUpgrade: websocket\r\nConnection: Upgrade', 404],
     ['another protocol', 'GET /raft/v1/messages HTTP/1.1\r\nUpgrade: h2c\r\nConnection: Upgrade', 400],
     ['no HTTP at all', '\x00\x01\x02', 400],
-  ])('answers %s and goes on', async (_what, head, status) => {
+  ])('answers %s and keeps serving', async (_what, head, status) => {
     const socket = connect(node.address().port, '127.0.0.1');
     let answer = '';
     socket.on('data', (chunk) => (answer += chunk.toString()));

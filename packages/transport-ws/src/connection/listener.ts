@@ -28,7 +28,7 @@ export interface ListenerOptions {
   readonly limits: TransportLimits;
   readonly tls: TransportTls | null;
   readonly knows: (id: NodeId) => boolean;
-  /** Whether peers are welcome yet; until then only questions are. */
+  /** Whether peers are accepted yet. Until then, only questions are accepted. */
   readonly takesPeers: () => boolean;
   /** A peer has proven who it is. Must set the connection's `onFrame`. */
   readonly onPeer: (connection: Connection, peer: Introduction) => void;
@@ -40,7 +40,10 @@ export interface ListenerOptions {
 /** Connections beyond this are not accepted at all, introduced or not. */
 const MAX_CONNECTIONS = 1_024;
 
-/** How many connections wait: strangers who seem to ask must not keep peers out. */
+/**
+ * A count of pending connections. Questions are counted separately, so that strangers who pretend to ask cannot keep
+ * peers out.
+ */
 interface Queue {
   length: number;
 }
@@ -51,7 +54,7 @@ interface Door {
   readonly queue: Queue;
 }
 
-/** The listener for peers: accepts WebSockets, makes them introduce themselves, and hands them on. */
+/** The listener for peers. It accepts WebSockets, performs the handshake, and passes the connections on. */
 export class Listener {
   readonly #options: ListenerOptions;
   readonly #http: Server | TlsServer;
@@ -59,7 +62,7 @@ export class Listener {
   readonly #verified = new VerifiedSockets();
   readonly #doors: ReadonlyMap<string, Door>;
   readonly #connections = new Set<Connection>();
-  /** Everything accepted, also what has not come as far as HTTP. */
+  /** All accepted sockets, including those that have not sent an HTTP request yet. */
   readonly #sockets = new Set<Socket>();
 
   constructor(options: ListenerOptions) {
@@ -143,13 +146,13 @@ export class Listener {
     return bound === null || typeof bound === 'string' ? null : { host: bound.address, port: bound.port };
   }
 
-  /** Accepts no more and ends everything accepted for `reason`. */
+  /** Stops accepting, and ends all accepted connections for `reason`. */
   async close(reason: TransportError): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#http.close(() => resolve()));
     this.#http.closeAllConnections();
     for (const connection of this.#connections) connection.fail(reason);
     await Promise.all([...this.#connections].map(({ ended }) => ended));
-    // Node knows nothing to close of who has not finished its TLS handshake, and would wait for it.
+    // Node.js does not close sockets that have not finished their TLS handshake, and would wait for them.
     for (const socket of this.#sockets) socket.destroy();
     // Bun frees the port, but never calls back once the server has closed a WebSocket.
     if (process.versions['bun'] === undefined) await closed;
@@ -172,7 +175,9 @@ export class Listener {
     if (waiting >= this.#options.limits.maxPendingConnections) {
       refuseUpgrade(socket, 503);
       const what = entrance.channel === 'question' ? 'an answer' : 'their handshake';
-      this.#options.onWarning(new TransportError('busy', `${waiting} connections are already waiting for ${what}`));
+      this.#options.onWarning(
+        new TransportError('busy', `${waiting} connections are already waiting for ${what}`),
+      );
       return;
     }
     const { remoteAddress = 'somebody', remotePort = 0 } = request.socket;
@@ -194,7 +199,8 @@ export class Listener {
     const connection = new Connection(webSocket, remote, clock, limits);
     socket.on('data', () => connection.noteBytes());
     this.#connections.add(connection);
-    // Who calls too early is told so once it has said who it is: the program may want to know who misses this node.
+    // A node that connects too early is refused only after it has sent its id, because the program may want to know
+    // which peers are looking for this node.
     const admits = (from: NodeId): boolean => {
       if (takesPeers()) return knows(from);
       throw new TransportError('busy', `${me.id} has not started yet`, { peer: from });
@@ -230,7 +236,10 @@ export class Listener {
     };
   }
 
-  /** Who asks stays in the queue until the end, and has as long for its question as for its introduction. */
+  /**
+   * A connection for a question counts as pending until it ends. It has as much time for the question as for the
+   * handshake.
+   */
   #answer(connection: Connection, from: NodeId): void {
     const { answer, limits } = this.#options;
     if (answer === null) return;
@@ -263,7 +272,10 @@ function door(channel: Channel, maxPayload: number, queue: Queue): Door {
   return { channel, server, queue };
 }
 
-/** A stranger could make `ws` gather a whole frame of the largest size; before its introduction it may send a header. */
+/**
+ * Limits the bytes that arrive before the handshake to the size of a header. A stranger could otherwise make `ws`
+ * buffer a frame of the maximum size.
+ */
 function meter(socket: Duplex, maxBytes: number, exceeded: () => void): () => void {
   let bytes = 0;
   const count = (chunk: Buffer): void => {

@@ -1,10 +1,12 @@
 import type { TransportError } from '../errors.ts';
 
-/** A connection between two nodes that know each other already: frames both ways, in order, until it ends. */
+/**
+ * A connection between two nodes after the handshake. It carries frames in both directions, in order, until it ends.
+ */
 export interface Pipe {
   /** What to do with each frame. May throw a {@link TransportError}, which ends the pipe. */
   onFrame: (frame: Uint8Array) => void;
-  /** Resolves when nothing comes any more, with the first reason there was. Never rejects. */
+  /** Resolves with the first reason for the end of the pipe, once no more frames can arrive. Never rejects. */
   readonly ended: Promise<TransportError>;
   /** Whether frames can be sent. */
   readonly open: boolean;

@@ -39,7 +39,10 @@ export class VerifiedSockets {
 const HANDSHAKE = 0x16;
 const ENDS = ['end', 'error', 'timeout'] as const;
 
-/** Lets a server of `node:https` or `node:tls` take unencrypted connections as well. Who says nothing for `patienceMs` is disconnected. */
+/**
+ * Lets a server of `node:https` or `node:tls` accept unencrypted connections too. A client that sends nothing for
+ * `patienceMs` is disconnected.
+ */
 export function acceptPlainToo(server: Server, patienceMs: number): void {
   const secure = server.listeners('connection') as ((socket: Socket) => void)[];
   server.removeAllListeners('connection');

@@ -21,9 +21,10 @@ interface Pair {
 }
 
 /**
- * Finds dead links without pings, and with one timer for all peers. Each node keeps its outbound connection from falling
- * silent, and asks the peer to redial if the inbound one does. So while a peer is heard and does not ask, both connections
- * work. In any other state, each connection pings for itself.
+ * Finds dead links without pings, and with one timer for all peers. Each node keeps its outbound connection from
+ * falling silent, and asks the peer to redial if the inbound connection falls silent. So as long as frames arrive from
+ * a peer and it does not ask for a redial, both connections work. In any other state, each connection sends its own
+ * pings.
  */
 export class LinkMonitor {
   readonly #clock: Clock;
@@ -48,7 +49,10 @@ export class LinkMonitor {
     void connection.ended.then(() => this.#onEnded(peer));
   }
 
-  /** The peer hears nothing of this node. If the outbound connection has just responded, the peer meant an earlier one. */
+  /**
+   * The peer reports that it receives nothing from this node. If the outbound connection has just responded, the report
+   * is about an earlier connection.
+   */
   onRedial(peer: NodeId): void {
     const outbound = this.#pairs.get(peer)?.outbound;
     if (outbound?.open === true && outbound.silentMs >= RESPONSIVE_INTERVALS * this.#limits.pingIntervalMs)
@@ -78,7 +82,7 @@ export class LinkMonitor {
     });
   }
 
-  /** `pausedMs`: how long this process has not run, which is no silence of the peer. */
+  /** `pausedMs` is how long this process was paused, which does not count as silence of the peer. */
   #check({ inbound, outbound }: Pair, pausedMs: number): void {
     const { pingIntervalMs, maxSilentPings } = this.#limits;
     const silentMs = inbound === undefined ? Infinity : Math.max(0, inbound.silentMs - pausedMs);
@@ -93,7 +97,7 @@ export class LinkMonitor {
     }
     inbound?.resumePings(silentMs);
     outbound?.resumePings(silentMs);
-    // A peer that knows of the end of its connection is back sooner.
+    // A peer that learns that its connection has ended reconnects sooner.
     const isOverdue = silentMs >= maxSilentPings * pingIntervalMs;
     if (inbound?.open !== true && isOverdue) outbound?.send(buildFrame('redial', EMPTY));
   }

@@ -1,9 +1,9 @@
 import type { NodeId } from '@seaworthy/core';
 
-/** How the way to one peer stands. */
+/** The state of the link to one peer. */
 export interface LinkStatus {
   readonly peer: NodeId;
-  /** The one in use, of all at which the peer may be. */
+  /** The address in use, out of all addresses at which the peer may be. */
   readonly address: string;
   /** `open`: messages can leave. `dialling`: a connection is being opened. `waiting`: pausing before the next attempt. */
   readonly state: 'open' | 'dialling' | 'waiting';
@@ -11,6 +11,6 @@ export interface LinkStatus {
   readonly queuedBytes: number;
   /** Since the start. */
   readonly messagesSent: number;
-  /** Since the start; because there was no connection, or too much waited for it. */
+  /** The messages dropped since the start, because there was no connection or its queue was full. */
   readonly messagesDropped: number;
 }

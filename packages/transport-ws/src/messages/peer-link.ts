@@ -29,22 +29,24 @@ export interface PeerLinkOptions {
   readonly onWarning: (error: TransportError) => void;
 }
 
-/** The other side knows this node, or knows of it, and does not want it: a connection that ends so at once never worked. */
+/**
+ * The codes with which the other side refuses this node. A connection that ends at once with such a code never worked.
+ */
 const REFUSALS: ReadonlySet<TransportErrorCode> = new Set(['wrong_cluster', 'outdated', 'unknown_node']);
 
 /** Messages share a frame up to this size. The receiver can answer none of them before the whole frame has arrived. */
 const MAX_SHARED_FRAME_BYTES = 1024 * 1024;
 
-/** The way to one peer: one connection that this node dials, again and again, and the messages that leave on it. */
+/** The link to one peer: a connection that this node dials and redials, and the messages that are sent on it. */
 export class PeerLink {
   readonly #options: PeerLinkOptions;
   readonly #backoff: Backoff;
   readonly #unreachable: UnreachableReport;
   #addresses: readonly string[];
   #address: string;
-  /** Whether the last attempt, at {@link PeerLink.address}, came to nothing. */
+  /** Whether the last attempt, at {@link PeerLink.address}, failed. */
   #failed = false;
-  /** Where the peer said it was when it called. */
+  /** The address that the peer reported when it connected to this node. */
   #calledFrom: string | null = null;
   #state: LinkStatus['state'] = 'dialling';
   #connection: Connection | null = null;
@@ -55,7 +57,7 @@ export class PeerLink {
   #waitingBytes = 0;
   #sent = 0;
   #dropped = 0;
-  /** What was said last about each address, and about messages. */
+  /** The last warning about each address, and about messages. */
   readonly #warned = new Map<string, string>();
   readonly #finished: Promise<void>;
 
@@ -85,7 +87,10 @@ export class PeerLink {
     };
   }
 
-  /** Sends with the caller's other messages in one frame, or drops: without a connection, or with too much waiting for it. */
+  /**
+   * Sends the message in one frame with the caller's other messages. Drops it if there is no connection, or its queue
+   * is full.
+   */
   send(message: Message): void {
     const { limits, peer } = this.#options;
     const bytes = PER_MESSAGE_BYTES + encodedMessageSize(message);
@@ -115,7 +120,9 @@ export class PeerLink {
     return true;
   }
 
-  /** The peer may be at these addresses from now on. Leaves the one in use for another that has become the likeliest. */
+  /**
+   * Sets the addresses at which the peer may be. Switches from the address in use if another has become the likeliest.
+   */
   redirect(addresses: readonly string[]): void {
     const [before] = this.#addresses;
     const [address = this.#address] = addresses;
@@ -129,7 +136,7 @@ export class PeerLink {
     this.#wake();
   }
 
-  /** The peer calls, and may say from where: no more waiting before the next attempt. */
+  /** Call when the peer has connected, perhaps reporting its address. The next attempt then starts without waiting. */
   wake(address: string | null): void {
     this.#calledFrom = address;
     const isElsewhere = address !== null && address !== this.#address && this.#addresses.includes(address);
@@ -195,7 +202,7 @@ export class PeerLink {
     return this.#closed !== null;
   }
 
-  /** When the introduction succeeded, or null. */
+  /** Resolves with the time at which the handshake succeeded, or with null. */
   async #introduce(connection: Connection): Promise<number | null> {
     const { dialler, peer, clock, monitor, onFacts } = this.#options;
     try {
@@ -212,7 +219,7 @@ export class PeerLink {
     }
   }
 
-  /** The peer itself knows best where it is; apart from that, one address is tried after the other. */
+  /** Prefers the address that the peer reported. Otherwise tries the addresses in turn. */
   #nextAddress(): string {
     const [addresses, calledFrom] = [this.#addresses, this.#calledFrom];
     this.#calledFrom = null;
@@ -270,7 +277,7 @@ export class PeerLink {
     this.#unreachable.lost();
   }
 
-  /** Says each thing once, until the link worked again. */
+  /** Raises each warning only once, until the link has worked again. */
   #warn(about: string, error: TransportError): void {
     if (error.message === this.#warned.get(about)) return;
     this.#warned.set(about, error.message);

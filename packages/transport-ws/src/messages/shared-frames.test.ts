@@ -13,7 +13,7 @@ function append(change: Partial<AppendRequest> = {}): AppendRequest {
   return { type: 'append-request', term: term(1), previous, entries: [entry], commit, round: 1, ...change };
 }
 
-it('encodes what several peers are told alike once, and not beyond its turn', () => {
+it('a message for several peers is encoded once, and is cached only for the current turn', () => {
   const clock = new VirtualClock();
   const frames = new SharedFrames(clock);
   const first = frames.encode([append()]);
@@ -22,7 +22,7 @@ it('encodes what several peers are told alike once, and not beyond its turn', ()
   expect(frames.encode([append()])).not.toBe(first);
 });
 
-it('encodes anew what differs in anything', () => {
+it('messages that differ in any field are encoded separately', () => {
   const frames = new SharedFrames(new VirtualClock());
   const messages = [
     append(),

@@ -2,10 +2,10 @@ import type { AppendRequest, Clock, Message } from '@seaworthy/core';
 
 import { encodeMessages } from '../codec/frame.ts';
 
-/** To encode less a second time costs less than the turn of the event loop in which it would be forgotten. */
+/** Smaller frames are not cached, because encoding them again costs less than scheduling their removal. */
 const SHARED_FROM_BYTES = 4_096;
 
-/** Encodes once what leaves to several peers alike in one turn, as new entries do. */
+/** Encodes a frame only once if it is sent to several peers in the same turn, as new entries are. */
 export class SharedFrames {
   readonly #clock: Clock;
   #last: { readonly messages: readonly Message[]; readonly frame: Uint8Array } | null = null;
@@ -19,7 +19,7 @@ export class SharedFrames {
     if (this.#last !== null && areAlike(messages, this.#last.messages)) return this.#last.frame;
     const frame = encodeMessages(messages);
     if (frame.byteLength < SHARED_FROM_BYTES) return frame;
-    // It would keep its memory for nothing after this turn.
+    // Drop the frame after this turn, since it would only hold memory.
     if (this.#last === null) this.#clock.defer(() => (this.#last = null));
     this.#last = { messages, frame };
     return frame;
@@ -30,7 +30,7 @@ function areAlike(some: readonly Message[], others: readonly Message[]): boolean
   return some.length === others.length && some.every((message, place) => isAlike(message, others[place]));
 }
 
-/** Only entries are worth a look: everything else is quickly encoded. */
+/** Only messages with entries are compared, since all other messages are quick to encode. */
 function isAlike(a: Message, b: Message | undefined): boolean {
   return a.type === 'append-request' && b?.type === 'append-request' && haveSameEntries(a, b);
 }

@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-/** Passes losses on, at most once per interval and never from within the call that caused one. */
+/** Reports lost messages, at most once per interval, and never from within the call that lost one. */
 export class UnreachableReport {
   readonly #clock: Clock;
   readonly #intervalMs: number;

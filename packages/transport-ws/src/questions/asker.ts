@@ -6,7 +6,7 @@ import { concerning, TransportError } from '../errors.ts';
 import { MAX_TIMER_MS, type TransportLimits } from '../limits.ts';
 import { askOn, questionFrame } from './asking.ts';
 
-/** Asks nodes of which only the address is known. Each question has a connection of its own. */
+/** Sends questions to nodes that are known only by their address. Each question has a connection of its own. */
 export class Asker {
   readonly #dialler: Dialler;
   readonly #clock: Clock;

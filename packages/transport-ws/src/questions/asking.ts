@@ -5,7 +5,10 @@ import type { Pipe } from '../connection/pipe.ts';
 import { reasonOf, TransportError } from '../errors.ts';
 import type { TransportLimits } from '../limits.ts';
 
-/** The frame of a question. Fails with `invalid_argument` when it is no JSON value, and with `too_large`. */
+/**
+ * Encodes a question. Fails with `invalid_argument` if it is not a JSON value, and with `too_large` if it exceeds the
+ * limit.
+ */
 export function questionFrame(
   question: unknown,
   { maxQuestionBytes }: TransportLimits,

@@ -75,7 +75,7 @@ describe.each([
     a = await open(world, A);
   });
 
-  it('is answered before anybody has started, also to the node itself', async () => {
+  it('is answered before any transport has started, even if a node asks itself', async () => {
     const b = await open(world, B);
     const question = { deep: [1, null, 'ä', { x: true }] };
     expect(await a.transport.ask(b.address, question)).toEqual({ question, from: A });
@@ -86,14 +86,14 @@ describe.each([
     expect(world.warnings).toEqual([]);
   });
 
-  it('may be as large as its answer, which is much larger than an introduction', async () => {
+  it('may be as large as an answer, which is much larger than a handshake', async () => {
     const b = await open(world, B, { answer: (question) => Promise.resolve(question) });
     const text = 'x'.repeat(256 * 1024 - 3);
     expect(await a.transport.ask(b.address, text)).toBe(text);
     await expect(a.transport.ask(b.address, `${text}x`)).rejects.toMatchObject({ code: 'too_large' });
   });
 
-  it('fails with the message of whoever did not want to answer', async () => {
+  it('fails with the message of the node that refused to answer', async () => {
     const busy = Object.assign(new Error('come back later'), { retryable: true });
     const b = await open(world, B, { answer: () => Promise.reject(busy) });
     await expect(a.transport.ask(b.address, 0)).rejects.toMatchObject({
@@ -154,7 +154,7 @@ describe('asking', () => {
     await expect(a.open()).rejects.toMatchObject({ code: 'closed' });
   });
 
-  it('says whether nobody is there, or somebody who does not answer', async () => {
+  it('distinguishes an unreachable node from a node that does not answer', async () => {
     const world = newWorld();
     const a = await open(world, A);
     const silent = await open(world, B);
@@ -178,7 +178,7 @@ describe('asking', () => {
     expect(await a.transport.ask(a.address, 0, 2 ** 40), 'in a time that no timer keeps').toBeNull();
   });
 
-  it('takes as long as it may, also longer than an introduction', async () => {
+  it('waits for its whole timeout, even if that is longer than the handshake timeout', async () => {
     const world = newWorld({ limits: { handshakeTimeoutMs: 200 } });
     const a = await open(world, A);
     let answer: (value: unknown) => void = () => undefined;
@@ -196,7 +196,7 @@ describe('asking', () => {
     await expect(patient).rejects.toMatchObject({ code: 'closed' });
   });
 
-  it('ends when the network falls silent, and when whoever was asked closes', async () => {
+  it('fails when the network falls silent, or when the node that was asked closes', async () => {
     const world = newWorld({ limits: { pingIntervalMs: 20 } });
     const a = await open(world, A);
     let asked = 0;
@@ -215,7 +215,7 @@ describe('asking', () => {
   });
 });
 
-describe('whoever is asked', () => {
+describe('a node that is asked', () => {
   const LIMITS = { handshakeTimeoutMs: 1_000, maxPendingConnections: 3, maxQuestionBytes: 20_000 };
   let world: SocketWorld;
   let b: Node;
@@ -284,7 +284,7 @@ describe('whoever is asked', () => {
     expect(await closed).toBe(4408);
   });
 
-  it('takes a limited number of questions at a time, which keep no peer out', async () => {
+  it('accepts a limited number of questions at a time, and they do not keep peers out', async () => {
     let waiting = 0;
     answer = (...question) => (waiting++, never(...question));
     const a = await open(world, A);
@@ -307,7 +307,7 @@ describe('whoever is asked', () => {
     expect(await until('an answer other than "busy"', askUnlessBusy)).toEqual({ question: 5, from: C });
   });
 
-  it('answers nobody who merely looks like a node', async () => {
+  it('does not answer a caller that only pretends to be a node', async () => {
     let asked = false;
     answer = () => Promise.resolve((asked = true));
     const socket = new WebSocket(`ws://${b.address}/raft/v1/question`);
@@ -320,7 +320,7 @@ describe('whoever is asked', () => {
 });
 
 describe('a notice', () => {
-  it('travels on the link once that is open, which outlasts a refusal', async () => {
+  it('is sent on the link once the link is open, and a refused notice does not close the link', async () => {
     const heard: unknown[] = [];
     const world = newWorld({ answer: (...notice) => (heard.push(notice), Promise.reject(new Error('no'))) });
     const b = await world.start(B, DEAF);
@@ -337,8 +337,8 @@ describe('a notice', () => {
   });
 });
 
-describe('whoever asks', () => {
-  it('takes nothing but an answer', async () => {
+describe('a node that asks', () => {
+  it('accepts no frame other than an answer', async () => {
     const world = newWorld();
     const a = await open(world, A, { limits: { maxQuestionBytes: 100 } });
     // It allows for larger answers than the asker does.

@@ -87,14 +87,14 @@ describe('a sender of snapshots, facing a hostile receiver', () => {
     ['a refusal without a reason', [buildJsonFrame('refused', { retryable: true })], /"reason"/],
     ['a refusal that is no JSON', [buildFrame('refused', new Uint8Array([123]))], /expected a JSON object/],
     ['an endless refusal', [buildJsonFrame('refused', { reason: 'x'.repeat(50_000) })], /payload size/],
-  ])('does not believe %s', async (_what, frames, expected) => {
+  ])('rejects %s', async (_what, frames, expected) => {
     answer(...frames);
     const failure: unknown = await node.sendSnapshot(B, OFFER, read).catch((error: unknown) => error);
     expect(failure).toMatchObject({ code: 'bad_frame', peer: B, retryable: false });
     expect(String(failure)).toMatch(expected);
   });
 
-  it('tells its own failure when the receiver wants bytes that do not exist', async () => {
+  it('reports its own failure when the receiver asks for bytes that do not exist', async () => {
     answer(accepted(Number.MAX_SAFE_INTEGER), buildNumberFrame('credit', 1));
     const strict: ReadSnapshot = (offset) => {
       throw new RangeError(`the snapshot does not reach ${offset}`);

@@ -22,7 +22,10 @@ export class IncomingSnapshot {
   readonly #handler: TransportHandler;
   readonly #limits: TransportLimits;
   readonly #chunks: ChunkQueue;
-  /** What may come: the offer; nothing until it is accepted; chunks and their end; nothing more; whatever was on its way. */
+  /**
+   * The phase decides which frames may arrive. In order: the offer; nothing until the offer is accepted; chunks and
+   * their end; nothing; and any frames that were already in flight.
+   */
   #phase: 'offer' | 'decision' | 'chunks' | 'storing' | 'over' = 'offer';
   #received = 0;
   #taken = 0;
@@ -81,14 +84,14 @@ export class IncomingSnapshot {
     this.#received += body.byteLength;
     if (this.#received > this.#credit)
       throw badFrame(`expected at most ${this.#credit} bytes of the snapshot by now, got ${this.#received}`);
-    // What was on its way when the handler had settled already is of no use.
+    // Chunks that were in flight when the handler finished are discarded.
     if (this.#phase === 'chunks' && body.byteLength > 0) this.#chunks.push(body);
   }
 
   #grant(takenBytes: number): void {
     this.#taken += takenBytes;
     const credit = this.#taken + this.#limits.snapshotWindowBytes;
-    // Half a window at a time, so that small chunks do not cost an answer each.
+    // Grant credit half a window at a time, so that small chunks do not each cause a reply.
     if (credit - this.#credit < this.#limits.snapshotWindowBytes / 2) return;
     this.#credit = credit;
     this.#pipe.send(buildNumberFrame('credit', credit));

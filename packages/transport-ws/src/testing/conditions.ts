@@ -27,7 +27,7 @@ export class Fate {
   }
 
   happens(rate: number): boolean {
-    // Nothing is drawn for the impossible, so that quiet links do not use chance up.
+    // No number is drawn for a rate of 0, so that faultless links do not consume the random sequence.
     return rate > 0 && this.#fraction() < rate;
   }
 
@@ -43,7 +43,7 @@ export class Fate {
 /** Completes `change` and checks it. Throws a `RangeError` that names what was expected. */
 export function changeConditions(base: LinkConditions, change: Partial<LinkConditions>): LinkConditions {
   const conditions = { ...base, ...change };
-  // A longer shortest delay alone moves the longest along.
+  // If only the minimum delay is raised, the maximum rises with it.
   if (change.maxDelayMs === undefined && conditions.maxDelayMs < conditions.minDelayMs)
     return changeConditions(base, { ...change, maxDelayMs: conditions.minDelayMs });
   const { minDelayMs, maxDelayMs, lossRate, duplicateRate } = conditions;

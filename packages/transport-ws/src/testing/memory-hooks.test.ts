@@ -131,7 +131,7 @@ describe('questions in memory', () => {
   it.each([
     ['there', A, B],
     ['back', B, A],
-  ])('wait in vain when the way %s is cut', async (_way, from, to) => {
+  ])('get no answer when the way %s is cut', async (_way, from, to) => {
     const world = new World();
     const a = world.create(A);
     await a.open();
@@ -144,7 +144,7 @@ describe('questions in memory', () => {
     expect((await world.outcome(a.ask('b:1', 0))).value).toEqual({ question: 0, from: A });
   });
 
-  it('end with whoever was to answer, and with whoever asked', async () => {
+  it('fail when the answering or the asking transport closes', async () => {
     const world = new World();
     const [a, b] = [world.create(A), world.create(B, { answer: () => new Promise(() => undefined) })];
     await Promise.all([a.open(), b.open()]);
@@ -159,8 +159,8 @@ describe('questions in memory', () => {
   });
 });
 
-describe('places in memory', () => {
-  it('have room for one transport per address', async () => {
+describe('addresses in memory', () => {
+  it('can be used by only one transport each', async () => {
     const world = new World();
     const a = await world.start(A);
     const late = world.create(B, { address: 'a:1' });
@@ -170,7 +170,7 @@ describe('places in memory', () => {
     await expect(late.open()).resolves.toBeUndefined();
   });
 
-  it('are told by whoever introduced itself, or else by the configuration', async () => {
+  it("come from a peer's own handshake, or else from the configuration", async () => {
     const world = new World();
     const a = await world.start(A);
     expect(a.addressOf(B)).toBeNull();
@@ -279,7 +279,7 @@ describe('two processes of one id in memory', () => {
     return null;
   };
 
-  it('cut each other off, and the older one is judged anew', async () => {
+  it('disconnect each other, and the older process is judged again', async () => {
     const world = new World();
     const a = await world.start(A, { judge });
     const b = await world.start(B, { facts: { start: '1' } });
@@ -332,7 +332,7 @@ describe('two processes of one id in memory', () => {
 });
 
 describe('a transport in memory', () => {
-  it('neither introduces itself nor judges while its process stands still', async () => {
+  it('neither shakes hands nor judges peers while its process is paused', async () => {
     const world = new World();
     let isAwake = false;
     const a = await world.start(A, { isAwake: () => isAwake });
@@ -344,7 +344,7 @@ describe('a transport in memory', () => {
     expect([a.peerFacts(B), b.peerFacts(A)]).toEqual([{}, {}]);
   });
 
-  it('takes texts for facts, as ever', async () => {
+  it('accepts only strings as facts, like the real transport', async () => {
     const world = new World();
     const facts = { address: 'a:1', client: 'http://a' };
     const transport = world.network.transport(A, facts);

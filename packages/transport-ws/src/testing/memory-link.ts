@@ -45,7 +45,7 @@ export class MemoryLink {
     return this.#queuedBytes;
   }
 
-  /** Calls `arrive` as often as chance wants: never, once or twice, later. Whether the link is cut decides then. */
+  /** Calls `arrive` later: never, once or twice, at random. Nothing arrives if the link is cut at that time. */
   carry(bytes: number, arrive: () => void): void {
     if (this.#fate.happens(this.#conditions.lossRate)) return;
     this.#carryOnce(bytes, arrive);

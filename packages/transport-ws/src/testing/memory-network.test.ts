@@ -66,7 +66,7 @@ async function* chunks(count: number): AsyncGenerator<Uint8Array, void, undefine
 }
 
 describe('MemoryNetwork', () => {
-  it('takes the time it was told', async () => {
+  it('delays messages by the configured time', async () => {
     const { clock, network, arrivals, send } = await world({ conditions: { minDelayMs: 5, maxDelayMs: 5 } });
     network.setLink(A, C, { minDelayMs: 50 });
     send(A, B, 1);
@@ -95,7 +95,7 @@ describe('MemoryNetwork', () => {
     }
   });
 
-  it('loses and doubles as often as told', async () => {
+  it('drops and duplicates messages at the configured rates', async () => {
     const { clock, arrivals, send } = await world({ conditions: { lossRate: 0.3, duplicateRate: 0.2 } });
     for (let round = 0; round < 2_000; round++) send(A, B, round);
     clock.advance(1_000);
@@ -122,7 +122,7 @@ describe('MemoryNetwork', () => {
     expect(await run(7)).not.toEqual(await run(8));
   });
 
-  it('cuts one direction alone, and what is on its way with it', async () => {
+  it('cuts a single direction, and drops the messages in flight in that direction', async () => {
     const { clock, network, arrivals, send } = await world({ conditions: { minDelayMs: 10 } });
     send(A, B, 1);
     clock.advance(5);
@@ -175,7 +175,7 @@ describe('MemoryNetwork', () => {
     expect(reached()).toEqual(['ac', 'ca']);
   });
 
-  it('tells facts only where both directions work', async () => {
+  it('exchanges facts only if both directions work', async () => {
     const { clock, network, node } = await world();
     network.cut(A, B);
     clock.advance(100);

@@ -35,10 +35,10 @@ export interface MemoryNetworkOptions {
   readonly limits?: Partial<TransportLimits>;
 }
 
-/** Who is at one end of a pipe, and by which links it is reached. */
+/** The transport at one end of a pipe, and the place whose links lead to it. */
 type End = Pick<MemoryTransport, 'id' | 'place'>;
 
-/** A way for one snapshot, or one question. */
+/** A pipe for one snapshot or one question. */
 interface OpenPipe {
   readonly purpose: 'snapshot' | 'question';
   readonly from: End;
@@ -50,7 +50,7 @@ interface OpenPipe {
 const DEFAULT_DETECT_AFTER_MS = 2_000;
 
 /**
- * The twin of the WebSocket transport in one process: everything passes through the same codec and the same snapshot
+ * The in-process counterpart of the WebSocket transport. Everything passes through the same codec and the same snapshot
  * exchange, and a test decides what happens on the way. All links are directed.
  */
 export class MemoryNetwork {
@@ -61,15 +61,18 @@ export class MemoryNetwork {
   #conditions: LinkConditions;
   /** All transports that are started, by places. */
   readonly #nodes = new Map<NodeId, MemoryTransport>();
-  /** Who can be asked where. */
+  /** The transports that accept questions, by address. */
   readonly #doors = new Map<string, MemoryTransport>();
-  /** Where each id was first: links, cuts and conditions stay those of the id with which a transport was made. */
+  /**
+   * The place of each id. A transport's place is the id with which it was created, and links, cuts and conditions
+   * belong to places.
+   */
   readonly #places = new Map<NodeId, NodeId>();
   /** Whether a transport is started under the id of a node that has its place elsewhere. */
   #hasDoubles = false;
-  /** Who was refused by whom and will try again. */
+  /** The pairs of nodes in which one was refused by the other and will try again. */
   readonly #refused = new Set<string>();
-  /** By where they begin, then by where they end. */
+  /** The links by their source, and then by their destination. */
   readonly #links = new Map<NodeId, Map<NodeId, MemoryLink>>();
   readonly #reports = new Map<string, UnreachableReport>();
   readonly #pipes = new Set<OpenPipe>();
@@ -83,9 +86,10 @@ export class MemoryNetwork {
   }
 
   /**
-   * A new transport for `id`. After its end, another one with the same id stands for the restarted node. With `knows`, it
-   * talks to those nodes and to the members that `setPeers` names, and refuses all others; without, to all nodes. One with
-   * an address can be asked questions there, and may judge its peers.
+   * Creates a transport for `id`. After it is closed, a new transport with the same id represents the restarted node.
+   * With `knows`, the transport talks only to those nodes and to the members that `setPeers` names, and refuses all
+   * others. Without `knows`, it talks to all nodes. A transport with an address can be asked questions there, and may
+   * judge its peers.
    */
   transport(id: NodeId, facts?: PeerFacts, knows?: readonly NodeId[] | null): MemoryTransport;
   transport(id: NodeId, options: MemoryTransportOptions): MemoryTransport;
@@ -158,7 +162,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** Mends one direction, or everything. */
+  /** Heals one direction, or all links. */
   heal(): void;
   heal(from: NodeId, to: NodeId): void;
   heal(from?: NodeId, to?: NodeId): void {
@@ -255,7 +259,7 @@ export class MemoryNetwork {
     this.#introduceLater(a, b, this.#limits.maxBackoffMs);
   }
 
-  /** Who has no connection dials again, as long as it lives. */
+  /** A transport without a connection keeps dialling until it is closed. */
   #introduceLater(a: MemoryTransport, b: MemoryTransport, pauseMs: number): void {
     const key = linkKey(a.place, b.place);
     if (this.#refused.has(key)) return;
@@ -377,7 +381,7 @@ export class MemoryNetwork {
     parseAddress(address);
     const frame = questionFrame(question, this.#limits);
     const asked = this.#doors.get(address);
-    // Without a transport there, the way is as long as to the node itself.
+    // If no transport is at the address, the delay of the node's link to itself is used.
     const to = asked ?? from;
     const there = this.#link(from.place, to.place);
     const back = this.#link(to.place, from.place);
@@ -434,7 +438,7 @@ export class MemoryNetwork {
     report.lost();
   }
 
-  /** Who goes by the id `to`; of two that do, the one that `from` finds where it was told to look. */
+  /** The transport with the id `to`. If two have that id, the one at the address that `from` has for it. */
   #find(from: MemoryTransport, to: NodeId): MemoryTransport | undefined {
     const usual = this.#nodes.get(this.#placeOf(to));
     if (!this.#hasDoubles) return usual?.id === to ? usual : undefined;
@@ -450,7 +454,7 @@ export class MemoryNetwork {
     this.#hasDoubles = [...this.#nodes.values()].some(({ id, place }) => this.#placeOf(id) !== place);
   }
 
-  /** Where the node of an id is; a place is its own. */
+  /** The place of the node with this id. The place of a place is itself. */
   #placeOf(id: NodeId): NodeId {
     return this.#places.get(id) ?? id;
   }
@@ -474,7 +478,7 @@ export class MemoryNetwork {
   }
 }
 
-/** Facts are texts alone; an address alone is no fact. */
+/** Facts are all strings. An object counts as options if it has an `address` and no other string. */
 function isOptions(given: PeerFacts | MemoryTransportOptions): given is MemoryTransportOptions {
   const { address, ...others } = given;
   return address !== undefined && Object.values(others).every((value) => typeof value !== 'string');

@@ -12,15 +12,18 @@ import {
 import { TransportError } from '../errors.ts';
 import type { PeerHooks, PeerRejection } from '../hooks.ts';
 
-/** What a transport with an address and with hooks is made of. */
+/** The options for a transport with an address and hooks. */
 export interface MemoryTransportOptions extends Partial<Omit<PeerHooks, 'facts'>> {
   /** Where questions reach it, as `host:port`. Only one transport at a time can be open there. */
   readonly address: string;
-  /** A function is asked anew at each introduction. */
+  /** A function is called for each handshake. */
   readonly facts?: PeerFacts | PeerHooks['facts'];
   /** It refuses all but these and the members that `setPeers` names. Default: it refuses no node. */
   readonly knows?: readonly NodeId[];
-  /** Whether its process runs: one that stands still neither introduces itself nor judges others. Default: always. */
+  /**
+   * Whether the transport's process is running. A paused process takes no part in handshakes, and judges no peers.
+   * Default: always true.
+   */
   readonly isAwake?: () => boolean;
 }
 
@@ -58,9 +61,9 @@ export class MemoryTransport implements Transport {
   #id: NodeId;
   #told: ReadonlyMap<NodeId, string | null> = new Map();
   readonly #known = new Map<NodeId, { readonly facts: PeerFacts; readonly address: string | null }>();
-  /** What the judge said about each that was introduced. */
+  /** The judge's verdict on each transport that has completed a handshake. */
   readonly #verdicts = new WeakMap<MemoryTransport, PeerRejection | null>();
-  /** Who was admitted last, by ids. */
+  /** The transport that was admitted last under each id. */
   readonly #admitted = new Map<NodeId, MemoryTransport>();
   #handler: TransportHandler | null = null;
   #isOpen = false;
@@ -99,7 +102,7 @@ export class MemoryTransport implements Transport {
     return this.#id;
   }
 
-  /** What it would tell in an introduction now. */
+  /** The facts that the transport would send in a handshake now. */
   get facts(): PeerFacts {
     return this.#facts();
   }
@@ -119,7 +122,7 @@ export class MemoryTransport implements Transport {
     this.#known.set(peer, { facts, address: this.#known.get(peer)?.address ?? null });
   }
 
-  /** @internal `peer` introduces itself. Gives what the judge has against it. */
+  /** @internal Takes the handshake of `peer`. Returns the judge's objection, if any. */
   meet(peer: MemoryTransport): PeerRejection | null {
     const { id, facts, address } = peer;
     const objection = this.#judge?.(id, facts) ?? null;
@@ -128,7 +131,10 @@ export class MemoryTransport implements Transport {
     return objection;
   }
 
-  /** @internal A node has one connection from each id: gives whom `peer`, which it admits, has cut off. */
+  /**
+   * @internal A node has one connection per id. Returns the transport whose connection the admitted `peer` has
+   * replaced.
+   */
   supersede(peer: MemoryTransport): MemoryTransport | null {
     const older = this.#admitted.get(peer.id);
     this.#admitted.set(peer.id, peer);
@@ -137,12 +143,12 @@ export class MemoryTransport implements Transport {
     return older;
   }
 
-  /** @internal The connections between the two are gone: they must introduce themselves anew. */
+  /** @internal The connections between the two transports are gone, so they need a new handshake. */
   part(peer: MemoryTransport): void {
     this.#verdicts.delete(peer);
   }
 
-  /** @internal What was said against `peer`: null for nothing, `undefined` when it has yet to introduce itself. */
+  /** @internal The objection to `peer`: null if there is none, and `undefined` before its handshake. */
   objectionTo(peer: MemoryTransport): PeerRejection | null | undefined {
     return this.#verdicts.get(peer);
   }
@@ -183,7 +189,8 @@ export class MemoryTransport implements Transport {
    * the id of a first one.
    */
   rename(id: NodeId): void {
-    if (this.#handler !== null) throw new TransportError('closed', 'the id of a started transport cannot be changed');
+    if (this.#handler !== null)
+      throw new TransportError('closed', 'the id of a started transport cannot be changed');
     if (!isNodeId(id))
       throw new TransportError('invalid_argument', `expected a node id, got ${JSON.stringify(id)}`);
     this.#id = id;
@@ -242,7 +249,7 @@ export class MemoryTransport implements Transport {
     if (this.handler !== null) this.#network.peersChanged(this);
   }
 
-  /** Where `peer` was when it last introduced itself, or else where others say; null when no address is known. */
+  /** The address that `peer` reported in its last handshake, or else its configured address; null if none is known. */
   addressOf(peer: NodeId): string | null {
     return this.#known.get(peer)?.address ?? this.toldAddressOf(peer);
   }

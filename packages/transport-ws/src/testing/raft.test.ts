@@ -110,7 +110,7 @@ describe('Raft over sockets', () => {
     await world.close();
   });
 
-  it('elects, commits, and brings a late node up by a snapshot', async () => {
+  it('elects a leader, commits, and catches a late node up with a snapshot', async () => {
     for (const id of [A, B]) {
       const transport = world.create(id);
       await cluster.start(id, world.joining(id, transport));
@@ -156,7 +156,7 @@ describe('A cluster over sockets whose members change', () => {
   const linksOf = (id: NodeId): readonly string[] =>
     (transports.get(id)?.links() ?? []).map(({ peer, state }) => `${peer} ${state}`).toSorted();
 
-  it('takes in a node that only the configuration tells of, moves it, and lets it go', async () => {
+  it('adds a node that is known only from the configuration, moves it, and removes it', async () => {
     const [portA, portB, portC, portD, portE] = (await freePorts(5)) as [
       number,
       number,
