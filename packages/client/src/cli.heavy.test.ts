@@ -19,7 +19,7 @@ function start(endpoint: string, args: readonly string[], feed = '', keepOpen = 
 }
 
 describe('seaworthy, as a process', () => {
-  it('does a command and ends by itself', async () => {
+  it('runs a command and exits', async () => {
     const server = new FakeServer('n1');
     await using listening = await listen(server);
     const run = (...args: string[]) => start(listening.endpoint, args).ended;
@@ -37,15 +37,18 @@ describe('seaworthy, as a process', () => {
     expect(command.stderr).toContain('argument 4 has the byte 0xE9');
   });
 
-  it.runIf(process.platform === 'linux')('says in one line that its output has no room', async () => {
-    const command = new TestProcess(
-      'sh',
-      ['-c', 'exec "$@" completion bash >/dev/full', 'sh', process.execPath, ...CLI],
-      { stdio: 'pipe' },
-    );
-    expect(await command.exited()).toBe(1);
-    expect(command.stderr).toMatch(/^error: .*ENOSPC.*\n$/);
-  });
+  it.runIf(process.platform === 'linux')(
+    'reports in one line that there is no space for its output',
+    async () => {
+      const command = new TestProcess(
+        'sh',
+        ['-c', 'exec "$@" completion bash >/dev/full', 'sh', process.execPath, ...CLI],
+        { stdio: 'pipe' },
+      );
+      expect(await command.exited()).toBe(1);
+      expect(command.stderr).toMatch(/^error: .*ENOSPC.*\n$/);
+    },
+  );
 
   it('fails with code 1 when there is no server', async () => {
     const { code, stdout, stderr } = await start('127.0.0.1:1', ['--timeout', '100ms', 'get', 'k']).ended;

@@ -36,7 +36,7 @@ describe('a client', () => {
     });
   });
 
-  it('takes bytes as they are, and is not disturbed when they change afterwards', async () => {
+  it('sends bytes as they were at the call, even if the caller changes them afterwards', async () => {
     const world = new World();
     const client = world.client();
     const value = new Uint8Array([0, 255, 128]);
@@ -103,7 +103,7 @@ describe('a client', () => {
     expect(world.store.text('k')).toBe(Array.from({ length: 30 }, (_, n) => `${n},`).join(''));
   });
 
-  it('says busy when more calls are open than it may have', async () => {
+  it('fails with busy if too many calls are open', async () => {
     const world = new World();
     const client = world.client({ maxPending: 2 });
     const open = [client.put('a', '1'), client.put('b', '2')];
@@ -116,7 +116,7 @@ describe('a client', () => {
     await world.until(client.put('c', '3'));
   });
 
-  it('reads one server’s own store', async () => {
+  it('reads the local state of one server', async () => {
     const world = new World(2);
     const client = world.client();
     await world.until(client.put('k', 'v'));
@@ -135,7 +135,7 @@ describe('a client', () => {
     });
   });
 
-  it('reads a server’s own store while no server leads', async () => {
+  it('reads a server’s local state while there is no leader', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = null;
     const client = world.client();
@@ -342,7 +342,7 @@ describe('status', () => {
 });
 
 describe('SeaworthyError', () => {
-  it('is known across copies of the package', () => {
+  it('is recognised across copies of the package', () => {
     expect(isSeaworthyError(new SeaworthyError('busy', 'busy'))).toBe(true);
     expect(isSeaworthyError(new Error('busy'))).toBe(false);
     expect(isSeaworthyError(undefined)).toBe(false);

@@ -75,9 +75,9 @@ export class SeaworthyError extends Error {
   readonly retryable: boolean;
   /** With `compacted`: the first revision that can still be read. */
   readonly since: number | undefined;
-  /** Of a call on one key: that key as the caller passed it, so without the prefix of a scope. */
+  /** For a call on one key, that key as the caller passed it, without the prefix of a scope. */
   declare readonly key?: string | Uint8Array;
-  /** Of a value in a typed scope: what is wrong with it. */
+  /** For an invalid value in a typed scope, what is wrong with it. */
   declare readonly issues?: readonly ValueIssue[];
 
   constructor(code: SeaworthyErrorCode, message: string, options: SeaworthyErrorOptions = {}) {
@@ -103,7 +103,7 @@ export function isSeaworthyError(value: unknown): value is SeaworthyError {
   return isError(value) && BRAND in value;
 }
 
-/** Whether `value` is an error of any realm. Under Jest, those of Node's own modules are no `instanceof Error`. */
+/** Whether `value` is an error of any realm. Under Jest, errors from Node's own modules fail `instanceof Error`. */
 export function isError(value: unknown): value is Error {
   return (
     value instanceof Error || /^\[object (?:Error|DOMException)]$/.test(Object.prototype.toString.call(value))
@@ -120,7 +120,7 @@ export function forCaller(thrown: unknown, key?: string | Uint8Array): unknown {
   return Object.assign(copy, thrown, key === undefined ? {} : { key });
 }
 
-/** A duration for a message. What is left of a deadline has fractions that tell a reader nothing. */
+/** Formats a duration for a message. The remainder of a deadline has fractions that would tell a reader nothing. */
 export function formatMs(ms: number): string {
   return `${Math.round(ms)} ms`;
 }

@@ -91,8 +91,8 @@ async function outcomesOf(
   return outcomes;
 }
 
-describe('whatever happens on the way', () => {
-  it.each([true, false])('what a write says of its effect is true (session: %s)', async (session) => {
+describe('under any network faults', () => {
+  it.each([true, false])('the outcome that a write reports is true (session: %s)', async (session) => {
     const seen = { ok: 0, none: 0, unknown: 0 };
     await fc.assert(
       fc.asyncProperty(

@@ -4,7 +4,7 @@ import { createClient } from './connect.ts';
 import { clientOptionsOf, resolveOptions, type ClientOptions } from './options.ts';
 import { World } from './testing/world.test.support.ts';
 
-it('warns where TLS is given and an endpoint does without', () => {
+it('a client warns if TLS is configured but an endpoint does not use it', () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   onTestFinished(() => warn.mockRestore());
   resolveOptions({ endpoints: 'http://a:1' });

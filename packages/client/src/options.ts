@@ -27,7 +27,7 @@ export interface ClientOptions extends Credentials {
   readonly endpoints: readonly string[] | string;
   /** Another name for `user`. */
   readonly username?: string | undefined;
-  /** For TLS. With it, endpoints without a scheme are those of `https://`. */
+  /** The TLS options. With them, endpoints without a scheme use `https://`. */
   readonly tls?: ClientTlsOptions | undefined;
   /**
    * How long a call may take, retries included; Infinity for no limit. Default: 5000, and up to two minutes while a slow
@@ -35,7 +35,7 @@ export interface ClientOptions extends Credentials {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * A server that sends and takes no byte for this long is given up, and another one is tried. A distant server gets
+   * If a server neither sends nor accepts a byte for this long, the client tries another one. A distant server gets
    * more time, and so does each further attempt. Default 1000.
    */
   readonly attemptTimeoutMs?: number | undefined;

@@ -37,7 +37,7 @@ describe('the outcome of a write at its deadline', () => {
     expect(world.server(1).calls).toHaveLength(3);
   });
 
-  it('is none when it never left', async () => {
+  it('is none when it was never sent', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     const error = await world.failure(world.client().put('k', 'v', { timeoutMs: 700 }));
@@ -83,7 +83,7 @@ describe('the outcome of a write at its deadline', () => {
     expect(server.calls).toHaveLength(1);
   });
 
-  it('is none where answers take too long for an attempt that would begin now', async () => {
+  it('is none if it was held back because its answer would have come too late', async () => {
     const world = new World();
     const server = world.server(1);
     server.limits = { ...server.limits, inFlight: 1 };
@@ -118,7 +118,7 @@ describe('the outcome of a write at its deadline', () => {
     });
   });
 
-  it('can be far away, or never come', async () => {
+  it('can be far in the future, or infinite', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     const put = world.client({ timeoutMs: Infinity }).put('k', 'v');
@@ -130,9 +130,9 @@ describe('the outcome of a write at its deadline', () => {
   });
 });
 
-describe('an unclear answer', () => {
+describe('an indefinite answer', () => {
   it.each(['outcome_unknown', 'internal'] as const)(
-    '%s makes a write be sent again until it is clear',
+    '%s causes a write to be resent until the answer is definite',
     async (code) => {
       const world = new World();
       const doneInSecret = (received: Received): void => {
@@ -147,7 +147,7 @@ describe('an unclear answer', () => {
     },
   );
 
-  it('followed by a permanent refusal stays unclear', async () => {
+  it('followed by a permanent refusal leaves the outcome unknown', async () => {
     const world = new World();
     script(world, cut, refuse('value_too_large'));
     expect(await world.failure(world.client().put('k', 'v'))).toMatchObject({
@@ -157,7 +157,7 @@ describe('an unclear answer', () => {
     });
   });
 
-  it('makes a read be sent again', async () => {
+  it('causes a read to be resent', async () => {
     const world = new World();
     script(world, refuse('outcome_unknown'), refuse('internal'));
     expect(await world.until(world.client().get('k'))).toBeNull();
@@ -217,7 +217,7 @@ describe('without sessions', () => {
     expect(world.store.text('k')).toBe('x');
   });
 
-  it('a write to a silent server is given up with the server', async () => {
+  it('a write to a silent server fails when the client abandons that server', async () => {
     const world = new World();
     script(world, ignore);
     const error = await world.failure(world.client({ session: false }).put('k', 'v'));
@@ -227,7 +227,7 @@ describe('without sessions', () => {
 });
 
 describe('an expired session', () => {
-  it('is replaced, and the write sent there, when it certainly had no effect', async () => {
+  it('is replaced, and the write is resent in the new session, if the write certainly had no effect', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -276,7 +276,7 @@ describe('an expired session', () => {
     expect(world.store.text('k')).toBe('abc');
   });
 
-  it('that expires again and again is not opened without pause', async () => {
+  it('is not replaced without a pause if the new sessions keep expiring', async () => {
     const world = new World();
     world.server(1).onRequest = (received) => {
       received.reply(
@@ -289,11 +289,11 @@ describe('an expired session', () => {
   });
 });
 
-describe('the floor', () => {
+describe('the floor of a session', () => {
   const marks = (world: World) =>
     world.server(1).calls.map(({ command }) => ({ sequence: command.sequence, floor: command.floor }));
 
-  it('follows the answers', async () => {
+  it('rises as answers arrive', async () => {
     const world = new World();
     const client = world.client();
     await world.until(Promise.all([client.put('a', ''), client.put('b', '')]));
@@ -305,7 +305,7 @@ describe('the floor', () => {
     ]);
   });
 
-  it('is the latest one when a command leaves, however long it stood in line', async () => {
+  it('is up to date when a command is sent, however long the command was queued', async () => {
     const world = new World();
     const server = world.server(1);
     server.limits = { ...server.limits, inFlight: 2 };
@@ -341,7 +341,7 @@ describe('the floor', () => {
     ]);
   });
 
-  it('waits for the oldest that is open, and passes it once its caller has given up', async () => {
+  it('stays at the oldest open command, and passes it once its caller has given up', async () => {
     const world = new World();
     script(world, ignore);
     const client = world.client({ attemptTimeoutMs: 4000 });
@@ -382,7 +382,7 @@ describe('abort', () => {
     expect(world.server(1).calls).toEqual([]);
   });
 
-  it('after the write was sent leaves the outcome unknown, and the client at work', async () => {
+  it('after the write was sent leaves the outcome unknown, and the client keeps working', async () => {
     const world = new World();
     script(world, ({ bytes, reply }) => {
       world.clock.schedule(100, () => {

@@ -103,7 +103,8 @@ async function probe(
   if (own.status !== null) return own;
   const relayed = await fetchRelayedStatus(settings, member, within(settings.timeoutMs), signals);
   if ('failure' in relayed) {
-    // From outside of the cluster's network the advertised address fails for healthy members too, so it explains nothing alone.
+    // From outside the cluster's network, the advertised address fails for healthy members too, so its failure alone
+    // proves nothing.
     const failure = relayed.isUnresponsive ? `${own.failure}; ${relayed.failure}` : own.failure;
     return { ...own, failure, isRunning: member.active && !relayed.isUnresponsive };
   }
@@ -230,7 +231,10 @@ function findQuorum(reports: readonly MemberReport[]): Finding {
   if (voters.length === 1)
     return note('quorum', 'there is only one voter: if it stops, so does the cluster. Add two nodes');
   if (spare === 0)
-    return bad('quorum', `${of}: the next failure stops the cluster. Restart the members that are down, or add a node`);
+    return bad(
+      'quorum',
+      `${of}: the next failure stops the cluster. Restart the members that are down, or add a node`,
+    );
   const isEven = voters.length % 2 === 0;
   const text = `${of}: ${spare === 1 ? 'one failure does' : `${spare} failures do`} no harm`;
   return isEven

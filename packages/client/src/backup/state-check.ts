@@ -93,7 +93,9 @@ class State {
     const later = (name: string, otherwise = 0): number => (version === 1 ? otherwise : field(name));
     this.#level = later('level', 1);
     if ((version !== 1 && version !== 2) || this.#level > NEWEST_LEVEL)
-      throw new BackupError('the backup was written by a later release; verify it with the client of that release');
+      throw new BackupError(
+        'the backup was written by a later release; verify it with the client of that release',
+      );
     this.#revision = field('revision');
     this.#since = later('since', this.#revision);
     this.#logTime = time(logTime, 'logTime');

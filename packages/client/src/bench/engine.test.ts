@@ -61,7 +61,7 @@ describe('a closed loop', () => {
     expect(counts).toEqual([6, 6]);
   });
 
-  it('pauses a slot after an error, so that it does not hammer', async () => {
+  it('pauses a slot after an error, so that it does not flood the server', async () => {
     target.fate = () => ({ afterMs: 1, error: new Error('no') });
     await start({ inFlight: 1 });
     await clock.advance(100);

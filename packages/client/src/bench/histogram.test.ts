@@ -11,7 +11,7 @@ function histogramOf(times: readonly number[]): Histogram {
 }
 
 describe('a histogram', () => {
-  it('knows every percentile to 1 % above, and never below', () => {
+  it('reports every percentile at most 1 % too high, and never too low', () => {
     fc.assert(
       fc.property(
         fc.array(time, { minLength: 1, maxLength: 200 }),
@@ -44,7 +44,7 @@ describe('a histogram', () => {
     expect(histogram.percentile(99.91)).toBe(1000);
   });
 
-  it('takes what is out of range for the end of the range', () => {
+  it('clamps values that are out of range', () => {
     const histogram = histogramOf([0, -5, 0.0001, 1e9]);
     expect(histogram.count).toBe(4);
     expect(histogram.percentile(75)).toBeLessThanOrEqual(0.00101);
@@ -59,7 +59,7 @@ describe('a histogram', () => {
     );
   });
 
-  it('comes to the same by merging and by JSON', () => {
+  it('has the same contents after merging and after a round trip through JSON', () => {
     fc.assert(
       fc.property(fc.array(time), fc.array(time), (left, right) => {
         const both = histogramOf([...left, ...right]).toJSON();

@@ -27,15 +27,15 @@ describe('the keys', () => {
     expect(Buffer.from(writer.write(0)).toString()).toBe('bench/0000000000');
   });
 
-  it('come in order', () => {
+  it('are chosen in order by the sequential distribution', () => {
     expect(frequencies('sequential', 8)).toEqual(Array.from({ length: 8 }, () => PICKS / 8));
   });
 
-  it('come equally often', () => {
+  it('are chosen equally often by the uniform distribution', () => {
     for (const count of frequencies('uniform', 10)) expect(Math.abs(count / PICKS - 0.1)).toBeLessThan(0.005);
   });
 
-  it.each([1, 2, 3, 1000])('of %d, come as Zipf says', (keys) => {
+  it.each([1, 2, 3, 1000])('of a set of %d are chosen according to Zipf’s law', (keys) => {
     const counts = frequencies('zipfian', keys);
     const weights = counts.map((_, place) => (place + 1) ** -0.99);
     const total = weights.reduce((sum, weight) => sum + weight, 0);

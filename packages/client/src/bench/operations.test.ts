@@ -16,7 +16,7 @@ function take(source: OperationSource, count: number): { kind: string; key: stri
 const load = (plan: LoadPlanInput, count: number) => take(loadOperations(parsePlan(plan)), count);
 
 describe('the operations of a load', () => {
-  it('are the same for the same seed, and others for another', () => {
+  it('are the same for the same seed, and differ for another seed', () => {
     const plan = { mix: { get: 1, put: 1 }, keys: 1_000_000 };
     expect(load(plan, 100)).toEqual(load(plan, 100));
     expect(load({ ...plan, seed: 2 }, 100)).not.toEqual(load(plan, 100));

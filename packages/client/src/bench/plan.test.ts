@@ -31,7 +31,7 @@ describe('a load plan', () => {
     });
   });
 
-  it('stays what it is when it is parsed once more', () => {
+  it('is unchanged when it is parsed again', () => {
     const plan = parsePlan({ mix: { get: 9, put: 1 }, rate: 100 });
     expect(parsePlan(plan)).toEqual(plan);
   });

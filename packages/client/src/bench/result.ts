@@ -2,7 +2,7 @@ import { Histogram, type HistogramJson } from './histogram.ts';
 import type { LoadPlan } from './plan.ts';
 import type { Recorder } from './recorder.ts';
 
-/** Times in milliseconds; null in place of this where nothing was measured. */
+/** Times in milliseconds. A field of this type is null if nothing was measured. */
 export interface Latencies {
   readonly mean: number;
   readonly p50: number;
@@ -23,7 +23,10 @@ export interface RoundResult {
   readonly operations: number;
   readonly opsPerSecond: number;
   readonly errors: ErrorCounts;
-  /** Of operations that succeeded, from when they were meant to begin; the last round's include those that ended after it. */
+  /**
+   * The latencies of successful operations, measured from their scheduled start. The last round also includes
+   * operations that ended after it.
+   */
   readonly latencyMs: Latencies | null;
   /** With a rate: how late operations began because the load program itself fell behind. Part of their latency. */
   readonly lagMs: Latencies | null;
@@ -31,7 +34,7 @@ export interface RoundResult {
   readonly heldBack: number;
   /** With a rate: operations that were to begin by its end and had not. */
   readonly backlog: number;
-  /** The longest time without any success that ended in it, or went on when it ended. */
+  /** The longest time without any success that ended in this round, or was still running at its end. */
   readonly longestStallMs: number;
   /** User and system time of the load program. */
   readonly cpuSeconds: number;

@@ -15,7 +15,10 @@ export class Rounds implements LoadObserver {
     this.#recorder = this.#newRecorder();
   }
 
-  /** The recorders of the rounds; after a signal, of those that had begun, and the last of them may be short. */
+  /**
+   * Resolves with the recorders of the rounds. After a signal, only the rounds that had begun are included, and the
+   * last may be short.
+   */
   async run(): Promise<readonly Recorder[]> {
     const { plan, clock, connections, signal } = this.#context;
     const pacing = plan.rate === null ? closedLoop : openLoop(plan.rate, clock.monotonicNow());

@@ -61,7 +61,7 @@ describe('a load in a closed loop', () => {
   it.each([
     [3, 20],
     [4, 25],
-  ])('tells the median, least and most of %d rounds', async (rounds, median) => {
+  ])('reports the median, minimum and maximum of %d rounds', async (rounds, median) => {
     target.fate = ({ at }) => ({ afterMs: 10 * (1 + Math.floor(at / 1000)) });
     const { spread } = await run({ warmupSeconds: 0, rounds, seconds: 1 });
     expect(spread?.max).toEqual({ median, min: 10, max: 10 * rounds });
@@ -141,7 +141,7 @@ describe('errors', () => {
     expect(result.latencyMs?.max).toBe(10);
   });
 
-  it('leave no figures but themselves where nothing succeeds', async () => {
+  it('are the only figures reported if no operation succeeds', async () => {
     target.fate = () => ({ afterMs: 10, error: new LoadError('no_such_key', 'no') });
     const result = await run();
     expect(result).toMatchObject({ operations: 0, latencyMs: null, spread: null });
@@ -149,7 +149,7 @@ describe('errors', () => {
     expect(result.errors['no_such_key']).toBeGreaterThan(100);
   });
 
-  it('include what is never answered, and do not wait for it for ever', async () => {
+  it('include operations that are never answered, which are not awaited for ever', async () => {
     target.fate = ({ at }) => (at > 2000 ? 'never' : { afterMs: 10 });
     const result = await run({ warmupSeconds: 0, seconds: 3, rounds: 1 }, { drainMs: 5000 });
     expect(result.errors).toEqual({ unanswered: 4 });
@@ -168,7 +168,7 @@ describe('the fill', () => {
     expect(result.fillSeconds).toBe(0.02);
   });
 
-  it('that fails ends everything, for keys would be missing', async () => {
+  it('aborts the benchmark if it fails, because keys would be missing', async () => {
     const error = new Error('full');
     target.fate = ({ key }) => (key.endsWith('7') ? { afterMs: 1, error } : { afterMs: 10 });
     expect(await failure(begin({ mix: { get: 1 } }))).toBe(error);
@@ -191,7 +191,7 @@ describe('connections', () => {
 });
 
 describe('a signal', () => {
-  it('ends the round, and what was measured is the result', async () => {
+  it('ends the round, and the result has what was measured so far', async () => {
     const interruption = new AbortController();
     clock.schedule(4000, () => {
       interruption.abort();
@@ -203,7 +203,7 @@ describe('a signal', () => {
     expect([target.openNow, target.closed]).toEqual([0, 1]);
   });
 
-  it('during the warm-up leaves nothing', async () => {
+  it('during the warm-up gives a result without rounds', async () => {
     const interruption = new AbortController();
     clock.schedule(500, () => {
       interruption.abort();
@@ -218,7 +218,7 @@ describe('a signal', () => {
     });
   });
 
-  it('does not wait long for what is open', async () => {
+  it('does not wait long for open operations', async () => {
     target.fate = ({ at }) => (at > 1500 ? 'never' : { afterMs: 10 });
     const interruption = new AbortController();
     clock.schedule(2000, () => {

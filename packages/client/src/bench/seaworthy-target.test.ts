@@ -57,7 +57,7 @@ describe('a cluster under load', () => {
     expect(sessions.size).toBe(3);
   });
 
-  it('reads from one server after the other where any will do', async () => {
+  it('spreads reads over the servers in turn if any server may answer', async () => {
     await run({ mix: { 'get-serializable': 1 }, connections: 3, inFlight: 6 });
     for (const place of [1, 2, 3]) expect(calls(place)).toContain('get');
   });
@@ -76,7 +76,7 @@ describe('a cluster under load', () => {
     });
   });
 
-  it('that dies in between costs errors, but no time without end', async () => {
+  it('that dies during the run causes errors, but no endless wait', async () => {
     world.clock.schedule(1000, () => {
       for (const server of world.servers) {
         server.cutAll();
@@ -103,7 +103,7 @@ describe('a cluster under load', () => {
     expect(await run({})).toMatchObject({ error: { code: 'unavailable' } });
   });
 
-  it('need not be waited for until it can be reached', async () => {
+  it('can be abandoned while it is still unreachable', async () => {
     for (const server of world.servers) server.greet = () => null;
     const interruption = new AbortController();
     world.clock.schedule(100, () => {

@@ -17,7 +17,10 @@ describe('a shape', () => {
     expect(describeShape({ put: 100 })).toBe('put');
   });
 
-  it.each(['', 'fly', 'put=', 'put=-1', 'put=1.5', '90/10/5', 'put,put', 'put;get'])('%j is none', (text) => {
-    expect(() => parseShape(text)).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
-  });
+  it.each(['', 'fly', 'put=', 'put=-1', 'put=1.5', '90/10/5', 'put,put', 'put;get'])(
+    '%j is refused',
+    (text) => {
+      expect(() => parseShape(text)).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
+    },
+  );
 });

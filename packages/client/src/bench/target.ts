@@ -22,7 +22,7 @@ export const OPERATION_KINDS = [
 
 export type OperationKind = (typeof OPERATION_KINDS)[number];
 
-/** One operation. It is only valid within the call that takes it: the next one may be made of the same bytes. */
+/** One operation. It is valid only during the call that receives it, because the next operation may reuse its bytes. */
 export interface Operation {
   readonly kind: OperationKind;
   readonly key: Uint8Array;
@@ -45,7 +45,7 @@ export interface LoadConnection {
    * operation.
    */
   start(operation: Operation, done: Done): void;
-  /** Called when no operation is open any more, or when those that are have been given up. */
+  /** Called once all operations have ended or have been abandoned. */
   close(): Promise<void>;
 }
 

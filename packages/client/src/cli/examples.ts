@@ -48,7 +48,7 @@ const EXAMPLES = [
   'completion bash > seaworthy.bash',
 ];
 
-/** What ends the help of a command. A group, such as `member`, has the examples of its commands. */
+/** The examples at the end of a command's help. A group, such as `member`, shows the examples of its commands. */
 export function examplesOf(command: Command): string {
   const words: string[] = [];
   for (let each = command; each.parent !== null; each = each.parent) words.unshift(each.name());

@@ -76,7 +76,7 @@ describe('the commands', () => {
     });
   });
 
-  it('print a value alone, so that a file holds just that', async () => {
+  it('can print only the bytes of a value, for redirecting it to a file', async () => {
     await cli('set', 'k', 'x');
     expect(await cli('get', 'k', '--raw')).toMatchObject({ code: 0, stdout: 'x' });
     expect(await cli('get', 'none', '--raw')).toMatchObject({
@@ -86,7 +86,7 @@ describe('the commands', () => {
     });
   });
 
-  it('take times in the units that people use, and doubt those without one', async () => {
+  it('accept times with common units, and warn of a time without a unit', async () => {
     expect(await cli('--timeout', '1m', 'put', 'k', 'x')).toMatchObject({ code: 0, stderr: '' });
     expect((await cli('--timeout', '50', 'put', 'k', 'x')).stderr).toMatch(/50 ms; for seconds write 50s/);
     expect(await cli('--timeout', 'soon', 'put', 'k', 'x')).toMatchObject({ code: 2 });
@@ -99,7 +99,7 @@ describe('the commands', () => {
     expect(server.store.text('k')).toBe('-5');
   });
 
-  it('read a value from standard input, byte by byte as it is, and print it so', async () => {
+  it('read a value from standard input and print it, both byte for byte', async () => {
     const value = new Uint8Array([0, 255, 10, 13, 128]);
     for (const command of ['put', 'append']) await run({ args: [command, 'k', '-'], stdin: value });
     await run({ args: ['cas', '--absent', 'l', '-'], stdin: value });
@@ -112,7 +112,7 @@ describe('the commands', () => {
     });
   });
 
-  it('print on a terminal nothing that could control it', async () => {
+  it('print no control characters on a terminal', async () => {
     await cli('put', 'k', '\u001b[2J');
     expect(await run({ args: ['get', 'k'], tty: true })).toMatchObject({ stdout: '"\\u001b[2J"\n' });
     await cli('put', 'k', '\u009b2J');
@@ -225,7 +225,7 @@ describe('wrong usage', () => {
     [['--timeout', '0', 'get', 'k'], /--timeout above 0/],
     [['--endpoints', 'nowhere', 'get', 'k'], /host:port/],
     [['get', ''], /at least one byte/],
-  ])('%j is told', async (args, message) => {
+  ])('%j is reported', async (args, message) => {
     const { code, stdout, stderr } = await run({ args });
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toMatch(message);
@@ -290,7 +290,7 @@ describe('the prompt, fed from a pipe', () => {
     expect(server.connections).toBe(1);
   });
 
-  it('goes on after a mistake, and reports the first one in its exit code', async () => {
+  it('continues after an error, and exits with the code of the first error', async () => {
     const { code, stdout, stderr } = await repl('put k', 'nonsense', 'put "k', 'put k -', 'put k v');
     expect(stdout).toBe('ok, revision 1\n');
     expect(stderr.split('\n').map((line) => line.replace(/^error: (.{20}).*$/, '$1'))).toEqual([
@@ -316,7 +316,7 @@ describe('the prompt, fed from a pipe', () => {
     expect(server.store.text('k')).toBe('v');
   });
 
-  it('helps', async () => {
+  it('prints its help', async () => {
     const { code, stdout } = await repl('help', 'help cas');
     expect(code).toBe(0);
     expect(stdout).toContain('append <key> <value>');
@@ -359,7 +359,7 @@ describe('the prompt on a terminal', () => {
     expect(server.store.text('k')).toBe('xx');
   });
 
-  it('gives up a command at Ctrl-C, but does not leave', async () => {
+  it('cancels a command at Ctrl-C, but does not exit', async () => {
     server.onRequest = () => undefined;
     const { code, stderr } = await run({
       args: [],

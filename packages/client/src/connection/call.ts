@@ -31,7 +31,7 @@ export interface CallOptions extends PendingOptions {
 /** A reply is expected to take at most this multiple of the latest latency. */
 const LATENCY_MARGIN = 2;
 
-/** Shared by all clients of the process, so that it fills up. Only calls hold pieces of it. */
+/** One slab for all clients of the process, so that little of it stays unused. Only calls hold pieces of it. */
 const slab = new Slab();
 
 /**
@@ -49,7 +49,7 @@ export class Call extends Pending {
   order = 0;
   /** The number of attempts that ended without a definite reply. */
   indeterminateAttempts = 0;
-  /** By node: the attempts that ended because it was silent. */
+  /** For each node, the number of attempts that ended because the node was silent. */
   stalls: Map<string, number> | undefined;
   #extensions: number;
   #attemptOpen = false;
@@ -154,7 +154,10 @@ export class Call extends Pending {
     return this.changes || this.request.op === 'open-session';
   }
 
-  /** The transfers of other calls are no excuse for a write that waits for the cluster. */
+  /**
+   * Whether the timeout may be extended. A write that waits for the cluster gets no extension for the transfers of
+   * other calls.
+   */
   get #mayExtend(): boolean {
     if (this.#extensions === 0 || !this.isTransferring) return false;
     return !this.isLogged || this.#channel.hasStuckWrites !== true;

@@ -363,7 +363,10 @@ export class Channel implements LinkOwner {
 }
 
 function tooLate(): SeaworthyError {
-  return new SeaworthyError('busy', 'the write was not sent, because too many calls are open to get an answer in time');
+  return new SeaworthyError(
+    'busy',
+    'the write was not sent, because too many calls are open to get an answer in time',
+  );
 }
 
 function exceeds({ request, bytes }: Call, limits: Limits): SeaworthyError | undefined {

@@ -20,7 +20,7 @@ describe.each([
   ['restored', 1_000_000],
   ['new', 0],
 ])('a client that meets a %s cluster', (_, floor) => {
-  it('ends its lease, lock and watch, and takes none of their ids along', async () => {
+  it('ends its lease, lock and watch, and uses none of their ids in the new cluster', async () => {
     const world = new World(0);
     const old = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1' });
@@ -47,7 +47,7 @@ describe.each([
     expect(changes).toEqual(['http://n1:1']);
   });
 
-  it('makes a write that waited within its time, and does not repeat one that the old cluster may have made', async () => {
+  it('sends a queued write that is within its deadline, but does not repeat a write that the old cluster may have applied', async () => {
     const world = new World(0);
     const old = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1' });
@@ -65,7 +65,7 @@ describe.each([
   });
 });
 
-it('carries no watch into a new cluster through a server that had none when the client connected', async () => {
+it('carries no watch into a new cluster through a server that belonged to no cluster when the client connected', async () => {
   const world = new World(0);
   const old = place(world, 'n1:1', 'a');
   await using client = world.client({ endpoints: 'n1:1' });
@@ -97,7 +97,7 @@ it('does not go back to the cluster that a restored one replaced', async () => {
 });
 
 describe('a watch whose only endpoint dies', () => {
-  it('goes on at a member that the endpoint named', async () => {
+  it('continues at another member that the endpoint had named', async () => {
     const world = new World(0);
     const { server, model } = place(world, 'n1:1', 'a');
     const other = new FakeServer('n2', model);
@@ -114,7 +114,7 @@ describe('a watch whose only endpoint dies', () => {
     expect(await world.until(next)).toMatchObject({ value: { events: [{ key: 'k' }] } });
   });
 
-  it('fails where there is no other, be it before it has begun', async () => {
+  it('fails if no other member is known, even before the watch has begun', async () => {
     const world = new World(0);
     const { server } = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1' });
@@ -175,7 +175,7 @@ it('releases a lock without hiding the error of what was done under it', async (
   expect(errors).toHaveLength(1);
 });
 
-it('follows no address in clear when it was given TLS alone', () => {
+it('a client that was given only TLS endpoints follows no unencrypted address', () => {
   const options = { discover: true, endpoints: ['https://a:1'] };
   expect(['http://b:1', 'https://b:1'].map((url) => namedEndpoint(url, options))).toEqual([
     undefined,
@@ -183,8 +183,8 @@ it('follows no address in clear when it was given TLS alone', () => {
   ]);
 });
 
-describe('a client whose own cluster is there', () => {
-  it('does not take a long connection for a long silence', async () => {
+describe('a client whose own cluster is still running', () => {
+  it('does not count the duration of a connection as time without contact', async () => {
     const world = new World(0);
     const own = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1,n2:1' });
@@ -198,7 +198,7 @@ describe('a client whose own cluster is there', () => {
     expect(wiped.server.received).toEqual([]);
   });
 
-  it('stays with it when a read is sent to a restored copy', async () => {
+  it('stays with that cluster when a read is sent to a restored copy', async () => {
     const world = new World(0);
     const own = place(world, 'n1:1', 'a');
     place(world, 'copy:1', 'b', 1_000_000);
@@ -211,7 +211,7 @@ describe('a client whose own cluster is there', () => {
   });
 });
 
-it('sends no call that waited with the id of a lease to a new cluster, where that is another lease', async () => {
+it('a queued call with a lease id is not sent to a new cluster, where the id means another lease', async () => {
   const world = new World(0);
   const old = place(world, 'n1:1', 'a');
   await using client = world.client({ endpoints: 'n1:1' });

@@ -13,7 +13,10 @@ const CONFIRM_MS = 1_000;
  */
 const ABANDON_AFTER_MS = 30_000;
 
-/** `isSuccessor`: the other cluster was restored or recovered later, so that no revision or id of the old one means anything there. */
+/**
+ * `isSuccessor` is true if the new cluster was restored or recovered later, so that it reuses no revision or id of the
+ * old cluster.
+ */
 export type OnClusterChange = (endpoint: Endpoint, welcome: Welcome, isSuccessor: boolean) => void;
 
 /** A cluster that answers in the place of the client's own. */
@@ -24,13 +27,12 @@ interface Candidate {
 }
 
 /**
- * Cluster identity check. It keeps a client from writing to the wrong cluster, or from using
- * sessions, leases and revisions of one cluster in another.
+ * Keeps a client from writing to the wrong cluster, and from using the sessions, leases and revisions of one cluster in
+ * another.
  *
- * Another cluster of the same name is either a replacement or a mistake: a wrong endpoint, or a
- * wiped node that runs alone. The client switches only when its own cluster has stopped answering,
- * and the other one was restored or recovered later, answers at every endpoint, or has been the
- * only one for a long time.
+ * Another cluster of the same name is either a replacement or a mistake, such as a wrong endpoint or a wiped node that
+ * runs alone. The client switches only when its own cluster has stopped answering. In addition, the other cluster must
+ * have been restored or recovered later, or answer at every endpoint, or have been the only one for a long time.
  */
 export class ClusterIdentity {
   /** Whether the write channel is connected. The client never switches while it is. */
@@ -92,8 +94,8 @@ export class ClusterIdentity {
     this.#identity = identity ?? this.#identity;
     this.#floor = Math.max(this.#floor, floor);
     if (!this.isUndecided(welcome)) this.markSeen(now);
-    // The remains of a cluster that lost its majority must not keep the client from the recovered
-    // one.
+    // Only a server with a leader confirms the cluster. What is left of a cluster that lost its majority must not keep
+    // the client from switching to the recovered one.
     if (leader !== null) this.#confirm();
   }
 

@@ -21,7 +21,7 @@ function add(name: string, timeoutMs = 100): DeadlineEntry<Expiring> {
   });
 }
 
-it('ends everything at its deadline, with one timer for each timeout', async () => {
+it('the queue expires each item at its deadline, with one timer per distinct timeout', async () => {
   add('a');
   await clock.advance(30);
   add('b');
@@ -40,7 +40,7 @@ it('ends everything at its deadline, with one timer for each timeout', async () 
   expect([clock.timers, open.size]).toEqual([0, 0]);
 });
 
-it('ends nothing that was taken out before, and nothing early', async () => {
+it('the queue expires no item that was removed, and none early', async () => {
   const first = add('a');
   await clock.advance(60);
   add('b');
@@ -53,7 +53,7 @@ it('ends nothing that was taken out before, and nothing early', async () => {
   expect(expired).toEqual([['b', 160]]);
 });
 
-it('is in order whichever of them is taken out', async () => {
+it('the queue stays in order whichever item is removed', async () => {
   const places = [];
   for (const name of 'abcde') {
     places.push(add(name));
@@ -69,7 +69,7 @@ it('is in order whichever of them is taken out', async () => {
   ]);
 });
 
-it('ends all that is due when the process stood still', async () => {
+it('the queue expires all overdue items after the process was paused', async () => {
   add('a');
   await clock.advance(10);
   add('b');
@@ -81,19 +81,19 @@ it('ends all that is due when the process stood still', async () => {
   ]);
 });
 
-it('keeps what has no deadline, without a timer', async () => {
+it('the queue holds items without a deadline, and sets no timer for them', async () => {
   add('a', Infinity);
   expect(clock.timers).toBe(0);
   await clock.advance(1e9);
   expect([expired, open.size]).toEqual([[], 1]);
 });
 
-it('keeps nothing of a timeout that is seldom used', () => {
+it('the queue keeps no state for a rare timeout once its items are gone', () => {
   for (let turn = 0; turn < 100; turn++) open.remove(add('a', 1000 + turn));
   expect(clock.timers).toBe(0);
 });
 
-it('hands everything out at the end, and stops', async () => {
+it('clearing the queue returns all items and stops the timers', async () => {
   const places = [add('a'), add('b', Infinity), add('c', 7)];
   expect(new Set(open.clear())).toEqual(new Set(places.map(({ item }) => item)));
   for (const place of places) open.remove(place);
@@ -102,7 +102,7 @@ it('hands everything out at the end, and stops', async () => {
   expect(expired).toEqual([]);
 });
 
-it('ends many over several ticks, so that answers may still come for the last of them', async () => {
+it('the queue expires many items over several ticks, so that answers can still arrive for the last ones', async () => {
   for (let more = 0; more < 2_500; more++) add('a');
   const last = add('b');
   clock.schedule(99, () => {

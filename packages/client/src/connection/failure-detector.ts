@@ -4,13 +4,16 @@ const MAX_DOUBLINGS = 5;
 const ROUND_TRIPS = 3;
 /** A round trip or a message that takes this long marks a slow link. Shorter ones change no timeout. */
 const SLOW_MS = 100;
-/** A slow transfer counts as going on for this long after its last bytes, since the answers behind it are still to come. */
+/**
+ * A slow transfer counts as in progress for this long after its last bytes, since the answers queued behind it are
+ * still to come.
+ */
 const TRANSFER_GAP_MS = 2500;
 /** A call of this size whose answer took this long has waited in a backlog. Smaller calls cannot fill a link for long. */
 const BACKLOG_CALL_BYTES = 512;
 const BACKLOG_MS = 1000;
 
-/** What a link knows of its own speed, and so how long its server may be silent. */
+/** Measures a link's speed, and derives from it how long the server may be silent. */
 export class FailureDetector {
   readonly #attemptTimeoutMs: number;
   #progressAt: number;
@@ -30,7 +33,10 @@ export class FailureDetector {
     return this.#progressAt;
   }
 
-  /** `bytes`: of request and answer. Many calls can fill the link although each of them crosses it quickly. */
+  /**
+   * `bytes` is the size of the request and its answer. Many calls can fill the link although each of them crosses it
+   * quickly.
+   */
   noteAnswer(sentAt: number, now: number, bytes = 0): void {
     if (bytes >= BACKLOG_CALL_BYTES && now - sentAt >= BACKLOG_MS) this.#slowTransferAt = now;
     this.#progressAt = now;
@@ -49,8 +55,8 @@ export class FailureDetector {
   }
 
   /**
-   * `stalls`: how often this server was given up during one of the open calls. Older servers and custom sockets report
-   * no progress, so a long message gets through to them only because each attempt lasts longer.
+   * `stalls` is how often this server was abandoned during one of the open calls. Older servers and custom sockets
+   * report no progress, so a long message gets through to them only because each attempt lasts longer.
    */
   timeoutMs(stalls: number): number {
     const delayMs = this.#roundTripMs < SLOW_MS ? 0 : Math.min(this.#roundTripMs, this.#attemptTimeoutMs);

@@ -9,7 +9,7 @@ function callOf(number: number): Call {
 }
 
 describe('the calls in flight', () => {
-  it('are found by the ids they were given, whichever of them stay for long', () => {
+  it('are found by their ids, whichever of them stay open for long', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(3), { maxLength: 600 }), (choices) => {
         const inFlight = new InFlight();
@@ -37,7 +37,7 @@ describe('the calls in flight', () => {
     );
   });
 
-  it('share no id with one that waits while thousands come and go', () => {
+  it('never reuse the id of a call that stays open while thousands of others complete', () => {
     const inFlight = new InFlight();
     const stuck = inFlight.add(callOf(0), 0);
     for (let turn = 1; turn < 5000; turn++) inFlight.delete(inFlight.add(callOf(turn), turn));

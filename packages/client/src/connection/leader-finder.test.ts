@@ -53,7 +53,7 @@ describe('the search for the leader', () => {
     expect(world.network.dialled.length).toBeLessThan(60);
   });
 
-  it('is not led astray by addresses that are none', async () => {
+  it('ignores invalid addresses', async () => {
     const world = new World(1);
     let refused = 0;
     world.server(1).onRequest = (received) => {
@@ -64,7 +64,7 @@ describe('the search for the leader', () => {
     expect(world.store.text('k')).toBe('v');
   });
 
-  it('goes round with growing waits while no server leads, until the deadline', async () => {
+  it('cycles through the endpoints with growing waits until the deadline while there is no leader', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = null;
     const error = await world.failure(world.client().put('k', 'v'));
@@ -103,7 +103,7 @@ describe('the search for the leader', () => {
     expect(world.network.dialled.length).toBeLessThan(240);
   });
 
-  it('does not run back to a leader that is gone because others have not noticed yet', async () => {
+  it('does not return to a dead leader that other servers still name', async () => {
     const world = new World(3);
     const client = world.client();
     await world.until(client.get('k'));
@@ -116,7 +116,7 @@ describe('the search for the leader', () => {
     await world.until(get);
   });
 
-  it('is not held up by addresses that swallow everything', async () => {
+  it('is not held up by addresses that never respond', async () => {
     const world = new World(4);
     for (const server of world.servers) server.leader = 'n4';
     for (const endpoint of ['n1:1', 'n2:1', 'n3:1']) world.network.silence(endpoint);
@@ -125,7 +125,7 @@ describe('the search for the leader', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('passes over addresses that refuse connections', async () => {
+  it('skips addresses that refuse connections', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = 'n3';
     world.network.place('n1:1', undefined);
@@ -145,7 +145,7 @@ describe('the search for the leader', () => {
     expect(leader.calls).toHaveLength(1);
   });
 
-  it('keeps away from another cluster, for sessions mean nothing there', async () => {
+  it('avoids another cluster, where its session would mean nothing', async () => {
     const world = new World(1);
     const mismatch = new FakeServer('n1');
     mismatch.cluster = 'another';
@@ -158,7 +158,7 @@ describe('the search for the leader', () => {
     expect(mismatch.connections).toBeGreaterThan(0);
   });
 
-  it('keeps away from a cluster of the same name that was born apart, unless the first one has been gone for long', async () => {
+  it('avoids an unrelated cluster of the same name, unless its own cluster has been gone for long', async () => {
     const world = new World(1);
     const [first, mismatch] = [new FakeServer('n1'), new FakeServer('n1')];
     first.identity = 'a';

@@ -66,8 +66,8 @@ export class LeaderFinder implements LinkOwner {
   readonly #hooks: LeaderFinderHooks;
   readonly #attempts = new Map<Endpoint, Link>();
   /**
-   * For each endpoint, one attempt that has timed out and goes on. A slow handshake can finish in it, while new attempts
-   * find a server that has just come back as quickly as ever.
+   * For each endpoint, one attempt that has timed out but is kept open. A slow handshake can still finish on it, while
+   * new attempts quickly find a server that has just come back.
    */
   readonly #overdue = new Map<Endpoint, Link>();
   /** The endpoints tried in this search, with the time of the first attempt. */

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ConnectSocket } from '../system/ports.ts';
 import { World } from '../testing/world.test.support.ts';
 
-it('a socket that was full is sent more as soon as it has taken what it had, without an answer', async () => {
+it('a link sends more as soon as its full socket has drained, without waiting for an answer', async () => {
   const world = new World(1);
   const taken: (() => void)[] = [];
   const connectSocket: ConnectSocket = (url, handlers) => {

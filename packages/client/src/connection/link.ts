@@ -249,7 +249,7 @@ export class Link {
     this.#stuckWrites.noteReply(sentAt, now);
     if (!call.staysOpenAfter(reply)) this.#inFlight.delete(id);
     if (this.#timed?.call === call) {
-      // Errors come back quickly, so they are no sample of the write latency.
+      // Errors come back quickly, so they are not used as samples of the write latency.
       if (reply.ok) this.#latencyMs = this.#detector.progressAt - this.#timed.since;
       this.#timed = undefined;
     }

@@ -19,7 +19,7 @@ function loseFirst(world: World, carriedOut: boolean): void {
 
 describe('a lost connection', () => {
   it.each([true, false])(
-    'makes a write be sent again as the same bytes (carried out before: %s)',
+    'causes a write to be resent with the same bytes (already applied: %s)',
     async (carriedOut) => {
       const world = new World();
       loseFirst(world, carriedOut);
@@ -31,13 +31,13 @@ describe('a lost connection', () => {
     },
   );
 
-  it('makes a read be sent again', async () => {
+  it('causes a read to be resent', async () => {
     const world = new World();
     loseFirst(world, false);
     expect(await world.until(world.client({ session: false }).get('k'))).toBeNull();
   });
 
-  it('moves everything to the next leader, in the order it was asked for', async () => {
+  it('moves all calls to the next leader, in their original order', async () => {
     const world = new World(3);
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -74,7 +74,7 @@ describe('calls that wait behind others', () => {
     await world.until(append);
   });
 
-  it('keep their place when those are sent again', async () => {
+  it('keep their place when the earlier calls are resent', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -94,7 +94,7 @@ describe('calls that wait behind others', () => {
 });
 
 describe('a server that falls silent', () => {
-  it('is given up after the time for an attempt, and the next one is tried', async () => {
+  it('is abandoned after the attempt timeout, and the next server is tried', async () => {
     const world = new World(3);
     const client = world.client();
     await world.until(client.put('k', '1'));
@@ -107,7 +107,7 @@ describe('a server that falls silent', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('is not returned to while others still name it, but is once it answers again', async () => {
+  it('is not retried just because others still name it, but is used once it answers again', async () => {
     const world = new World(2);
     const client = world.client({ attemptTimeoutMs: 400 });
     await world.until(client.put('k', '1'));
@@ -120,7 +120,7 @@ describe('a server that falls silent', () => {
     expect(world.store.text('k')).toBe('2');
   });
 
-  it('is not given up while it answers others in the meantime', async () => {
+  it('is not abandoned while it answers other calls', async () => {
     const world = new World();
     const server = world.server(1);
     server.onRequest = (received) => {
@@ -139,7 +139,7 @@ describe('a server that falls silent', () => {
     expect(server.connections).toBe(1);
   });
 
-  it('is not blamed for the time in which this process stood still', async () => {
+  it('is not blamed for the time during which the client process was paused', async () => {
     const world = new World();
     const server = world.server(1);
     server.onRequest = (received) => {
@@ -158,7 +158,7 @@ describe('a server that falls silent', () => {
 });
 
 describe('a refusal', () => {
-  it('of a server that does not lead any more is followed by another try at its successor, at once', async () => {
+  it('from a former leader is followed at once by an attempt at its successor', async () => {
     const world = new World(2);
     const client = world.client();
     await world.until(client.put('k', '1'));
@@ -195,7 +195,7 @@ describe('a refusal', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('for shutting down sends everything elsewhere', async () => {
+  it('from a server that is shutting down moves all calls to another server', async () => {
     const world = new World(2);
     const client = world.client();
     await world.until(client.put('k', '1'));
@@ -207,7 +207,7 @@ describe('a refusal', () => {
     expect(world.server(2).calls).toHaveLength(1);
   });
 
-  it('for being busy holds everything back for a while, on the same connection', async () => {
+  it('from a busy server pauses all calls for a while, on the same connection', async () => {
     const world = new World();
     const server = world.server(1);
     let refused = 0;
@@ -220,7 +220,7 @@ describe('a refusal', () => {
     expect(world.clock.monotonicNow()).toBeGreaterThan(100);
   });
 
-  it('for an upgrade that goes on lets the call wait, and others pass', async () => {
+  it('because of an unfinished upgrade delays that call, while other calls proceed', async () => {
     const world = new World();
     const client = world.client({ session: false });
     let refused = 0;
@@ -264,7 +264,7 @@ describe('a server that does not keep to the protocol', () => {
     ],
   ];
 
-  it.each(bad)('and %s is left for another', async (_, spoil) => {
+  it.each(bad)('and %s is abandoned for another server', async (_, spoil) => {
     const world = new World(2);
     spoil(world);
     world.server(2).leader = 'n2';
@@ -272,7 +272,7 @@ describe('a server that does not keep to the protocol', () => {
     expect(world.store.text('k')).toBe('v');
   });
 
-  it.each(bad)('and %s is named when there is no other', async (name, spoil) => {
+  it.each(bad)('and %s is named in the error if there is no other server', async (name, spoil) => {
     const world = new World(1);
     spoil(world);
     const error = await world.failure(world.client().append('k', 'v'));
@@ -282,7 +282,7 @@ describe('a server that does not keep to the protocol', () => {
     expect(cause.message).toContain('http://n1:1');
   });
 
-  it('and answers a different request is left', async () => {
+  it('and answers a different request is abandoned', async () => {
     const world = new World(1);
     world.server(1).onRequest = ({ reply }) => {
       reply({ ok: true, answer: { succeeded: true, revision: 1, current: null, session: 0 } });

@@ -18,7 +18,7 @@ function slowWorld(answerMs: number, progressMs: number) {
 }
 
 describe('an answer that takes long', () => {
-  it('arrives on the first connection and beyond the default timeout, while its bytes move', async () => {
+  it('arrives on the first connection, even after the default timeout, as long as its bytes keep coming', async () => {
     const { world, connectSocket } = slowWorld(12_000, 12_000);
     expect(await world.until(world.client({ connectSocket }).get('k'))).toBeNull();
     expect(world.network.dialled).toHaveLength(1);
@@ -50,7 +50,7 @@ describe('an answer that takes long', () => {
     expect(world.network.dialled).toHaveLength(2);
   });
 
-  it('arrives in a later attempt if nothing reports progress, and the next call is impatient again', async () => {
+  it('arrives in a later attempt if no progress is reported, and the next call has the normal attempt timeout again', async () => {
     const { world } = slowWorld(3000, 0);
     const client = world.client({ timeoutMs: 15_000 });
     expect(await world.until(client.get('k'))).toBeNull();
@@ -120,7 +120,7 @@ describe('beside reads that are answered slowly, one after another', () => {
     expect(world.clock.monotonicNow() - since).toBe(5000);
   });
 
-  it('a write that takes less than that succeeds', async () => {
+  it('a write that takes less than the default timeout succeeds', async () => {
     const { world, client } = await busyClient(4900);
     await expect(world.until(client.put('k', 'v'))).resolves.toHaveProperty('revision');
   });

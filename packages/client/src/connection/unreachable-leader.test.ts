@@ -78,7 +78,7 @@ describe('an unreachable leader', () => {
     expect(looks()).toBe(before);
   });
 
-  it('has a successor, which is looked for anew', async () => {
+  it('is replaced by a new leader, which the client looks for again', async () => {
     const { world, follower } = setUp();
     const client = world.client();
     await world.until(client.put('k', '1'));
@@ -90,7 +90,7 @@ describe('an unreachable leader', () => {
     expect(next.calls).toHaveLength(1);
   });
 
-  it('may be dead: one that could be reached is waited for before a follower is used', async () => {
+  it('that was reachable before may have died, so the client waits before it uses a follower', async () => {
     const world = new World(3);
     const followers = [1, 2].map((place) => {
       const follower = new Follower(`n${place}`, world.store, 'n3', 'http://n3:1');

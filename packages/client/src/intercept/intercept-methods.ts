@@ -55,7 +55,7 @@ const OF_KEYSPACE: Calls = {
   holderOf: [oneKey, 1],
 };
 
-/** A scope passes its calls on one key to the client, so they are intercepted there alone. */
+/** A scope passes its single-key calls on to the client, so they are intercepted only there. */
 const OF_CLIENT: Calls = {
   get: [oneKey, 1],
   put: [oneKey, 2],

@@ -27,7 +27,7 @@ describe('a lock', () => {
     await lock.release();
   });
 
-  it('is waited for though the past is forgotten meanwhile', async () => {
+  it('is still waited for if the history is compacted meanwhile', async () => {
     const own = item('jobs/00000000000007', 9, 7);
     let line = [item('jobs/00000000000003', 2, 3), own];
     const backend = scripted(
@@ -59,7 +59,7 @@ describe('a lock', () => {
     expect((await holderOf({ backend, encoding: PLAIN, name: 'jobs' }, {}))?.key).toBe(key);
   });
 
-  it('is lost where its key went while history was forgotten', async () => {
+  it('is lost if its key was deleted in history that has been compacted', async () => {
     let line = [item('jobs/00000000000007', 9, 7)];
     const backend = scripted(
       (action) => {
@@ -77,7 +77,7 @@ describe('a lock', () => {
     expect(lock.signal.reason).toMatchObject({ code: 'lease_not_found' });
   });
 
-  it('is not held by one whose lease ended while it waited', async () => {
+  it('is not granted to a waiter whose lease ended while it waited', async () => {
     const backend = storeWith();
     await expect(
       backend.clock.until(Lock.acquire({ backend, encoding: PLAIN, name: 'jobs' }, {})),
@@ -106,7 +106,7 @@ describe('a lease', () => {
 });
 
 describe('a transaction that reads an empty store', () => {
-  it('does not see what came later', async () => {
+  it('does not see later writes', async () => {
     let revision = 0;
     const backend = scripted(() => ({ revision, outcome: revision === 0 ? found() : found(item('b', 1)) }));
     const draft = new Draft(backend, PLAIN, new TransactionDeadline(backend, {}));

@@ -56,7 +56,7 @@ describe('a lease', () => {
     expect(lease.signal.reason).toMatchObject({ code: 'closed' });
   });
 
-  it('is renewed within what timers can wait, when it lasts for a year', async () => {
+  it('that lasts a year is renewed within the longest delay of a timer', async () => {
     const ttlMs = 365 * 86_400_000;
     const backend = scripted(() => ({ revision: 1, outcome: leaseOf(7, ttlMs) }));
     const transact = vi.fn(backend.transact);

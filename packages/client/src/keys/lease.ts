@@ -16,7 +16,7 @@ export interface LeaseOptions extends CallOptions {
 }
 
 export interface ReleaseOptions extends CallOptions {
-  /** Receives the error if the lease was not revoked in time. The client goes on trying until it is closed. */
+  /** Receives the error if the lease was not revoked in time. The client keeps trying until it is closed. */
   readonly onError?: ((error: SeaworthyError) => void) | undefined;
 }
 
@@ -45,7 +45,7 @@ export class Lease implements AsyncDisposable {
   readonly #encoding: Encoding<Bytes>;
   readonly #lost = new AbortController();
   readonly #released = new AbortController();
-  /** Aborted when the cluster that granted the lease was replaced: the id may be that of another lease now. */
+  /** Aborted when the cluster that granted the lease was replaced, since the id may now belong to another lease. */
   readonly #replaced: AbortSignal;
   /** A conservative local expiry time: the TTL began no earlier than the last renewal was sent. */
   #endsAt: number;

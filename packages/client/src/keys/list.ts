@@ -7,7 +7,10 @@ import { readPlain, readRaw, type KeyValue } from './key-value.ts';
 import { onlyOutcome } from './transaction-results.ts';
 import { checkList } from './validate.ts';
 
-/** Which keys: all that begin with `prefix`, or those from `from` on and before `to`. Neither: all. */
+/**
+ * Selects the keys that begin with `prefix`, or the keys from `from` up to but not including `to`. Without these
+ * options, all keys are selected.
+ */
 export interface RangeOptions {
   readonly prefix?: Bytes | undefined;
   readonly from?: Bytes | undefined;

@@ -10,8 +10,8 @@ import { toTransactionResult, type TransactionResult } from './transaction-resul
 const FIRST_PAGE_KEYS = 4;
 
 /**
- * The key and value of a lock's holder or an election's winner; null if there is none. That is nearly always one of the
- * first keys, so the others are read only where an older one may be.
+ * The key and value of a lock's holder or an election's winner; null if there is none. The holder is nearly always
+ * among the first keys, so the other keys are read only if one of them may be older.
  */
 export async function holderOf(whole: LockQueue, options: CallOptions): Promise<KeyValue | null> {
   const { backend, encoding } = whole;

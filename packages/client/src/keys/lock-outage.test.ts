@@ -60,7 +60,7 @@ describe('after an outage', () => {
     expect([errors, model.leases.size]).toEqual([3, 0]);
   });
 
-  it('a wait without a limit goes on, although its lease has ended', async () => {
+  it('a wait without a timeout continues, although its lease has ended', async () => {
     const first = await world.until(kv.lock('job', HOUR));
     const second = kv.lock('job');
     await world.clock.advance(1_000);

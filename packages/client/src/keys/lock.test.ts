@@ -56,7 +56,7 @@ describe('a lock', () => {
     expect(lock.signal.reason).toMatchObject({ code: 'lease_not_found' });
   });
 
-  it('is not lost by being released', async () => {
+  it('is not reported as lost when it is released', async () => {
     const lock = await kv.lock('jobs');
     await lock.release();
     await (await kv.lock('jobs')).release();

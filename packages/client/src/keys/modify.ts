@@ -80,5 +80,8 @@ async function modify(
     const put = await putKeys(backend, puts, { ...options, ...rest() });
     if (put.succeeded) return put;
   }
-  throw new SeaworthyError('busy', 'the expiry of the key could not be set, because writes without an expiry keep changing the key');
+  throw new SeaworthyError(
+    'busy',
+    'the expiry of the key could not be set, because writes without an expiry keep changing the key',
+  );
 }

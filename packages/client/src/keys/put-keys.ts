@@ -32,7 +32,7 @@ export interface ExpiryOptions extends CallOptions {
 /** A write that lacks `ifAbsent` refuses it, so it is not among the ignored options. */
 export const WRITE_OPTIONS: readonly string[] = [...CALL_OPTIONS, 'lease', 'ttlMs', 'ifAbsent'];
 
-/** For the writes that lack `ifAbsent`: to ignore it would change a key that the caller wants kept. */
+/** For writes that do not support `ifAbsent`. Ignoring the option would change a key that the caller wants to keep. */
 export function refuseIfAbsent(
   method: string,
   options: ExpiryOptions & { readonly ifAbsent?: unknown },
@@ -57,7 +57,7 @@ export interface Puts {
   readonly previous?: boolean;
   /** Writes only if none of the keys exists, and otherwise reads the first. */
   readonly ifAbsent?: boolean;
-  /** In the place of `ifAbsent`: writes only if these hold. */
+  /** Used instead of `ifAbsent`: the keys are written only if these conditions hold. */
   readonly conditions?: readonly Comparison[];
 }
 
@@ -89,7 +89,7 @@ export async function putKeys(
       answer = await backend.transact(bodyOf(puts, id, before), attempt === 1 ? options : rest());
     } catch (error) {
       if (!isSeaworthyError(error) || attempt === MAX_ATTEMPTS) throw error;
-      // A user who may write the key but not read it does without the old lease's removal.
+      // If the user may write the key but not read it, the write proceeds without revoking the old lease.
       if (error.code === 'permission_denied' && lookUp.length > 0) lookUp = [];
       else if (error.code !== 'lease_exists') throw error;
       continue;

@@ -4,7 +4,7 @@ import type { Backend } from './backend.ts';
 import { backoffDelay } from '../system/backoff.ts';
 
 const BACKOFF = { initialMs: 50, maxMs: 2_000 };
-/** What an outage, a restore or a compaction causes, besides the retryable errors. */
+/** The codes, besides the retryable ones, that an outage, a restore or a compaction can cause. */
 const TRANSIENT: ReadonlySet<SeaworthyErrorCode> = new Set([
   'lease_not_found',
   'cluster_changed',

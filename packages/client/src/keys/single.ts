@@ -82,7 +82,7 @@ export async function casIf(
   options: ExpiryOptions,
 ): Promise<CasResult> {
   const result = await onKey(key, () => {
-    // With null, `ifAbsent` says the same.
+    // If null is expected, `ifAbsent` is merely redundant.
     if (expected !== null) refuseIfAbsent('cas', options);
     const wanted =
       expected === null ? { exists: false } : isExpectation(expected) ? expected : { value: expected };

@@ -47,7 +47,7 @@ describe('the client', () => {
     await kv.close();
   });
 
-  it('takes a field that is undefined for one that is absent', () => {
+  it('treats an undefined field as absent', () => {
     expect(toRange(untyped({ prefix: undefined, from: 'a' }), PLAIN)).toEqual(toRange({ from: 'a' }, PLAIN));
   });
 });

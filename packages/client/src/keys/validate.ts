@@ -172,7 +172,8 @@ export function checkExpiry(options: { readonly lease?: unknown; readonly ttlMs?
   whole(lease, ['lease']);
   if (typeof ttlMs !== 'number' || !(ttlMs > 0) || (ttlMs > Number.MAX_SAFE_INTEGER && ttlMs !== Infinity))
     throw invalidArgument('expected ttlMs to be a number of milliseconds above 0');
-  if (lease !== 0 && ttlMs !== Infinity) throw invalidArgument('a key can have a lease or a ttlMs, but not both');
+  if (lease !== 0 && ttlMs !== Infinity)
+    throw invalidArgument('a key can have a lease or a ttlMs, but not both');
   return { lease: lease as number, ttlMs: Math.ceil(ttlMs) };
 }
 

@@ -6,8 +6,8 @@ import { onAbort } from '../util/abort.ts';
 import type { Backend } from './backend.ts';
 
 /**
- * Waits for `promise` as a call does: until its timeout, which by default is the client's, or its signal. The work
- * behind the promise goes on.
+ * Waits for `promise` as a call does: until its timeout, by default the client's, or until its signal fires. The work
+ * behind the promise continues.
  */
 export async function waitWithin<Result>(
   backend: Backend,

@@ -30,7 +30,7 @@ it('with `since: 0` begins at `ready`, not when its loop does', async () => {
   expect(open.mock.calls[0]?.[1]).toBe(8);
 });
 
-it('goes on in the middle of a revision, which counts as delivered only with its last event', async () => {
+it('a watch continues in the middle of a revision, which counts as delivered only after its last event', async () => {
   const changes = ['a', 'b', 'c'].map((key) => encodeChange({ item: item(key, 5), previous: null }));
   const page = { succeeded: true, revision: 5, current: null, session: 0, result: Buffer.concat(changes) };
   const backend = scripted(

@@ -127,7 +127,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
         ? toRange(keysIn(options), encoding)
         : { key: encoding.key(options.key), end: null };
     const { since = 0 } = options;
-    // A server would take 0 for the moment at which the request arrives, which is later than `ready`.
+    // A server would interpret 0 as the moment at which the request arrives, which is later than `ready`.
     const begin = (): Promise<number> => (since === 0 ? this.#findNow() : Promise.resolve(since));
     this.#begun =
       interception?.run('watch', [this.#range.key], options, begin).catch((error: unknown) => {
@@ -213,7 +213,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     }
   }
 
-  /** `left` ends only this iteration; another one goes on where it has stopped. */
+  /** `left` ends only this iteration. The next iteration continues where this one stopped. */
   async *#revisions(left: AbortSignal): AsyncGenerator<RevisionEvents, void, undefined> {
     const first = await Promise.race([
       this.#begun,

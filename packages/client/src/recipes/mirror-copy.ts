@@ -60,7 +60,9 @@ export class MirrorCopy {
   }
 }
 
-/** A key in one shape, be it from a read or from a watch: its `revision` is that of its last change. */
+/**
+ * Gives an item the same shape whether it came from a read or from a watch. Its `revision` is that of its last change.
+ */
 function copyOf(item: KeyValue): KeyValue {
   const { key, text, createRevision, modRevision, version, lease, keyBytes, value } = item;
   return asItem({

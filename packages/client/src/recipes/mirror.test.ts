@@ -84,7 +84,7 @@ describe('a mirror', () => {
   });
 
   it.each(['compacted', 'unavailable'] as const)(
-    'reads anew after %s, and tells the differences',
+    'reloads after %s, and reports the differences',
     async (code) => {
       const { store, mirror, changes, clock } = await open();
       store.onQuery = unavailable;
@@ -102,7 +102,7 @@ describe('a mirror', () => {
     },
   );
 
-  it('takes no revision of a replaced cluster for one of the new cluster', async () => {
+  it('does not mistake a revision of a replaced cluster for one of the new cluster', async () => {
     const { store, mirror, changes, clock } = await open();
     const lost = mirror.waitFor(2);
     store.replace();
@@ -151,7 +151,7 @@ describe('a mirror', () => {
     expect(await seen).toBe('2');
   });
 
-  it('goes on after listeners that throw or reject, with a warning', async () => {
+  it('continues, with a warning, after a listener throws or rejects', async () => {
     const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     const { store, mirror } = await open();
     const seen: number[] = [];
@@ -165,19 +165,22 @@ describe('a mirror', () => {
     expect(warning).toHaveBeenCalledTimes(4);
   });
 
-  it.each([true, false])('ends visibly without its rights (with a listener: %s)', async (listens) => {
-    const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-    const { store, mirror, clock } = await open();
-    const listener = vi.fn();
-    if (listens) mirror.on('error', listener);
-    const waiting = mirror.waitFor(9);
-    store.failWatches('permission_denied');
-    await expect(waiting).rejects.toMatchObject({ code: 'permission_denied' });
-    await clock.settle();
-    expect(mirror.signal.reason).toMatchObject({ code: 'permission_denied' });
-    expect([listener.mock.calls.length, warning.mock.calls.length]).toEqual(listens ? [1, 0] : [0, 1]);
-    expect([mirror.current, mirror.size, clock.timers]).toEqual([false, 2, 0]);
-  });
+  it.each([true, false])(
+    'ends with a visible error when it loses its rights (with a listener: %s)',
+    async (listens) => {
+      const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+      const { store, mirror, clock } = await open();
+      const listener = vi.fn();
+      if (listens) mirror.on('error', listener);
+      const waiting = mirror.waitFor(9);
+      store.failWatches('permission_denied');
+      await expect(waiting).rejects.toMatchObject({ code: 'permission_denied' });
+      await clock.settle();
+      expect(mirror.signal.reason).toMatchObject({ code: 'permission_denied' });
+      expect([listener.mock.calls.length, warning.mock.calls.length]).toEqual(listens ? [1, 0] : [0, 1]);
+      expect([mirror.current, mirror.size, clock.timers]).toEqual([false, 2, 0]);
+    },
+  );
 
   it.each(['close', 'signal', 'client'])('leaves nothing running when ended by %s', async (way) => {
     const stop = new AbortController();

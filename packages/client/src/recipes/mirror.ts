@@ -38,7 +38,7 @@ export interface MirrorChange<Event = KeyEvent> {
   readonly revision: number;
   /** Never empty. Each event has `previous`, the key as the mirror held it. */
   readonly events: readonly Event[];
-  /** Whether the keys were read anew: the events are then the differences, not the changes of one revision. */
+  /** Whether the keys were reloaded. The events are then the differences, and not the changes of one revision. */
   readonly reloaded: boolean;
 }
 

@@ -28,7 +28,7 @@ export interface RegistrationEvents {
   readonly registered: { readonly revision: number };
   /** The key is gone, may be gone, or belongs to another lease. */
   readonly lost: { readonly reason: SeaworthyError };
-  /** The cluster has refused an attempt, for example for missing rights. The attempts go on. */
+  /** The cluster has refused an attempt, for example for missing rights. The registration keeps trying. */
   readonly error: { readonly error: SeaworthyError };
 }
 
@@ -133,9 +133,9 @@ export class Registration implements AsyncDisposable {
   }
 
   /**
-   * Changes the value. Resolves with true once the store has it, or a later one; with false if the key
-   * is not registered, and then it comes back with this value. If the cluster refuses the value, it
-   * rejects, and the previous value stays. `timeoutMs` and `signal` end only the wait.
+   * Changes the value. Resolves with true once the store has this value or a later one. Resolves with false if the key
+   * is currently not registered, and the key gets this value when it is registered again. If the cluster refuses the
+   * value, the call rejects, and the previous value stays. `timeoutMs` and `signal` end only the wait.
    */
   async update(value: Bytes, options: CallOptions = {}): Promise<boolean> {
     warnOfUnknownOptions(this.#backend, 'update', options, CALL_OPTIONS);

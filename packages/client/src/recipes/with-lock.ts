@@ -4,7 +4,10 @@ import { describeQueue, type LockQueue } from '../keys/lock-queue.ts';
 import { Lock, type LockOptions } from '../keys/lock.ts';
 import { linkSignals } from '../util/abort.ts';
 
-/** What a function gets that runs under a lock or a permit. Its `signal` is also aborted with the caller's. */
+/**
+ * The argument of a function that runs under a lock or a permit. Its `signal` is also aborted when the caller's signal
+ * is.
+ */
 export type HeldLock = Pick<Lock, 'key' | 'token' | 'held' | 'signal'>;
 
 /** Runs `run` as a holder, and releases however that ends. Succeeds only if the lock was held throughout. */

@@ -65,11 +65,14 @@ export interface JsonRequest {
 /** A server's response, successful or not. */
 export interface JsonAnswer {
   readonly status: number;
-  /** Undefined where it is no JSON. */
+  /** Undefined if the body is not JSON. */
   readonly body: unknown;
 }
 
-/** Sends a request and gives the answer. A rejection says that none came; the server may have acted all the same. */
+/**
+ * Sends a request and resolves with the response. A rejection means that no response came, but the server may have
+ * acted anyway.
+ */
 export type RequestJson = (request: JsonRequest, signal: AbortSignal) => Promise<JsonAnswer>;
 
 /** The ports through which a client reaches time, randomness and the network. */

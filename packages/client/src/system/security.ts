@@ -5,7 +5,7 @@ import { binaryString } from '../util/byte-strings.ts';
 export interface ClientTlsOptions {
   /** The authorities that may have signed a server's certificate. Default: those that Node.js knows. */
   readonly ca?: string | Uint8Array | undefined;
-  /** The client's own certificate, by which servers may know its user, and the key of it. */
+  /** The client's own certificate, which can identify its user to the servers, and the key for it. */
   readonly cert?: string | Uint8Array | undefined;
   readonly key?: string | Uint8Array | undefined;
 }

@@ -22,7 +22,7 @@ function announceTooMuch(socket: Socket): void {
 }
 
 describe('over real sockets', () => {
-  it('a client does what it is asked', async () => {
+  it('a client carries out its calls', async () => {
     const server = new FakeServer('n1');
     await using listening = await listen(server);
     await using client = await connect({ endpoints: listening.endpoint });
@@ -35,7 +35,7 @@ describe('over real sockets', () => {
     expect(server.frames).toHaveLength(4);
   });
 
-  it('large values go there and back', async () => {
+  it('large values survive a round trip', async () => {
     await using listening = await listen(new FakeServer('n1'));
     await using client = createClient({ endpoints: listening.endpoint });
     const value = new Uint8Array(1_048_576).map((_, place) => place * 31);
@@ -77,7 +77,7 @@ describe('over real sockets', () => {
     expect(server.store.sessions.size).toBe(0);
   });
 
-  it('an address that swallows everything, one that refuses and one that talks nonsense are passed over', async () => {
+  it('a client skips an address that never responds, one that refuses connections and one that sends garbage', async () => {
     await using silent = await listenTcp();
     await using nonsense = await listenTcp((socket) => socket.end('220 mail.example ESMTP\r\n'));
     const gone = await listenTcp();
@@ -106,7 +106,7 @@ describe('over real sockets', () => {
     expect(((error as Error).cause as Error).message).toMatch(reason);
   });
 
-  it('a server says how it is', async () => {
+  it('a server reports its status', async () => {
     await using listening = await listen(new FakeServer('n1'), () => status);
     await using client = createClient({ endpoints: [listening.endpoint] });
     expect(await client.status()).toEqual([
@@ -118,7 +118,7 @@ describe('over real sockets', () => {
     ['no JSON', '<html>', /JSON/],
     ['an error', undefined, /404/],
     ['too much', `"${'x'.repeat(1_100_000)}"`, /1048576/],
-  ])('a server that answers the question with %s has no status', async (_, body, reason) => {
+  ])('a server that answers the status request with %s has no status', async (_, body, reason) => {
     await using listening = await listen(new FakeServer('n1'), () => body);
     await using client = createClient({ endpoints: [listening.endpoint] });
     const [answer] = await client.status();

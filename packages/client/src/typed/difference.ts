@@ -1,9 +1,9 @@
 import type { ValueIssue } from '../errors.ts';
 
 /**
- * The first place where `read` is not `written`; null if there is none. A property that is undefined
- * equals a missing one, and -0 equals 0. The state of a class instance other than a date may be
- * private, so two of a class are equal if `trustsInstances`, and different otherwise.
+ * The first place where `read` differs from `written`; null if there is none. A property that is undefined equals a
+ * missing one, and -0 equals 0. A class instance other than a date may have private state, so two instances of one
+ * class count as equal if `trustsInstances` is set, and as different otherwise.
  */
 export function differenceOf(written: unknown, read: unknown, trustsInstances = false): ValueIssue | null {
   if (written === read) return null;

@@ -40,9 +40,9 @@ export class JsonCodec<Input, Output> {
   }
 
   /**
-   * JSON that is read back as exactly what the schema makes of `input`. That is the output's, which
-   * has the defaults and lacks stripped fields; or the input's, if the schema does not accept its
-   * own output. Throws `invalid_argument` if there is none.
+   * Encodes `input` as JSON that reads back as exactly the schema's output for it. Normally that is the JSON of the
+   * output, which has the defaults and lacks stripped fields. If the schema does not accept its own output, it is the
+   * JSON of the input. Throws `invalid_argument` if neither works.
    */
   encode(key: Bytes, input: Input): MaybePromise<string> {
     const refusal = (why: string, issues: readonly ValueIssue[]): SeaworthyError =>

@@ -172,7 +172,8 @@ export class TypedScope<Input, Output = Input> {
 
   /** The keys under a further prefix, with the same schema. */
   scope(prefix: Bytes, ...others: readonly never[]): TypedScope<Input, Output> {
-    if (others.length > 0) throw invalidArgument('a scope within a typed scope inherits its schema, and takes no options');
+    if (others.length > 0)
+      throw invalidArgument('a scope within a typed scope inherits its schema, and takes no options');
     return this.#make.scope(prefix);
   }
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Slab } from './slab.ts';
 
-it('cuts pieces that are zero and share nothing', () => {
+it('a slab hands out zeroed pieces that do not overlap', () => {
   const slab = new Slab();
   const pieces = Array.from({ length: 500 }, (_, number) => slab.take((number * 37) % 900));
   for (const [number, piece] of pieces.entries()) {

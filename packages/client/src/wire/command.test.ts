@@ -114,7 +114,7 @@ describe('the golden form of a command', () => {
 });
 
 describe('a command', () => {
-  it('comes back as it was, wherever its bytes lie', () => {
+  it('survives a round trip, at any offset in a buffer', () => {
     fc.assert(
       fc.property(requests, marks, fc.nat(7), (request, mark, offset) => {
         const encoded = encodeCommand(request, mark);
@@ -126,7 +126,7 @@ describe('a command', () => {
     );
   });
 
-  it('is read among others, as if it stood alone, even after one that was malformed', () => {
+  it('is decoded independently of its neighbours, even after a malformed command', () => {
     const reader = new CommandReader();
     fc.assert(
       fc.property(
@@ -241,7 +241,7 @@ describe('a command', () => {
     expect(check({ op: 'cas', key: text('k'), expected: null, value: text('vvvv') })).toBe('value_too_large');
   });
 
-  it('of absence that names a value is refused', () => {
+  it('that expects a missing key but has an expected value is refused', () => {
     const encoded = encodeCommand({ op: 'cas', key: text('k'), expected: text('a'), value: text('b') });
     expect(() => decodeCommand(encoded.with(1, 0))).toThrow('missing');
   });

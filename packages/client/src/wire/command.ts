@@ -86,7 +86,7 @@ export type Request =
     }
   /** A transaction as `encodeTransaction` gives it. */
   | { readonly op: 'txn'; readonly body: Uint8Array }
-  /** One that changes nothing, answered as a read. */
+  /** A transaction that changes nothing, and is answered as a read. */
   | { readonly op: 'query'; readonly body: Uint8Array; readonly serializable: boolean }
   /** What `encodeWatch` gives. */
   | { readonly op: 'watch'; readonly body: Uint8Array };

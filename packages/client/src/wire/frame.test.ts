@@ -50,7 +50,7 @@ describe('a frame of items', () => {
     );
   });
 
-  it('of any bytes is read or refused, and nothing else', () => {
+  it('of arbitrary bytes is either decoded or refused, and causes no other error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (garbage) => {
         try {
@@ -90,7 +90,7 @@ describe('a welcome', () => {
     expect(() => decodeWelcome(frame)).toThrow(WireError);
   });
 
-  it('of any JSON is read or refused, and nothing else', () => {
+  it('of arbitrary JSON is either decoded or refused, and causes no other error', () => {
     fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         try {

@@ -12,7 +12,7 @@ export interface Limits {
 
 export const DEFAULT_LIMITS: Limits = {
   keyBytes: 65_536,
-  // What a request to etcd may have.
+  // etcd's limit on the size of a request.
   valueBytes: 1_572_864,
   frameBytes: 4_194_304,
   inFlight: 16_384,

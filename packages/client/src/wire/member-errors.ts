@@ -5,7 +5,7 @@
 export const MEMBER_ERROR_CODES = [
   /** No member has such an id or name. */
   'member_not_found',
-  /** Without this member, those that are left would be no majority, or none that works. */
+  /** Without this member, the remaining voters would have no working majority. */
   'quorum_at_risk',
   /** Another change of the members is under way; this one was not begun. */
   'change_in_progress',

@@ -28,7 +28,7 @@ describe('replies in a frame', () => {
     { id: 0xff_ff_ff_ff, answer: null, refusal },
   ];
 
-  it('are what each would be alone', () => {
+  it('are encoded as each would be on its own', () => {
     const items = [
       ...ANSWERS.map((answer, id) => ({ id, bytes: encodeAnswer(answer) })),
       { id: 0xff_ff_ff_ff, bytes: refusal },
@@ -42,7 +42,7 @@ describe('replies in a frame', () => {
 });
 
 describe('numbers in bytes', () => {
-  it('are what a view reads and writes, at any place', () => {
+  it('are read and written as by a DataView, at any offset', () => {
     const bytes = new Uint8Array(24);
     const view = new DataView(bytes.buffer);
     for (const at of [0, 1, 2, 3, 7])

@@ -93,7 +93,7 @@ describe('a refusal', () => {
 });
 
 describe('a reply of any bytes', () => {
-  it('is read or refused, and nothing else', () => {
+  it('is either decoded or refused, and causes no other error', () => {
     const headed = fc.tuple(fc.constantFrom(0, 1), fc.uint8Array({ maxLength: 60 }));
     const garbage = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),

@@ -135,7 +135,7 @@ function survives(
 const spoilt = fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { minLength: 1, maxLength: 3 });
 
 describe('transactions, their results, and watches', () => {
-  it('come back as they were', () => {
+  it('survive a round trip', () => {
     const changes = fc.array(fc.record({ item, previous: fc.option(item) }));
     fc.assert(
       fc.property(transaction, outcomes, watch, changes, (each, came, watched, changed) => {
@@ -160,7 +160,7 @@ describe('transactions, their results, and watches', () => {
     );
   });
 
-  it('have one form only', () => {
+  it('have only one encoding', () => {
     fc.assert(
       fc.property(transaction, spoilt, (each, changes) => {
         const encoded = encodeTransaction(each);

@@ -28,16 +28,13 @@ export interface WatchRequest {
 }
 
 export interface KeyChange<Item = KeyItem> {
-  /** As it is after the change. Of a key that was deleted, the version is 0 and the value empty. */
+  /** The key after the change. A deleted key has version 0 and an empty value. */
   readonly item: Item;
-  /** As it was before; null where it did not exist, or was not wanted. */
+  /** The key before the change; null if it did not exist, or was not requested. */
   readonly previous: Item | null;
 }
 
-/**
- * All changes of a range up to a revision, which is that of the answer; those of one revision are
- * never split.
- */
+/** All changes of a range up to the revision of the answer. The changes of one revision are never split. */
 export type Changes = readonly KeyChange[];
 
 const ONLY = ['all', 'puts', 'deletes'] as const;

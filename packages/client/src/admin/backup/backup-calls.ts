@@ -77,7 +77,7 @@ export class BackupCalls {
     // The partial file may come from another cluster.
     if (!this.#api.knows(source.endpoint)) return false;
     try {
-      // A server that is gone is given up soon, while the chunk may take long on a slow link.
+      // A separate probe detects a dead server quickly, since the chunk itself may take long on a slow link.
       const probe = {
         ...this.#options,
         timeoutMs: PIECE_MS / 10,

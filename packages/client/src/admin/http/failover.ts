@@ -1,7 +1,7 @@
 import { SeaworthyError } from '../../errors.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 
-/** The decisions in which the users of {@link failover} differ. Each hook may throw to give up. */
+/** The decisions that differ between the callers of {@link failover}. Each hook may throw to give up. */
 export interface FailoverPolicy<Result> {
   /** The endpoints of the next round, in the order in which to try them. */
   readonly endpoints: () => readonly Endpoint[];

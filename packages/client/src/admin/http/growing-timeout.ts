@@ -4,9 +4,9 @@ import type { ClientClock } from '../../system/ports.ts';
 const MAX_MS = 60_000;
 
 /**
- * The timeouts of the attempts of one call. A short one passes over a server that hangs, but on a slow link no answer may
- * ever fit into it. So each attempt gets twice as long as the longest that failed. Only the third is short again,
- * which lets four of them fit into the default timeout.
+ * The timeouts of the attempts of one call. A short timeout skips a server that hangs, but on a slow link it may be too
+ * short for any answer. So each attempt gets twice the longest timeout that has failed. Only the third attempt is short
+ * again, so that four attempts fit into the default timeout.
  */
 export class GrowingTimeout {
   readonly #clock: ClientClock;

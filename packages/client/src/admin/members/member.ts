@@ -3,7 +3,10 @@ import { JsonFields } from '../http/json-fields.ts';
 
 const ROLES = ['voter', 'learner', 'leaving'] as const;
 
-/** `voter`: counts for majorities. `learner`: gets everything but does not vote. `leaving`: votes until it is gone. */
+/**
+ * A `voter` counts towards majorities. A `learner` receives all data but does not vote. A `leaving` member votes until
+ * its removal is complete.
+ */
 export type MemberRole = (typeof ROLES)[number];
 
 /** One node of a cluster, as its leader knows it. */

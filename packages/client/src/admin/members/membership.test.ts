@@ -85,7 +85,7 @@ describe('the members', () => {
     expect(model.asked).toEqual([]);
   });
 
-  it('have ids that may hold anything', async () => {
+  it('may have ids with any characters', async () => {
     const { client, model, world } = setUp();
     model.members.push(member('a/b?c%41'));
     expect((await world.until(client.members.remove('a/b?c%41'))).members).toHaveLength(3);
@@ -93,7 +93,7 @@ describe('the members', () => {
 });
 
 describe('a server', () => {
-  it('that cannot be reached, or is silent, or has no leader is passed over', async () => {
+  it('that is unreachable, silent or without a leader is skipped', async () => {
     const { client, model, world } = setUp((_, host) => {
       if (host === 'n1') return 'silence';
       return host === 'n2' ? httpRefusal(503, 'not_leader', true) : undefined;
@@ -119,7 +119,7 @@ describe('a server', () => {
     expect(world.clock.timers).toBe(0);
   });
 
-  it('that refuses a change is believed', async () => {
+  it('that refuses a change has the final word', async () => {
     const { client, world } = setUp((request) =>
       isChange(request) ? httpRefusal(409, 'quorum_at_risk') : undefined,
     );
@@ -166,14 +166,14 @@ describe('a server', () => {
   it.each<[string, Answer]>([
     ['of the released version', httpRefusal(404, 'not_found')],
     ['that only lets read', httpRefusal(405, 'method_not_allowed')],
-  ])('%s is told to be old release', async (_, answer) => {
+  ])('%s is reported as running an old release', async (_, answer) => {
     const { client, world } = setUp(() => answer);
     const error = await world.failure(client.members.add('n4:2'));
     expect(error).toMatchObject({ code: 'unsupported', outcome: 'none', retryable: false });
     expect(error.message).toMatch(/http:\/\/n1:1 .*old release/);
   });
 
-  it('that is too old does not matter where another one is not', async () => {
+  it('that is too old is skipped if another server is new enough', async () => {
     const { client, world } = setUp((_, host) => (host === 'n1' ? httpRefusal(404, 'not_found') : undefined));
     expect((await world.until(client.members.list())).leader).toBe('n1');
   });
@@ -201,7 +201,7 @@ describe('a server', () => {
 });
 
 describe('a change', () => {
-  it('has more time than other calls, but not to find a leader', async () => {
+  it('has a longer timeout than other calls, except for finding a leader', async () => {
     let leaderless = false;
     const { client, world } = setUp((request) => {
       if (leaderless) return httpRefusal(503, 'not_leader', true);
@@ -290,7 +290,7 @@ describe('waiting for a new member', () => {
     expect(world.clock.timers).toBe(0);
   });
 
-  it('ends when it is a member no more, or with the deadline, or when given up', async () => {
+  it('ends if the member is removed, the deadline passes or the caller aborts', async () => {
     const { client, model, world } = setUp();
     const { id } = await world.until(client.members.add('n4:2'));
     expect(await world.failure(client.members.untilVoter(id, { timeoutMs: 700 }))).toMatchObject({

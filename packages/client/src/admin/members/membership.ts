@@ -42,7 +42,7 @@ export interface WaitOptions extends CallOptions {
 
 /** The progress of a new member. */
 export interface JoinProgress {
-  /** As it was last seen; null before that. */
+  /** The member as it was last seen; null if it has not been seen yet. */
   readonly member: Member | null;
   /** Why the member list was unavailable this time; null if it was read. */
   readonly failure: SeaworthyError | null;
@@ -96,8 +96,9 @@ export class Membership {
   }
 
   /**
-   * Adds the node that waits at `address`, which is the `host:port` where other nodes reach it. Resolves when the cluster
-   * has accepted it; it still has to catch up, and then votes by itself: see {@link untilVoter}.
+   * Adds the node that waits at `address`, which is the `host:port` at which other nodes reach it. Resolves when the
+   * cluster has accepted the node. The node still has to catch up, and then becomes a voter automatically; see
+   * {@link untilVoter}.
    */
   async add(address: string, options: AddOptions = {}): Promise<Member> {
     this.#warn('add', options, 'role', 'replaces', 'unstarted');

@@ -66,7 +66,7 @@ function addUserCommands(program: Command, context: CommandContext): void {
     .action(setUser(context));
   user
     .command('delete')
-    .description('delete a user and the user\'s tokens')
+    .description("delete a user and the user's tokens")
     .argument('<name>', NAME)
     .action(async (name: string) => {
       await context.client().access.deleteUser(name, callOptions(context));

@@ -166,7 +166,7 @@ it.each([
   },
 );
 
-it('does not blame the release where the server has given the backup up', async () => {
+it('the error does not suggest an old release if the server has abandoned the backup', async () => {
   const begun = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '' };
   const endpoints = await serve(({ url = '' }, response) => {
     const ended = url.startsWith('/v1/backups/');

@@ -46,7 +46,10 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     )
     .argument('<file>', 'the file to write; with --every or --keep, a directory')
     .option('--key-file <file>', KEY_FILE)
-    .option('--serializable', 'back up one server, even without a majority; the backup is marked as possibly stale')
+    .option(
+      '--serializable',
+      'back up one server, even without a majority; the backup is marked as possibly stale',
+    )
     .option(
       '--every <time>',
       'take a backup now, and repeat at this interval until Ctrl-C',

@@ -48,7 +48,7 @@ describe('bench', () => {
     expect(Math.max(...result.rounds.map(({ latencyMs }) => latencyMs?.p999 ?? 0))).toBeGreaterThan(0);
   });
 
-  it('fails where operations did, and still prints what was measured', async () => {
+  it('fails if operations failed, and still prints what was measured', async () => {
     server.onRequest = (received) => {
       const { op } = received.command.request;
       received.reply(op === 'put' ? refusal('value_too_large') : server.store.apply(received.bytes));
@@ -108,7 +108,7 @@ describe('bench', () => {
     [['--distribution', 'normal'], 'distribution'],
     [['more'], 'too many arguments'],
     [['--wings'], 'unknown option'],
-  ])('called with %j is called in the wrong way', async (args, text) => {
+  ])('reports a usage error for %j', async (args, text) => {
     const { code, stdout, stderr } = await bench(args);
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toContain(text);

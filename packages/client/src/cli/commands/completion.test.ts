@@ -25,7 +25,7 @@ it('bash completes commands and their options', async () => {
   expect(complete(stdout, 'seaworthy delete --a')).toEqual(['--all']);
 });
 
-it('other shells get theirs, and what is none is refused', async () => {
+it('the other supported shells get a script, and an unknown shell is refused', async () => {
   expect((await completionFor('zsh')).stdout).toMatch(/bashcompinit[^]*complete -F _seaworthy seaworthy/);
   expect((await completionFor('fish')).stdout).toContain(`"__seaworthy_at 'lease'" -a renew`);
   expect(await completionFor('cmd')).toMatchObject({ code: 2 });

@@ -8,7 +8,7 @@ const EXPECTED = 'expected {"key": "a", "value": "1"}';
 const DATA_FIELDS = ['key', 'keyBase64', 'keyEncoding', 'value', 'valueBase64', 'encoding'];
 /** What `list --json`, `watch --json` and the HTTP API print beside the data. The cluster assigns these itself. */
 const METADATA = ['revision', 'createRevision', 'modRevision', 'version', 'previous'];
-/** Fields by which other programs say that a key expires or is deleted, or that its text is not its bytes. */
+/** Fields with which other programs mark a key as expiring or deleted, or its text as encoded. */
 const MEANINGFUL = /ttl|expir|encod|base64|charset|compress|^deleted?$/i;
 /** Fields of the exports of etcd and Consul, whose base64 has no mark. */
 const FOREIGN = ['mod_revision', 'create_revision', 'flags'];
@@ -81,6 +81,8 @@ function checkOtherField(name: string, value: unknown, line: number, warn: Warn)
   const meant = ['encoding', 'keyEncoding'].find((known) => editDistance(name, known) <= 1);
   if (meant !== undefined) throw new UsageError(`${field} is unknown; did you mean "${meant}"?`);
   if (MEANINGFUL.test(name) || name === 'op' || (isAction && value === 'delete'))
-    throw new UsageError(`${field} would change the meaning of the line, but import only writes keys and values`);
+    throw new UsageError(
+      `${field} would change the meaning of the line, but import only writes keys and values`,
+    );
   warn(`field ${name}`, `${field} is ignored`);
 }

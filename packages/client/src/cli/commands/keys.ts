@@ -49,7 +49,9 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .description('delete a key, or all keys with a prefix')
     .usage('<key>\n       seaworthy del --prefix <prefix>\n       seaworthy del --all')
     .argument('[key]')
-    .addOption(new Option('--prefix <prefix>', 'delete all keys that begin with this prefix').conflicts('all'))
+    .addOption(
+      new Option('--prefix <prefix>', 'delete all keys that begin with this prefix').conflicts('all'),
+    )
     .option('--all', 'delete every key of the store')
     .action((key: string | undefined, options: DeleteFlags) => del(context, key, options));
   program

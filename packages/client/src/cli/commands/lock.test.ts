@@ -51,7 +51,7 @@ describe('lease', () => {
     expect((await kv.cli('put', '--lease', '1', 'a', 'x')).stderr).toMatch(/\(lease_not_found\)/);
   });
 
-  it('keeps one until Ctrl-C, or until it has ended all the same', async () => {
+  it('keep renews a lease until Ctrl-C, or until the lease has ended anyway', async () => {
     await kv.out('lease', 'grant', '30ms');
     const renewals = () => kv.server.received.filter(({ command }) => command.request.op === 'txn').length;
     let interrupt = (): void => undefined;
@@ -107,7 +107,7 @@ describe('lock', () => {
     expect(existsSync(done)).toBe(true);
   });
 
-  it('ends what outlives a command that was signalled, before the lock is free', async () => {
+  it('stops the processes that outlive a signalled command before it frees the lock', async () => {
     const stopped = join(folder, 'stopped');
     const worker = script(`trap ": > ${stopped}; exit" TERM`, WAIT);
     const ended = await supervise('sh', ['-c', '"$@"; true', 'sh', ...worker], {
@@ -167,20 +167,23 @@ describe('lock', () => {
     expect(kv.model.leases.size).toBe(0);
   });
 
-  it.runIf(process.platform === 'linux')('ends what the command has started, too', async () => {
-    const lost = new AbortController();
-    const inner = script(`trap "touch ${folder}/told; exit" TERM`, WAIT);
-    const ended = supervise('sh', ['-c', '"$@" 2>/dev/null; true', 'outer', ...inner], {
-      env: process.env,
-      ownsTerminal: true,
-      lost: lost.signal,
-      onStart: () => undefined,
-    });
-    await begun();
-    lost.abort();
-    await ended;
-    expect(existsSync(join(folder, 'told'))).toBe(true);
-  });
+  it.runIf(process.platform === 'linux')(
+    'also stops the processes that the command has started',
+    async () => {
+      const lost = new AbortController();
+      const inner = script(`trap "touch ${folder}/told; exit" TERM`, WAIT);
+      const ended = supervise('sh', ['-c', '"$@" 2>/dev/null; true', 'outer', ...inner], {
+        env: process.env,
+        ownsTerminal: true,
+        lost: lost.signal,
+        onStart: () => undefined,
+      });
+      await begun();
+      lost.abort();
+      await ended;
+      expect(existsSync(join(folder, 'told'))).toBe(true);
+    },
+  );
 
   it.runIf(process.platform === 'linux')('waits for an orphan that has cleared its environment', async () => {
     const orphan = `(${join(folder, 'orphan')} &)`;

@@ -60,7 +60,7 @@ describe('member', () => {
     });
   });
 
-  it('add waits until the new one votes, and says how far it is', async () => {
+  it('add waits until the new member votes, and shows its progress', async () => {
     catchUpAfter(1);
     const { code, stdout, stderr } = await cli('add', 'n4:7500');
     expect([code, stdout]).toEqual([0, `${NEW} votes now\n`]);
@@ -68,7 +68,7 @@ describe('member', () => {
     expect(model.bodies).toEqual([{ address: 'n4:7500', role: 'voter' }]);
   });
 
-  it('add draws its progress over itself on a terminal, and prints only the result with --json', async () => {
+  it('add redraws its progress line on a terminal, and prints only the result with --json', async () => {
     catchUpAfter(1);
     const { stderr } = await run({ args: ['member', 'add', 'n4:7500'], tty: true });
     const [nothing, line, end] = stderr.split('\r\u001b[K');
@@ -92,7 +92,7 @@ describe('member', () => {
     expect((await cli('list')).stdout).toMatch(/n4:7500 +not started yet/);
   });
 
-  it('add need not wait', async () => {
+  it('add --no-wait returns without waiting', async () => {
     const { code, stdout } = await cli('add', 'n4:7500', '--no-wait', '--replaces', 'n3');
     expect([code, stdout]).toEqual([0, `${NEW} was added and will vote once it has all data\n`]);
     expect(model.bodies).toEqual([{ address: 'n4:7500', role: 'voter', replaces: 'n3' }]);
@@ -101,7 +101,7 @@ describe('member', () => {
     );
   });
 
-  it('add can be left alone with Ctrl-C, for the cluster goes on', async () => {
+  it('add can be interrupted with Ctrl-C, since the cluster continues the change', async () => {
     let interrupt: (() => void) | undefined;
     answer = (request) => {
       if (interrupt !== undefined) setImmediate(interrupt);
@@ -112,7 +112,7 @@ describe('member', () => {
     expect([code, stdout]).toEqual([130, `${NEW} was added and will vote once it has all data\n`]);
   });
 
-  it('replace adds one for another', async () => {
+  it('replace adds a new member in place of an old one', async () => {
     catchUpAfter(0);
     expect(await cli('replace', 'n3', 'n4:7500')).toMatchObject({ code: 0, stdout: `${NEW} votes now\n` });
     expect(model.bodies).toEqual([{ address: 'n4:7500', role: 'voter', replaces: 'n3' }]);
@@ -126,7 +126,7 @@ describe('member', () => {
     expect(JSON.parse((await cli('move-leader', 'n1', '--json')).stdout)).toEqual({ leader: 'n1' });
   });
 
-  it('fails with the words of the server', async () => {
+  it('fails with the message of the server', async () => {
     expect(await cli('remove', 'n9')).toMatchObject({
       code: 1,
       stdout: '',
@@ -148,14 +148,14 @@ describe('member', () => {
     [['replace', 'n3'], /missing required argument 'address'/],
     [['replace', 'n4:7500', 'n3'], /host:port/],
     [['delete', 'n3'], /unknown command 'delete'/],
-  ])('%j is told to be wrong', async (args, message) => {
+  ])('%j is a usage error', async (args, message) => {
     const { code, stdout, stderr } = await cli(...args);
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toMatch(message);
     expect(model.asked).toEqual([]);
   });
 
-  it('alone helps', async () => {
+  it('prints its help if no subcommand is given', async () => {
     const { code, stderr } = await cli();
     expect(code).toBe(2);
     expect(stderr).toContain('replace [options] <old> <address>');
@@ -199,7 +199,7 @@ describe('doctor', () => {
 });
 
 describe('status', () => {
-  it('shows members that are no endpoints, too', async () => {
+  it('also shows members that are not among the endpoints', async () => {
     await using second = await listen(new FakeServer('n2'), () => statusOf('n2'));
     model.set('n1', { clientUrl: 'http://another-name-of-n1:1' });
     model.set('n2', { clientUrl: `http://${second.endpoint}` });

@@ -102,7 +102,7 @@ describe('watch', () => {
     expect(stdout).toBe('1\tput\ta/1\tone\t\n3\tput\ta/1\t"two\\n"\tone\n4\tdelete\ta/1\t\t"two\\n"\n');
   });
 
-  it('begins in the past where that is wanted', async () => {
+  it('begins at a past revision if asked to', async () => {
     await kv.out('put', 'k', 'v');
     await kv.out('del', 'k');
     const { stdout } = await watch(['--key', 'k', '--since', '1', '--json'], 'delete', async () => undefined);
@@ -121,7 +121,7 @@ describe('watch', () => {
 });
 
 describe('the other commands on the order and history of keys', () => {
-  it('read the past, and forget it', async () => {
+  it('read past revisions, and compact them', async () => {
     await kv.out('put', 'k', 'old');
     await kv.out('put', 'k', 'new');
     await kv.out('put', 'k0', 'other');

@@ -40,7 +40,7 @@ export async function status(context: CommandContext): Promise<void> {
   if (!servers.some((server) => server.reachable)) context.exit(EXIT.failed);
 }
 
-/** Null if no server lists them in time; empty if the servers cannot, as those of an older release. */
+/** Null if no server lists the members in time. Empty if the servers cannot list them, as with an older release. */
 async function membersOf(client: Client, options: CallOptions): Promise<readonly Member[] | null> {
   try {
     return (await client.members.list(options)).members;

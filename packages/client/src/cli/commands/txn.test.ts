@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { startKeysCli } from '../keys-cli.test.support.ts';
 import { readTransaction } from './txn-reader.ts';
 
-it('txn does one thing or the other, and reports which', async () => {
+it('txn runs one of its two branches, and reports which', async () => {
   await using kv = await startKeysCli();
   await kv.out('put', 'a', '1');
   const plan = {
@@ -87,7 +87,7 @@ it.each<[string, RegExp]>([
   expect(() => readTransaction(json)).toThrow(message);
 });
 
-it('a transaction may have all that the library knows', () => {
+it('a transaction may use every feature of the library', () => {
   const plan = {
     if: [
       { of: { from: 'a' }, modRevision: 5, is: 'less' },

@@ -52,7 +52,7 @@ export function formatByte(byte: number | undefined): string {
   return `0x${(byte ?? 0).toString(16).toUpperCase().padStart(2, '0')}`;
 }
 
-/** The line and offset of the first invalid byte, of which there is none before the offset `from`. */
+/** The line and offset of the first invalid byte. The bytes before the offset `from` are known to be valid. */
 export function findInvalid(bytes: Uint8Array, encoding: string, from = 0): { line: number; offset: number } {
   const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
   const slowFrom = Math.max(0, from - MAX_CHARACTER_BYTES);

@@ -43,7 +43,7 @@ describe('the table', () => {
     );
   });
 
-  it('has median, least and most where there are several rounds', () => {
+  it('has the median, minimum and maximum if there are several rounds', () => {
     const spread = { opsPerSecond: { median: 5, min: 4, max: 6000 }, p50: SAME, p90: SAME, p99: SAME };
     const lines = benchTable(
       resultOf({ rounds: [ROUND, ROUND], spread: { ...spread, p999: SAME, max: SAME } }),
@@ -62,7 +62,7 @@ describe('the table', () => {
 });
 
 describe('the remarks', () => {
-  it('are none where there is nothing to say', () => {
+  it('are empty if there is nothing to report', () => {
     expect(remarks(resultOf())).toEqual([]);
   });
 
@@ -73,7 +73,7 @@ describe('the remarks', () => {
     ]);
   });
 
-  it('warn of a load program that has no time left', () => {
+  it('warn if the load generator is short of CPU time', () => {
     expect(remarks(resultOf({ rounds: [ROUND, { ...ROUND, busy: 0.96 }] }))).toEqual([
       'the load generator used 96 % of its CPU core and may be the bottleneck',
     ]);

@@ -48,7 +48,7 @@ export class Printer {
     this.#io.stdout.write(text);
   }
 
-  /** Reports an error; returns the exit code it stands for. */
+  /** Reports an error, and returns the exit code for it. */
   error(error: unknown): ExitCode {
     const { message, code, outcome, since } = explain(error);
     const line = this.json

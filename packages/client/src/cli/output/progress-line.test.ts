@@ -16,7 +16,7 @@ function shown(isTTY: boolean): Promise<string> {
   return text(output.end());
 }
 
-it('takes the place of the one before, and leaves nothing', async () => {
+it('a progress line replaces the previous one, and leaves nothing behind', async () => {
   expect((await shown(true)).split('\r\u001b[K')).toEqual([
     '',
     'round 1 of 3: 500 ops/s',
@@ -25,6 +25,6 @@ it('takes the place of the one before, and leaves nothing', async () => {
   ]);
 });
 
-it('is shown on a terminal only', async () => {
+it('a progress line is shown only on a terminal', async () => {
   expect(await shown(false)).toBe('');
 });

@@ -31,7 +31,7 @@ it('keeps lines for the next session, for their owner only', () => {
   expect(modeOf(path)).toBe(0o600);
 });
 
-it('does not grow without end', () => {
+it('the history is limited in length', () => {
   const path = join(folder, 'history');
   const lines = Array.from({ length: 50_000 }, (_, at) => `put key ${at}`);
   writeFileSync(path, lines.join('\n'));
@@ -40,7 +40,7 @@ it('does not grow without end', () => {
   expect(readFileSync(path, 'utf8').split('\n')).toHaveLength(1_001);
 });
 
-it('is no error where there can be none', () => {
+it('a history file that cannot be used causes no error', () => {
   const taken = join(folder, 'file');
   writeFileSync(taken, '');
   mkdirSync(join(folder, 'folder'));
@@ -60,7 +60,7 @@ it('is no error where there can be none', () => {
   }
 });
 
-it('the prompt remembers earlier sessions, and lives on after a watch and a lock', async () => {
+it('the prompt remembers earlier sessions, and keeps running after a watch and a lock', async () => {
   await using kv = await startKeysCli();
   const session = (type: (write: (keys: string, expected: string) => Promise<void>) => Promise<void>) =>
     kv.run({

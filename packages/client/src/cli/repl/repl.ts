@@ -147,7 +147,10 @@ class Repl {
       stdin: () => {
         throw new UsageError('name a file, because the commands come from standard input');
       },
-      newPassword: () => Promise.reject(new UsageError('a password cannot be set at the prompt; run this command from the shell')),
+      newPassword: () =>
+        Promise.reject(
+          new UsageError('a password cannot be set at the prompt; run this command from the shell'),
+        ),
       readStdin: () =>
         Promise.reject(
           new UsageError('`-` is not available here, because the commands come from standard input'),

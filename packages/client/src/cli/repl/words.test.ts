@@ -53,7 +53,7 @@ describe('splitWords', () => {
     expect(warnings).toHaveLength(count);
   });
 
-  it('takes apart what was quoted', () => {
+  it('recovers the words that were quoted', () => {
     const quote = (word: string): string => `'${word.replaceAll("'", `'"'"'`)}'`;
     fc.assert(
       fc.property(fc.array(fc.string()), (words) => {

@@ -33,8 +33,8 @@ const clock = realClock();
 type ConnectOptions = Pick<TcpNetConnectOpts, 'autoSelectFamilyAttemptTimeout' | 'lookup'>;
 
 /**
- * Returns the options for one connection to `url`, which is given up by `signal`. They lead a host name to a healthy
- * node. The name stays in the URL, and so in the header `Host` and in the check of the certificate.
+ * Returns the options for one connection to `url`, which `signal` aborts. The options resolve a host name to a healthy
+ * node. The name stays in the URL, and so in the `Host` header and in the check of the certificate.
  */
 export function connectOptions(
   tls: SecureContextOptions,

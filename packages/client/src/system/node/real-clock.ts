@@ -5,8 +5,8 @@ import { scheduler } from 'node:timers/promises';
 import type { ClientClock } from '../ports.ts';
 
 /**
- * A clock that a test's fake timers do not reach. The servers' time goes on meanwhile, so leases must still be renewed;
- * and a callback that a fake drops when it is reset would stop the client for good.
+ * A clock that a test's fake timers do not affect. The servers' time keeps running, so leases must still be renewed. A
+ * callback that fake timers drop when they are reset would also stop the client for good.
  */
 export function realClock(): ClientClock {
   const isFaked = [timers.setTimeout, timers.setImmediate, globalThis.performance].some(isFake);

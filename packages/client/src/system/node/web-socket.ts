@@ -95,7 +95,9 @@ function connect(
 /** A node answers 404 to a handshake from which a proxy has removed the header `Upgrade`, as nginx does by default. */
 function explain(cause: Error): Error {
   if (!cause.message.endsWith('response: 404')) return cause;
-  return new Error(`${cause.message}; if this is a proxy, configure it to forward WebSocket upgrades`, { cause });
+  return new Error(`${cause.message}; if this is a proxy, configure it to forward WebSocket upgrades`, {
+    cause,
+  });
 }
 
 /** The server's pings wait behind a long answer, so the client sends pongs unasked meanwhile (RFC 6455 §5.5.3). */

@@ -5,7 +5,7 @@ import type { Security } from '../security.ts';
 /** Sends requests with `fetch`, which chooses the connection. Follows no redirects, and sends no cookies. */
 export function jsonRequests({ headers }: Security): RequestJson {
   return async ({ method, url, body }, signal) => {
-    // Servers take a POST without a type for a form, and refuse it.
+    // Servers treat a POST without a content type as a form, and refuse it.
     const type = method === 'POST' || body !== undefined ? { 'content-type': 'application/json' } : {};
     const response = await fetch(url, {
       method,
