@@ -38,7 +38,7 @@ export interface ApplierEvents<Result> {
   onError(error: unknown): void;
 }
 
-/** Feeds committed entries to the state machine in order, in batches, and stands still while a snapshot is restored. */
+/** Feeds committed entries to the state machine in order and in batches, and pauses while a snapshot is restored. */
 export class Applier<Result> {
   readonly #machine: Machine<Result>;
   readonly #clock: Clock;
@@ -91,7 +91,7 @@ export class Applier<Result> {
     if (!this.#scheduled && !this.#queue.isEmpty) this.#schedule();
   }
 
-  /** Takes what is committed, and applies it: now, or with `later` when the work at hand is done. */
+  /** Queues committed entries and applies them, either now or, with `later`, once the current work is done. */
   enqueue(entries: readonly Entry[], later: boolean): void {
     if (entries.length === 0) return;
     this.#queue.add(entries);
@@ -195,7 +195,7 @@ export class Applier<Result> {
     this.#events.onApplied(commandsIn(applied), results, last);
   }
 
-  /** The entries that the gate lets through now. If none, applying goes on when it opens. */
+  /** The entries that the gate lets through now. If there are none, applying resumes when the gate opens. */
   #admitted(entries: readonly Entry[]): readonly Entry[] {
     if (this.#gate === undefined) return entries;
     const answer = this.#gate(entries);

@@ -1,4 +1,7 @@
-/** The entries of a batch whose cost is unknown, and of any batch: commands may be slower than those before them. */
+/**
+ * The size of a batch whose cost is unknown, and the maximum size of any batch. There is a maximum because commands may
+ * be slower than the previous ones.
+ */
 const FIRST_ENTRIES = 8;
 const MOST_ENTRIES = 128;
 /** The largest factor by which a batch may exceed the one that was just measured. */

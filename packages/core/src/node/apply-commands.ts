@@ -11,7 +11,7 @@ export function applyCommands<Result>(
   const given: unknown = machine.apply(commands);
   const isList = Array.isArray(given) || (ArrayBuffer.isView(given) && 'length' in given);
   const results = given as readonly Result[];
-  // What a promise would do later, each node would do at another time, and reads would not wait for it.
+  // Promises are refused. Their work would happen at a different time on each node, and reads would not wait for it.
   if (isList ? results.some(isPromise) : isPromise(given))
     throw new RaftError(
       'invalid_argument',

@@ -17,7 +17,9 @@ export function capture(machine: StateMachine<unknown>, onError: () => void): As
   }
 }
 
-/** What a machine lacks to be snapshotted, as not every author uses TypeScript; null when nothing. */
+/**
+ * Says which methods a machine lacks for snapshots, since not every author uses TypeScript; null if it has them all.
+ */
 export function whyNoSnapshots(machine: Partial<StateMachine<unknown>>): string | null {
   const missing = (['snapshot', 'restore'] as const).filter((name) => typeof machine[name] !== 'function');
   if (missing.length === 0) return null;
@@ -40,7 +42,7 @@ export function checkedChunks(given: unknown): AsyncIterable<Uint8Array> {
 }
 
 function chunksIn(given: unknown): Chunks {
-  // The store writes while `apply` goes on, which may change these very bytes.
+  // Copied, because `apply` keeps running while the store writes, and may change these bytes.
   if (isBinary(given)) return [copyOf(bytesOf(given))];
   if (isPromise(given)) {
     given.then(undefined, () => undefined);

@@ -91,7 +91,9 @@ export function checkOptions(options: Options): NodeWarning[] {
     const meant = Object.hasOwn(CHECKS, name)
       ? undefined
       : Object.keys(CHECKS).find((known) => isNear(name, known));
-    return meant === undefined ? [] : [`the option ${name} is unknown and has no effect; did you mean ${meant}?`];
+    return meant === undefined
+      ? []
+      : [`the option ${name} is unknown and has no effect; did you mean ${meant}?`];
   });
   const missing = whyNoSnapshots(options.stateMachine);
   if (missing !== null) messages.push(missing);

@@ -66,7 +66,9 @@ describe('a member that returns under its id', () => {
     await cluster.start(holder.id);
     await cluster.propose(leader, 'x');
     await cluster.propose(leader, 'y');
-    await cluster.until(() => warnings().some(({ message }) => message.includes('now has entries only up to 0')));
+    await cluster.until(() =>
+      warnings().some(({ message }) => message.includes('now has entries only up to 0')),
+    );
     await loseLeader();
     expect((await cluster.leader()).id).toBe(late.id);
     await cluster.until(() => cluster.member(holder.id).machine.text === 'awxy');

@@ -36,7 +36,7 @@ export class DataLossGuard {
   readonly #warn: (warning: NodeWarning) => void;
   readonly #voteWhenEmpty: boolean;
   readonly #electionMs: number;
-  /** The highest commit index that a leader has told of, and that leader's term. */
+  /** The highest commit index that a leader has reported, and that leader's term. */
   #commit = 0;
   #commitTerm = 0;
   /** The last term whose leader counted on entries that this node does not have. */
@@ -68,7 +68,7 @@ export class DataLossGuard {
     if (message.type !== 'pre-vote-request' && message.type !== 'vote-request') return true;
     const last = this.#last();
     const { term, index } = message.last;
-    // The protocol refuses such a candidate by itself, and its refusal teaches the term.
+    // The protocol refuses such a candidate anyway, and its refusal tells the candidate the current term.
     if (term < last.term || (term === last.term && index < last.index)) return true;
     if (this.#lacksCommitted(last) && this.#lacksCommitted(message.last)) return false;
     if (this.#voteWhenEmpty || last.index > 0 || index === 0) return true;
@@ -116,7 +116,7 @@ export class DataLossGuard {
   /** A heartbeat never commits more than its receiver has acknowledged, so this is proof. */
   #noteLoss(leader: NodeId, term: number, commit: number): void {
     const { id, last, lost } = this.#raft.view();
-    // The store has reported damage, and the protocol restricts the vote by itself.
+    // The store has reported damage, and the protocol already restricts the vote in that case.
     if (lost !== null) return;
     this.#learn(term, commit);
     if (term <= this.#lostInTerm) return;

@@ -3,7 +3,10 @@ interface Held {
   readonly run: () => void;
 }
 
-/** What may only be done once a write is durable, in order. Writes are numbered and become durable in their order. */
+/**
+ * Runs actions, in order, once the writes that they depend on are durable. Writes are numbered, and become durable in
+ * that order.
+ */
 export class DurableQueue {
   #held: Held[] = [];
   #newest = 0;
@@ -18,7 +21,9 @@ export class DurableQueue {
     this.#newest = sequence;
   }
 
-  /** Calls `run` once write `sequence` is durable: at once where it is already, or where there is none, 0. */
+  /**
+   * Calls `run` once the write `sequence` is durable. If it already is, or if `sequence` is 0, `run` is called at once.
+   */
   after(sequence: number, run: () => void): void {
     if (sequence <= this.#durable) run();
     else this.#held.push({ after: sequence, run });

@@ -11,7 +11,7 @@ export class Excuses {
     this.#until.set(peer, now + forMs);
   }
 
-  /** Those that are excused `now`; null if there is none. */
+  /** The peers that are excused at the time `now`; null if there are none. */
   at(now: number): readonly NodeId[] | null {
     if (this.#until.size === 0) return null;
     for (const [peer, until] of this.#until) if (until <= now) this.#until.delete(peer);

@@ -4,7 +4,7 @@ import type { SettleProposal } from './pending-proposals.ts';
 
 interface Asked<Result> {
   readonly settles: readonly SettleProposal<Result>[];
-  /** What was applied here when the leader was asked: wherever it puts the commands, it is behind that. */
+  /** The index that this node had applied when it forwarded the commands. The leader can only put them after it. */
   readonly behind: LogIndex;
 }
 
@@ -14,15 +14,15 @@ interface Expected<Result> {
 }
 
 /**
- * Those who wait for commands that this node passed on to the leader: first to hear where they stand in the log, then
- * for this node's own state machine to get there.
+ * The callers whose commands this node has forwarded to the leader. Each waits first to learn its command's index, and
+ * then for the local state machine to apply that index.
  */
 export class ForwardedProposals<Result> {
   readonly #asked = new Map<number, Asked<Result>>();
   readonly #expected = new Map<number, Expected<Result>>();
   /**
-   * What was applied since the oldest question that waits for its answer: the answer may be slower than the entry itself.
-   * The wait for an answer is limited to a few election timeouts, so this is never more than is applied meanwhile.
+   * The entries applied since the oldest unanswered forward, because the leader's answer may arrive later than the
+   * entry itself. An answer is awaited for a few election timeouts at most, which bounds the size of this map.
    */
   readonly #recent = new Map<number, { readonly term: Term; readonly result: Result }>();
   #applied = logIndex(0);
@@ -62,9 +62,9 @@ export class ForwardedProposals<Result> {
   }
 
   /**
-   * Everything up to `last` was applied. Who still waits for an entry up to there was passed over. So was who waits for
-   * one further on of an earlier term than `last`: terms never fall along a log, so no log that holds `last`, as every
-   * leader's to come, holds that entry behind it (Raft §5.4).
+   * Call when everything up to `last` has been applied. A caller that still waits for an entry up to `last` was passed
+   * over. So was a caller that waits for a later entry of an earlier term than `last`. Terms never decrease along a
+   * log, and every future leader holds `last`, so no leader can hold that entry (Raft §5.4).
    */
   passed(last: LogPosition, bySnapshot: boolean): void {
     this.#applied = last.index;

@@ -9,7 +9,7 @@ export class Listeners {
   readonly #fail: ((error: unknown) => void) | null;
   #hasReportedListener = false;
 
-  /** `fail` gets what is thrown; where it is null, that is reported as a warning. */
+  /** `fail` receives the errors that listeners throw. If `fail` is null, they are reported as warnings. */
   constructor(fail: ((error: unknown) => void) | null) {
     this.#fail = fail;
   }

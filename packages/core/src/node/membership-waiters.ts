@@ -9,7 +9,7 @@ interface Waiter {
   readonly reject: (error: RaftError) => void;
 }
 
-/** Those who wait until the members are what they asked for. */
+/** The callers that wait for a membership change to complete. */
 export class MembershipWaiters {
   #waiters: Waiter[] = [];
 

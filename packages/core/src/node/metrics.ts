@@ -3,7 +3,7 @@ import type { Input } from '../raft/input.ts';
 import type { Message } from '../raft/message.ts';
 import type { RaftView } from '../raft/view.ts';
 
-/** What a node has done since it started: counts that only grow, and what waits at the moment. */
+/** A node's counters since its start, and the current lengths of its queues. */
 export interface NodeMetrics {
   /** Commands that this node took into its log as leader, passed on to it or not, and bytes of them. */
   readonly proposed: number;
@@ -14,12 +14,12 @@ export interface NodeMetrics {
   /** Batches of linearizable reads that were confirmed, and that were refused. */
   readonly readsConfirmed: number;
   readonly readsRefused: number;
-  /** Elections that this node stood in, and that it won. */
+  /** The elections in which this node was a candidate, and those that it won. */
   readonly campaigns: number;
   readonly electionsWon: number;
   readonly messagesSent: Readonly<Partial<Record<Message['type'], number>>>;
   readonly messagesReceived: Readonly<Partial<Record<Message['type'], number>>>;
-  /** What was received and not acted upon, by reason. */
+  /** The number of messages that were received and ignored, by reason. */
   readonly ignored: Readonly<Partial<Record<IgnoredReason, number>>>;
   /** Writes handed to the log store, and entries in them. */
   readonly writes: number;
@@ -33,7 +33,7 @@ export interface NodeMetrics {
   readonly snapshotsSent: number;
   readonly snapshotsFailed: number;
   readonly snapshotsInstalled: number;
-  /** What the entries of the log in memory take, in bytes, about. */
+  /** The approximate size of the log entries in memory, in bytes. */
   readonly logMemoryBytes: number;
   /** Bytes of commands that wait for their commit, on a leader, and that are committed and not applied. */
   readonly uncommittedBytes: number;
@@ -154,7 +154,7 @@ export class MetricsRecorder {
   }
 }
 
-/** What a leader took into its log in this step, from its own clients or from a follower's. */
+/** The commands that a leader appended in this step, from its own clients or from a follower's. */
 function takenCommands(input: Input, effects: readonly Effect[]): readonly Uint8Array[] {
   if (input.type === 'propose') return effects.some(({ type }) => type === 'proposed') ? input.commands : [];
   if (input.type !== 'receive' || input.message.type !== 'propose-request') return [];

@@ -11,7 +11,7 @@ export function peersOf(id: NodeId, configuration: Configuration): Map<NodeId, s
   return new Map(others.map((peer) => [peer, addressOf(peer)]));
 }
 
-/** Of the voters that answer a leader, the one that has most of its log. */
+/** The responsive voter that has the most of the leader's log. */
 export function mostAdvancedVoter({ peers, configuration }: RaftView): NodeId | undefined {
   const heirs = peers.filter((peer) => peer.recentlyActive && configuration.voters.includes(peer.id));
   return heirs.sort((a, b) => b.match - a.match)[0]?.id;

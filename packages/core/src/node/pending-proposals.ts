@@ -4,7 +4,7 @@ import type { ProposalOutcome } from './types.ts';
 
 export type SettleProposal<Result> = (outcome: ProposalOutcome<Result>) => void;
 
-/** Those who wait for the commands that this node appended as leader, in the order of the log. */
+/** The callers that wait for commands which this node appended as leader, in log order. */
 export class PendingProposals<Result> {
   #waiting: SettleProposal<Result>[] = [];
   /** How many of {@link #waiting} are settled already. */
@@ -17,7 +17,7 @@ export class PendingProposals<Result> {
   }
 
   add(first: LogIndex, settles: readonly SettleProposal<Result>[]): void {
-    // Other entries may stand between what this node's clients proposed: then the earlier ones are waited for apart.
+    // Other entries may lie between this node's proposals. The earlier proposals are then tracked separately.
     while (this.count > 0 && first !== this.#next + this.count) {
       this.#waiting.push(skip);
     }

@@ -11,7 +11,7 @@ interface Batch {
   index: LogIndex | null;
 }
 
-/** Those who wait to read, first for the leader's confirmation, then for the state machine to have come far enough. */
+/** The pending reads. Each waits first for the leader's confirmation, and then for the state machine to catch up. */
 export class PendingReads {
   #batches: Batch[] = [];
 

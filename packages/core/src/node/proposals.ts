@@ -15,7 +15,7 @@ export interface ProposalHost {
   applied(): LogIndex;
 }
 
-/** What the clients of one node proposed: taken into its own log, or passed on to the leader. */
+/** The proposals of one node's clients, which are either appended to its log or forwarded to the leader. */
 export class Proposals<Result> {
   readonly #host: ProposalHost;
   readonly #patienceTicks: number;
@@ -23,7 +23,7 @@ export class Proposals<Result> {
   readonly #forwarded = new ForwardedProposals<Result>();
   #leaderlessTicks = 0;
 
-  /** Who waits for a command that was passed on is given up after `patienceTicks` without any leader. */
+  /** A forwarded proposal fails after `patienceTicks` without any leader. */
   constructor(host: ProposalHost, patienceTicks: number) {
     this.#host = host;
     this.#patienceTicks = patienceTicks;

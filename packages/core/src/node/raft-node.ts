@@ -188,11 +188,12 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Changes the members in one step, however many of them; it waits only for the answers of a majority of the
-   * members before and after, and newcomers do not vote before they have caught up. Resolves once the members are what
-   * was asked for. Fails with `not_leader`, `busy` while another change is not over, `invalid_argument`,
-   * `quorum_at_risk`, `superseded`, or with `outcome_unknown` when leadership was lost on the way: the next leader
-   * goes on with a change that has reached its log.
+   * Changes any number of members in one step. The change needs only a majority of the old and a majority of the new
+   * members, and new voters do not vote before they have caught up. Resolves once the requested members are in effect.
+   *
+   * Fails with `not_leader`, `invalid_argument`, `quorum_at_risk` or `superseded`, and with `busy` while another change
+   * is in progress. Fails with `outcome_unknown` if leadership was lost meanwhile, because the next leader continues a
+   * change that has reached its log.
    */
   async changeMembership(changes: readonly MembershipChange[]): Promise<Configuration> {
     if (this.#halted) throw stopped();
@@ -220,14 +221,14 @@ export class RaftNode<Result> {
     this.#step({ type: 'step-down' });
   }
 
-  /** Campaigns at once, without asking whether it could win. Without effect on a leader and on who is no voter. */
+  /** Campaigns at once, without a pre-vote. Has no effect on a leader, or on a node that is not a voter. */
   campaign(): void {
     this.#step({ type: 'campaign' });
   }
 
   /**
-   * Tells this node that the leader it follows is certainly gone, so that it need not wait out the election timeout before
-   * it hears candidates. Without effect where leases are used: they rest on that wait.
+   * Tells this node that its leader is certainly gone, so that it need not wait for the election timeout before it
+   * listens to candidates. Has no effect with leases, which depend on that wait.
    */
   forgetLeader(): void {
     this.#step({ type: 'forget-leader' });
@@ -242,8 +243,8 @@ export class RaftNode<Result> {
   }
 
   /**
-   * Makes a snapshot now. Resolves with true once one of now or later is durable; with false when the node stops, or when none
-   * could be made: the event `snapshot-postponed` says why.
+   * Takes a snapshot now. Resolves with true once a snapshot of the current or a later state is durable. Resolves with
+   * false if the node stops, or if no snapshot could be taken, in which case the event `snapshot-postponed` says why.
    */
   takeSnapshot(): Promise<boolean> {
     return this.#snapshots.take().finally(() => this.#snapshotIfDue());
@@ -287,7 +288,7 @@ export class RaftNode<Result> {
     this.#listeners.emit({ type: 'failed', error });
   }
 
-  /** Tells of what happens while the node runs: what ends afterwards is no longer its doing. */
+  /** Emits an event, but only while the node is running. Work that ends after the stop is not reported. */
   #emit(event: NodeEvent): void {
     if (!this.#halted) this.#listeners.emit(event);
   }
@@ -344,7 +345,7 @@ export class RaftNode<Result> {
     }
   }
 
-  /** `writes`: the step has something for the disk, which should not wait until the state machine is done. */
+  /** `writes` is true if the step has a write for the disk, which should not wait for the state machine. */
   #perform(effect: Effect, writes: boolean): void {
     switch (effect.type) {
       case 'persist':

@@ -70,7 +70,7 @@ async function loadLog(logStore: LogStore, snapshot: LogIndex, committed?: LogPo
   const mayOmit = committed !== undefined && omitted.configurations !== undefined && holds(stored, committed);
   const through = logIndex(Math.max(snapshot, stored.base.index, mayOmit ? committed.index : 0));
   if (omitted.through <= through) return stored;
-  // The node may have to remove the entries after that, or cannot tell its members without them.
+  // The later entries must be loaded, because the node may have to remove them, or needs them to know its members.
   const pieces = [];
   for await (const piece of readLog(logStore, through + 1, omitted.through)) pieces.push(piece);
   const entries = [...pieces, stored.entries].flat();

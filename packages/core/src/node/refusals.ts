@@ -42,12 +42,12 @@ function membershipRefusal(reason: MembershipRefusal, message: string, leader: N
   }
 }
 
-/** Why nothing is taken any more. */
+/** The error for every call after the node has stopped. */
 export function stopped(): RaftError {
   return new RaftError('stopped', 'this node has stopped');
 }
 
-/** What is wrong with a command, as not every caller uses TypeScript; null when nothing is. */
+/** Checks a command at run time, since not every caller uses TypeScript. Returns null if it is valid. */
 export function whyNoCommand(command: unknown, maxBytes: number): RaftError | null {
   if (!(command instanceof Uint8Array))
     return new RaftError(

@@ -1,7 +1,7 @@
 import { membersOf } from '../raft/configuration.ts';
 import type { Configuration, LogIndex, NodeId } from '../raft/types.ts';
 
-/** Notices when a node is no member any more. */
+/** Notices when a node is no longer a member. */
 export class RemovalWatch {
   readonly #id: NodeId;
   #isMember: boolean;
@@ -13,7 +13,9 @@ export class RemovalWatch {
     this.#isMember = membersOf(configuration).includes(id);
   }
 
-  /** `configuration` is in effect from `index` on, or again, as what came after it was replaced. */
+  /**
+   * Call when `configuration`, at `index`, takes effect. That can happen again if a later configuration is truncated.
+   */
   inEffect(index: LogIndex, configuration: Configuration): void {
     const isMember = membersOf(configuration).includes(this.#id);
     if (isMember) this.#removedAt = null;

@@ -10,8 +10,9 @@ const EMPTY =
 const READ_ALL = 'it must be async, and read them with `for await (const chunk of chunks)` before it returns';
 
 /**
- * Restores a machine, and makes sure that it did: one that ignores its snapshot would go on from a wrong state in silence.
- * Returns the size of the snapshot. Fails with `invalid_argument`, `corrupt_state`, or what the machine or the source throws.
+ * Restores a machine, and checks that it has read the snapshot. A machine that ignores its snapshot would silently
+ * continue from a wrong state. Returns the size of the snapshot. Fails with `invalid_argument`, `corrupt_state`, or
+ * what the machine or the source throws.
  */
 export async function restore(
   machine: StateMachine<unknown>,

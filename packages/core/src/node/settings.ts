@@ -29,7 +29,7 @@ export function ticksDue(role: Role, passedMs: number, tickMs: number): number {
   return Math.min(Math.max(1, Math.floor(passedMs / tickMs)), DEFAULT_LIMITS.heartbeatTicks);
 }
 
-/** What the options come to for the protocol. Fails with `invalid_argument`. */
+/** Derives the protocol's configuration from the options. Fails with `invalid_argument`. */
 export function raftConfigOf(options: NodeOptions<unknown>): RaftConfig {
   check(options);
   const tickMs = tickMsOf(options);
@@ -54,9 +54,10 @@ export function raftConfigOf(options: NodeOptions<unknown>): RaftConfig {
 }
 
 /**
- * A follower's election timeout, counted by a clock that may run too fast, against a lease counted by one that may run
- * too slow. The first tick after a heartbeat may come at once, and so does not count. Timers may take whole milliseconds, as
- * those of Node.js do: they cut off the rest of a tick, and are another millisecond early where they begin within one.
+ * The length of a lease. It must end before a follower's election timeout, even if the follower's clock runs too fast
+ * and the leader's too slow. The first tick after a heartbeat may come at once, and so does not count. Timers may work
+ * in whole milliseconds, as those of Node.js do. They then drop the fraction of a tick, and fire up to another
+ * millisecond early.
  */
 export function leaseMs(drift: number, electionTicks: number, tickMs: number): number {
   const leastTickMs = tickMs < 1 ? tickMs : Math.floor(tickMs);
@@ -80,7 +81,9 @@ function check(options: NodeOptions<unknown>): void {
     throw invalid(`expected leases.maxClockDrift from 0 to below 1, got ${leases.maxClockDrift}`);
 }
 
-/** Fails with `invalid_argument` where nothing stored names the members, and the voters that were named are others. */
+/**
+ * Fails with `invalid_argument` if nothing stored names the members, and the option `voters` lists only other nodes.
+ */
 export function checkMembership(
   { id, voters }: Pick<NodeOptions<unknown>, 'id' | 'voters'>,
   { snapshot, omitted, entries }: Restored,

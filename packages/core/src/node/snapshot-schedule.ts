@@ -23,7 +23,7 @@ export class SnapshotSchedule {
   readonly #random: Random;
   #share: number;
 
-  /** `restoredBytes`: the size of the snapshot that the node started from. */
+  /** `restoredBytes` is the size of the snapshot that the node started from. */
   constructor(
     {
       snapshotEveryEntries,

@@ -14,7 +14,7 @@ import { asError } from './values.ts';
 
 /** Two snapshots are kept: the older one may be on its way to a follower. */
 const KEPT = 2;
-/** How long a store that has no room for a snapshot is left alone. */
+/** The pause before another snapshot is tried after the store had no room. */
 const STORE_RESTS_MS = 1_000;
 /** How long a state machine is that failed to give its state. */
 const MACHINE_RESTS_MS = 60_000;
@@ -67,8 +67,8 @@ export class Snapshots {
   }
 
   /**
-   * Makes a snapshot of what is applied now; a caller that asks while one is being made gets one of then or later. Resolves with
-   * whether there is one.
+   * Takes a snapshot of the applied state. If one is already being taken, the caller gets a snapshot that is at least
+   * as new as its call. Resolves with whether there is such a snapshot.
    */
   async take(): Promise<boolean> {
     const wanted = this.#host.applied()?.index ?? 0;
@@ -81,10 +81,11 @@ export class Snapshots {
     return this.#newestIndex >= wanted;
   }
 
-  /** As {@link take}, and then removes the older snapshots and the entries that the new one stands for. */
+  /** Like {@link take}, but then removes the older snapshots and the entries that the new one covers. */
   async trim(): Promise<boolean> {
     if (!(await this.take())) return false;
-    // It is about to be the only copy on this disk, so it is read back first. Another may be taken meanwhile.
+    // The snapshot is about to be the only copy on this disk, so it is read back first. Another snapshot may be taken
+    // meanwhile.
     for (let verified = 0; verified < this.#newestIndex;) {
       const expected = this.#newestIndex;
       verified = (await this.#replaceIfLost())?.index ?? 0;
@@ -131,7 +132,7 @@ export class Snapshots {
     const { index, term, configuration } = applied;
     const { schedule } = this.#host;
     schedule.begin();
-    // A store may tell of it in words of its own.
+    // Remember whether the state machine failed, because the store may wrap its error in another.
     let machineFailed = false;
     const onError = (): void => void (machineFailed = true);
     try {
@@ -163,7 +164,9 @@ export class Snapshots {
     }
   }
 
-  /** One at a time, or two would remove the same file; and none while the store has any that are still to be read. */
+  /**
+   * Prunes run one at a time, or two would remove the same file. None runs while a stored snapshot is still to be read.
+   */
   #prune(keep: number = KEPT): Promise<void> {
     const pruned = this.#pruned.then(async () => {
       if (this.#restoring === 0 && !this.#host.isHalted()) await this.#options.snapshotStore.prune(keep);
@@ -268,7 +271,7 @@ export class Snapshots {
   }
 }
 
-/** Whether a store says that nothing came of a write, and that a later one may succeed. */
+/** Whether a store's error says that the write had no effect, and that a later write may succeed. */
 function isRetryable(error: unknown): boolean {
   return error instanceof Error && 'retryable' in error && error.retryable === true;
 }

@@ -9,7 +9,7 @@ import type { NodeOptions } from './types.ts';
  * stores contradict each other.
  */
 export async function startNode<Result>(options: NodeOptions<Result>): Promise<RaftNode<Result>> {
-  // What is wrong with the options is told before anything is opened.
+  // Check the options before anything is opened.
   const warnings = checkOptions(options);
   raftConfigOf(options);
   const restored = await recover(options, (warning) => warnings.push(warning));

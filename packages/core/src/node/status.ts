@@ -2,11 +2,11 @@ import type { RaftView } from '../raft/raft.ts';
 import type { LogIndex } from '../raft/types.ts';
 import type { NodeStatus } from './types.ts';
 
-/** What a node tells of itself. */
+/** Builds a node's status. */
 export function statusOf(view: RaftView, applied: LogIndex, hasEnded: boolean): NodeStatus {
   const { id, term, commit, last, lost, peers, configuration } = view;
   const { voters, learners } = configuration;
-  // While a received snapshot is being restored, the state still stands on what was applied before.
+  // While a received snapshot is being restored, the state is still the one that was applied before.
   const snapshot = view.snapshot > applied ? applied : view.snapshot;
   // Whatever a node was when it ended, it neither leads nor follows now.
   const { role, leader } = hasEnded ? ({ role: 'follower', leader: null } as const) : view;

@@ -1,7 +1,10 @@
 import type { NodeId } from '../raft/types.ts';
 import type { NodeEvent } from './types.ts';
 
-/** Those who wait until a hand-over of leadership has ended. One heir at a time: another one ends the wait for the first. */
+/**
+ * The callers that wait for a leadership transfer to end. There is one transferee at a time, so a transfer to another
+ * node ends the wait for the first.
+ */
 export class Transfers {
   readonly #emit: (event: NodeEvent) => void;
   #to: NodeId | null = null;

@@ -4,7 +4,7 @@ import type { SettleRead } from './pending-reads.ts';
 import type { SettleProposal } from './pending-proposals.ts';
 import { asError } from './values.ts';
 
-/** What was proposed and asked in one turn: it shares one write, one message per peer and one round of heartbeats. */
+/** The proposals and reads of one turn. They share one write, one message per peer and one round of heartbeats. */
 export interface Gathered<Result> {
   readonly commands: readonly Uint8Array[];
   readonly proposals: readonly SettleProposal<Result>[];
@@ -53,7 +53,10 @@ export class Turn<Result> {
     });
   }
 
-  /** Takes out each command whose `finish` throws, as it may be half written. Returns the calls that tell their proposers. */
+  /**
+   * Removes each command whose `finish` throws, as it may be half written. Returns the callbacks that notify their
+   * proposers.
+   */
   #finish(): (() => void)[] {
     const refusals: (() => void)[] = [];
     for (const { position, finish } of this.#finishes) {

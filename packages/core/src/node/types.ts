@@ -14,12 +14,12 @@ import type {
   Term,
 } from '../raft/types.ts';
 
-/** What became of a proposed command. `result` is what the state machine answered. */
+/** The outcome of a proposed command. `result` is what the state machine returned. */
 export type ProposalOutcome<Result> =
   | { readonly ok: true; readonly index: LogIndex; readonly result: Result }
   | { readonly ok: false; readonly error: RaftError };
 
-/** What became of a linearizable read: once `ok`, the local state machine may be read. */
+/** The outcome of a linearizable read. Once it is `ok`, the local state machine may be read. */
 export type ReadOutcome =
   { readonly ok: true; readonly applied: LogIndex } | { readonly ok: false; readonly error: RaftError };
 
@@ -105,8 +105,8 @@ export type NodeEvent =
   | { readonly type: 'truncated'; readonly term: Term; readonly from: LogIndex; readonly through: LogIndex }
   | { readonly type: 'snapshot-taken'; readonly index: LogIndex; readonly term: Term }
   /**
-   * No snapshot was made at `index`: there was no room for it, and another is tried in a second; or the state machine failed to
-   * give its state, and is asked again in a minute. The log keeps growing meanwhile.
+   * No snapshot was taken at `index`, and the log keeps growing. If the disk had no room, the node tries again in a
+   * second. If the state machine's `snapshot()` failed, it tries again in a minute.
    */
   | { readonly type: 'snapshot-postponed'; readonly index: LogIndex; readonly error: Error }
   | { readonly type: 'snapshot-sent'; readonly to: NodeId; readonly index: LogIndex; readonly ok: boolean }
@@ -118,7 +118,7 @@ export type NodeEvent =
     }
   /** This configuration is in effect, though perhaps not committed, from `index` on. */
   | { readonly type: 'configuration'; readonly index: LogIndex; readonly configuration: Configuration }
-  /** This node is no member any more: a configuration without it is committed. */
+  /** This node is no longer a member: a configuration without it is committed. */
   | { readonly type: 'removed'; readonly index: LogIndex }
   | { readonly type: 'transfer-started'; readonly to: NodeId }
   | { readonly type: 'transfer-ended' }
@@ -133,7 +133,9 @@ export type NodeEvent =
   /** Something came in that no honest and up-to-date node sends; it changed nothing. */
   | { readonly type: 'ignored'; readonly from: NodeId; readonly reason: IgnoredReason }
   | NodeWarning
-  /** This node has stopped for good. The program that runs it ends the process, or starts it anew once the cause is mended. */
+  /**
+   * This node has stopped for good. Its program should end the process, or start a new node once the cause is fixed.
+   */
   | { readonly type: 'failed'; readonly error: Error }
   | { readonly type: 'stopped' };
 
@@ -141,14 +143,14 @@ export type NodeEvent =
 export interface NodeOptions<Result> {
   readonly id: NodeId;
   /**
-   * The voters that the cluster begins with, the same on each of them and at every start. Once the members were changed or a
-   * snapshot was taken, what is stored names them, and these are not looked at. A node that is to be added to a cluster begins
-   * with an empty list.
+   * The voters with which the cluster begins. The list must be the same on each of them and at every start. It is
+   * ignored once the members were changed or a snapshot was taken, since the stored data then name the members. A node
+   * that will be added to a cluster begins with an empty list.
    */
   readonly voters: readonly NodeId[];
   /**
-   * Where these voters listen, in words that the transports understand. Nodes that are added later learn it from the log;
-   * without it, they must be told otherwise. Default: the transports know.
+   * The addresses of these voters, in a form that the transports understand. Nodes that are added later learn them from
+   * the log. Without this option, every transport must be given the addresses in another way.
    */
   readonly addresses?: Readonly<Record<string, string>>;
   readonly logStore: LogStore;
@@ -160,35 +162,38 @@ export interface NodeOptions<Result> {
   /** Hears every event from the very first, `started`, on; `subscribe` only what comes later. Without any listener, failures and warnings go to standard error. */
   readonly onEvent?: (event: NodeEvent) => void;
   /**
-   * For a state machine whose state must stand still while it is read in pieces. Called before each batch with the entries
-   * that are next. Returns how many of them to apply, from 1, or a promise until which nothing is applied.
+   * For a state machine whose state must not change while it is read in pieces. Called before each batch with the next
+   * entries. Returns how many of them to apply, at least 1, or a promise. Nothing is applied until that promise
+   * resolves.
    */
   readonly applyGate?: ((entries: readonly Entry[]) => number | Promise<void>) | undefined;
   /** Called for each snapshot that the node wants. It calls `take` once, now or later, and resolves when that has. */
   readonly wrapSnapshot?: ((take: () => Promise<void>) => Promise<void>) | undefined;
   /**
-   * For tests: called with the node as it begins, and again, what it returns, after every step of the protocol: with what came in,
-   * what is to be done and what the node is then. `StepModel` of `@seaworthy/core/testing` tells whether Raft has such a step.
+   * For tests. Called once with the node's initial state. The function that it returns is called after every step of
+   * the protocol, with the input, the effects and the new state. `StepModel` of `@seaworthy/core/testing` checks
+   * whether Raft allows such a step.
    */
   readonly watchSteps?: (begin: NodeInspection) => StepWatch;
   /** Between two heartbeats of a leader. Default 100. */
   readonly heartbeatMs?: number;
   /**
-   * A follower that hears nothing for this long, up to twice as long by chance, campaigns. Each election that ends without a
-   * leader doubles the wait, up to eight times this value. Default 500.
+   * A follower campaigns after it has heard nothing for a random time between this value and twice this value. Each
+   * election that ends without a leader doubles the wait, up to eight times this value. Default 500.
    */
   readonly electionTimeoutMs?: number;
   /** A snapshot is taken when this many entries were applied since the last one. Default 1,000,000. */
   readonly snapshotEveryEntries?: number;
   /**
-   * A snapshot is also taken when this many bytes of commands were applied since the last one. Default: eight times the bytes of
-   * the last one, from 64 to 128 MiB; or as many as it has where that is more, so that snapshots about double what is written at
-   * most. A quarter more or less by chance each time, so that members do not write theirs together.
+   * A snapshot is also taken when this many bytes of commands were applied since the last one. The default is eight
+   * times the size of the last snapshot, kept between 64 and 128 MiB, but at least that size, so that snapshots at most
+   * about double the bytes written. It varies at random by a quarter each time, so that members do not write their
+   * snapshots together.
    */
   readonly snapshotEveryBytes?: number;
   /** How fast a snapshot is sent to one follower, in bytes per second. Default: as fast as it takes it. */
   readonly snapshotBytesPerSecond?: number;
-  /** How many entries stay in the log behind a snapshot, for followers that are a little late. Default 1,000. */
+  /** How many entries that a snapshot covers stay in the log, for followers that lag a little. Default 1,000. */
   readonly keepEntries?: number;
   /**
    * A leader keeps up to this many for a follower that answers and is later than that. Unless this is 0, it also keeps all
@@ -196,11 +201,15 @@ export interface NodeOptions<Result> {
    */
   readonly keepEntriesForSlow?: number;
   /**
-   * Bytes of the log that are kept in memory, about; a follower that needs older entries gets them from the store. What is not
-   * committed and durable yet comes on top. Default 32 MiB, of which 4 MiB are used as long as no follower is behind.
+   * The approximate number of bytes of the log that are kept in memory. A follower that needs older entries gets them
+   * from the store. Entries that are not yet committed and durable are kept in addition. Default 32 MiB, of which 4 MiB
+   * are used as long as no follower lags.
    */
   readonly maxLogMemoryBytes?: number;
-  /** Bytes of commands in one message to a follower; a single longer command still travels, alone. Default 256 KiB. */
+  /**
+   * The maximum bytes of commands in one message to a follower. A longer command is sent in a message of its own.
+   * Default 256 KiB.
+   */
   readonly maxAppendBytes?: number;
   /** Proposals beyond this many bytes waiting for commit are refused with `busy`. Default 64 MiB. */
   readonly maxUncommittedBytes?: number;
@@ -209,9 +218,10 @@ export interface NodeOptions<Result> {
   /** A longer command is refused with `invalid_argument`. Default 8 MiB. */
   readonly maxCommandBytes?: number;
   /**
-   * Whether a follower passes proposals on to the leader, each at most once. Default false: they fail with `not_leader`. One
-   * that was passed on and whose answer, leader or place in the log is lost fails with `not_leader` where it certainly was
-   * not executed, and with `outcome_unknown` otherwise: at the latest after two election timeouts without any leader.
+   * Whether a follower forwards proposals to the leader, each at most once. Default false, so that they fail with
+   * `not_leader`. If a forwarded proposal loses its answer, its leader or its place in the log, it fails with
+   * `not_leader` if it certainly did not run, and with `outcome_unknown` otherwise. That happens at the latest after
+   * two election timeouts without any leader.
    */
   readonly forwardProposals?: boolean;
   /**
@@ -223,9 +233,9 @@ export interface NodeOptions<Result> {
   /** What a leader does once it is no longer a member: make its best follower campaign (the default), or merely stop. */
   readonly removedLeader?: 'hand-over' | 'step-down';
   /**
-   * Whether a node with an empty log votes for a candidate that has entries. It cannot tell its first start from a lost disk.
-   * With false it abstains, which protects acknowledged writes; but a voter that starts late for the first time then helps in no
-   * election before a leader has reached it. Default true.
+   * Whether a node with an empty log votes for a candidate that has entries. Such a node cannot distinguish its first
+   * start from a lost disk. With false it abstains, which protects acknowledged writes. The price is that a voter whose
+   * first start is late takes part in no election until a leader has reached it. Default true.
    */
   readonly voteWhenEmpty?: boolean;
   /**
@@ -234,6 +244,6 @@ export interface NodeOptions<Result> {
    * keeps its log up to there, and warns with `history_conflict`. It also applies these entries without waiting for a leader.
    */
   readonly committed?: LogPosition | undefined;
-  /** What follows when a callback or a listener throws: a warning (the default), or the node fails. */
+  /** What happens when a callback or a listener throws: a warning (the default), or the node fails. */
   readonly callbackErrors?: 'warn' | 'fail';
 }

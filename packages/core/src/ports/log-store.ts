@@ -7,17 +7,17 @@ export interface StoredLog {
   readonly base: LogPosition;
   /** Set where entries at the beginning were not loaded. */
   readonly omitted?: OmittedEntries;
-  /** The stored entries, contiguous, from `base.index + 1` or from behind what is omitted. */
+  /** The stored entries, contiguous, from `base.index + 1` or from the entry after the omitted ones. */
   readonly entries: readonly Entry[];
   /**
-   * Set where entries were lost to damage. The node may follow, but must not campaign, and votes only for who holds what it
-   * held, until its log holds an entry, or follows a snapshot, of a later term.
+   * Set if entries were lost to damage. The node may then follow, but must not campaign, and votes only for a candidate
+   * that has everything it had. This lasts until its log holds an entry of a later term, or follows a snapshot of one.
    */
   readonly lost?: LostEntries;
   /**
-   * Entries that were saved from behind the damage, where it can be told what was there: ascending, the last one at
-   * `lost.last`. Where one does not follow the one before it, or the log as it stood before the damage, those between are
-   * missing, and all of them are of the term on both sides.
+   * The entries salvaged from beyond the damage, if the log's former contents can be determined. They ascend, and the
+   * last is at `lost.last`. There may be gaps between them, and before the first. The entries missing in a gap all have
+   * the same term as the entries on both sides of it.
    */
   readonly salvaged?: readonly Entry[];
 }
@@ -33,12 +33,10 @@ export interface LogWrite {
 }
 
 /**
- * A node's durable log, term and vote.
- *
- * Calls take effect in the order they were made, and their promises, but for those of `read`, settle in that order; a caller
- * need not wait for one before making the next, and an implementation makes everything that is waiting durable with one
- * sync.
- * A rejected promise is final: the store accepts nothing afterwards, and the node stops.
+ * A node's durable log, term and vote. Calls take effect in the order in which they were made, and their promises
+ * settle in that order, except those of `read`. A caller need not wait for one call before making the next, and an
+ * implementation makes all waiting writes durable with one sync. A rejected promise is final: the store accepts nothing
+ * afterwards, and the node stops.
  */
 export interface LogStore {
   /**
@@ -53,7 +51,9 @@ export interface LogStore {
   read(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[] | null>;
   /** Resolves when `write` would survive a crash. */
   append(write: LogWrite): Promise<void>;
-  /** Forgets entries up to and including `through`; a durable snapshot stands for them. Some of them may stay stored. */
+  /**
+   * Forgets the entries up to and including `through`, which a durable snapshot covers. Some of them may stay stored.
+   */
   compact(through: LogPosition): Promise<void>;
   /** Replaces the whole log by an empty one that begins after `base`, keeping term and vote. */
   reset(base: LogPosition): Promise<void>;

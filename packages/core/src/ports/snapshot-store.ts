@@ -5,20 +5,20 @@ export interface SnapshotStore {
   /** The newest complete snapshot, or null. A snapshot that fails its checksum is an error, never skipped in silence. */
   latest(): Promise<SnapshotMeta | null>;
   /**
-   * Stores a snapshot that this node made; when the promise resolves, it survives a crash. If `chunks` fails, nothing
-   * remains of it. An error whose `retryable` is true, such as for want of space, says that a later attempt may succeed;
-   * any other is final, and the node stops.
+   * Stores a snapshot that this node has taken. Once the promise resolves, the snapshot survives a crash. If `chunks`
+   * fails, nothing of it remains. An error whose `retryable` is true, such as for lack of space, means that a later
+   * attempt may succeed. Any other error is final, and the node stops.
    */
   write(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /**
-   * How many bytes of this very snapshot (see {@link SnapshotMeta.id}) an interrupted {@link SnapshotStore.receive} left
-   * behind, 0 without any: from there it can be received further.
+   * How many bytes of this exact snapshot (see {@link SnapshotMeta.id}) an interrupted {@link SnapshotStore.receive}
+   * has stored, or 0. The transfer can resume from there.
    */
   received(meta: SnapshotMeta): Promise<number>;
   /**
-   * Stores what a peer sends: the bytes of a snapshot from `offset` on, which is 0 or what {@link SnapshotStore.received}
-   * said. When the promise resolves, the whole snapshot survives a crash. If `chunks` fails, what has come in stays, to
-   * be gone on with; receiving another snapshot discards it.
+   * Stores the bytes of a snapshot that a peer sends, from `offset` on, which is 0 or the result of
+   * {@link SnapshotStore.received}. Once the promise resolves, the whole snapshot survives a crash. If `chunks` fails,
+   * the received bytes are kept so that the transfer can resume. Receiving another snapshot discards them.
    */
   receive(meta: SnapshotMeta, offset: number, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** The bytes of a stored snapshot from `offset` on, verified as they are read. Fails if it is not stored or does not verify. */

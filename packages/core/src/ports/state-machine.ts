@@ -4,8 +4,8 @@ import type { Entry } from '../raft/types.ts';
 export type SnapshotBytes = Uint8Array | AsyncIterable<Uint8Array>;
 
 /**
- * What the log is for: the same entries in the same order give the same state and the same results on every node.
- * `Result` is whatever applying one command answers.
+ * The state that the log replicates. The same entries in the same order must give the same state and the same results
+ * on every node. `Result` is the result of applying one command.
  */
 export interface StateMachine<Result> {
   /**
@@ -14,9 +14,9 @@ export interface StateMachine<Result> {
    */
   apply(commands: readonly Entry[]): readonly Result[];
   /**
-   * Captures the state as it is at this call; parts are read later, while `apply` goes on. (Of an `async *` method, only
-   * what precedes the first `yield` or `await` sees that state.) Where it fails, the log is kept, and
-   * another snapshot is tried later.
+   * Captures the state as it is at this call. Its parts are read later, while commands continue to be applied. In an
+   * `async *` method, only the code before the first `yield` or `await` sees that state. If the call fails, the log is
+   * kept, and another snapshot is tried later.
    */
   snapshot(): SnapshotBytes;
   /** Replaces the state by the one that `chunks` was captured from. Must read all of them before it resolves. */

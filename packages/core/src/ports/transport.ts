@@ -38,16 +38,16 @@ export interface TransportHandler {
  */
 export interface Transport {
   start(handler: TransportHandler): Promise<void>;
-  /** Sends if it can, at once and in bounded memory; what cannot be sent is dropped. */
+  /** Sends the message if it can, at once and in bounded memory. Otherwise the message is dropped. */
   send(to: NodeId, message: Message): void;
   /**
-   * Offers a snapshot and sends what the receiver lacks of it, apart from all messages. Resolves when the receiver's
-   * {@link TransportHandler.onSnapshot} did; rejects otherwise.
+   * Offers a snapshot, and sends the part that the receiver lacks, separately from messages. Resolves if the receiver's
+   * {@link TransportHandler.onSnapshot} resolved, and rejects otherwise.
    */
   sendSnapshot(to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void>;
   /**
-   * The members of the cluster changed: these are the others now, each with its address where the configuration tells
-   * one. Links to nodes that are no longer named are ended once what was sent has left.
+   * Called when the members have changed, with the other members and their addresses, if the configuration has them.
+   * Links to nodes that are no longer named are closed once their queued messages are sent.
    */
   setPeers(peers: ReadonlyMap<NodeId, string | null>): void;
   /** What `peer` last said about itself, or undefined before its first connection. */

@@ -9,7 +9,10 @@ export function commandBytes(entries: readonly Entry[]): number {
   return entries.reduce((sum, { kind, data }) => sum + (kind === 'command' ? data.length : 0), 0);
 }
 
-/** Where a run of entries from `start` on ends: at `limit`, or before their data exceed `maxBytes`, but after one at least. */
+/**
+ * The end of a run of entries that begins at `start`. The run ends at `limit`, or before its data exceed `maxBytes`,
+ * but has at least one entry.
+ */
 export function endOfRun(entries: readonly Entry[], start: number, limit: number, maxBytes: number): number {
   let end = start;
   let bytes = 0;

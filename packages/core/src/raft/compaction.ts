@@ -7,7 +7,7 @@ import { logIndex, type SnapshotMeta } from './types.ts';
 /** A follower that restores a large snapshot may be silent for a while. After this many election timeouts it counts as gone. */
 const MAX_SILENT_TIMEOUTS = 20;
 
-/** Takes note of a snapshot that this node made, and forgets what no peer will ask for any more. */
+/** Records a snapshot that this node has taken, and drops the entries that no peer will ask for any more. */
 export function compact(state: RaftState, meta: SnapshotMeta): void {
   invariant(
     meta.index <= state.commit,
@@ -24,7 +24,7 @@ export function compact(state: RaftState, meta: SnapshotMeta): void {
   compactAsLeader(state, current);
 }
 
-/** Gives up the entries that are kept behind the newest snapshot. */
+/** Drops the entries that are kept although the newest snapshot covers them. */
 export function trimLog(state: RaftState): void {
   const { current } = state;
   const snapshot = state.snapshot?.index ?? 0;
@@ -47,7 +47,10 @@ function compactThrough({ log, out }: RaftState, through: number): void {
   if (through > log.base.index) out.push({ type: 'compact', through: log.compact(logIndex(through)) });
 }
 
-/** What a follower that answers but is late still needs, within reason, stays: sending it a snapshot costs more. */
+/**
+ * Keeps the entries that a responsive but lagging follower still needs, up to a limit, because sending it a snapshot
+ * costs more.
+ */
 function neededBySlow(state: RaftState, leadership: Leadership, snapshot: number): number {
   const { config } = state;
   const late = [...leadership.progress.values()].filter((progress) => isActive(state, progress));

@@ -1,9 +1,9 @@
 import type { Configuration, NodeId } from './types.ts';
 
-/** How one node takes part in the protocol. Times are counted in ticks where nothing else is said. */
+/** How one node takes part in the protocol. Times are in ticks unless stated otherwise. */
 export interface RaftConfig {
   readonly id: NodeId;
-  /** The members as long as neither a snapshot nor the log says anything; empty, for a node that waits to be added. */
+  /** The members until a snapshot or the log has a configuration. Empty for a node that waits to be added. */
   readonly bootstrap: Configuration;
   /** Decides the chance in election timeouts, and names this start of the node in what it asks of others. */
   readonly seed: number;
@@ -15,7 +15,7 @@ export interface RaftConfig {
    * election that ends without a leader doubles the wait, up to eight times this value.
    */
   readonly electionTicks: number;
-  /** Bytes of entry data in one append; a single larger entry still travels, alone. */
+  /** The maximum bytes of entry data in one append. A larger entry is sent in an append of its own. */
   readonly maxAppendBytes: number;
   /** Appends on their way to one follower. */
   readonly maxInflightAppends: number;
@@ -23,21 +23,24 @@ export interface RaftConfig {
   readonly maxInflightBytes: number;
   /** A leader refuses proposals once more than this many bytes wait for their commit. */
   readonly maxUncommittedBytes: number;
-  /** Entries that stay in the log behind a snapshot. */
+  /** How many entries that a snapshot covers stay in the log. */
   readonly keepEntries: number;
-  /** The maximum number of entries that stay behind a snapshot for a follower that answers but is not that far yet. */
+  /**
+   * The maximum number of entries that a snapshot covers but that stay in the log for a responsive, lagging follower.
+   */
   readonly keepEntriesForSlow: number;
   /**
-   * Bytes of the log that are kept in memory, about; what is committed and durable beyond that is read from the store when a
-   * follower needs it.
+   * The approximate number of bytes of the log that are kept in memory. Older entries that are committed and durable
+   * are read from the store when a follower needs them.
    */
   readonly maxLogMemoryBytes: number;
   /** Whether a follower passes proposals on to the leader. */
   readonly forward: boolean;
   /**
-   * How long, in milliseconds of its own clock, a leader may answer reads alone after it began a round of heartbeats that
-   * a majority answered (thesis §6.4.1); null for never. Must be shorter than the shortest election timeout by what
-   * clocks may drift apart. All nodes of a cluster must agree whether there are leases at all.
+   * How long a leader may answer reads without a majority, counted from the start of a round of heartbeats that a
+   * majority answered (thesis §6.4.1). The time is in milliseconds of the leader's own clock, and null disables leases.
+   * It must be shorter than the shortest election timeout by the possible drift of the clocks. All nodes of a cluster
+   * must agree on whether leases are used.
    */
   readonly leaseMs: number | null;
   /** What a leader does whose removal has committed: make its best follower campaign, or merely stop. */

@@ -15,7 +15,7 @@ interface Stage {
 export class ConfigurationHistory {
   #stages: [Stage, ...Stage[]];
 
-  /** `first` was in effect at `index`; `entries` are the log behind it. */
+  /** `first` was in effect at `index`, and `entries` are the log after that index. */
   constructor(first: Configuration, index: LogIndex, entries: readonly Entry[]) {
     this.#stages = [{ index, configuration: first }];
     this.append(entries.filter((entry) => entry.index > index));
@@ -46,7 +46,7 @@ export class ConfigurationHistory {
     return stage.configuration;
   }
 
-  /** Takes note of new entries; says whether the configuration changed. */
+  /** Records new entries. Returns whether the configuration changed. */
   append(entries: readonly Entry[]): boolean {
     let changed = false;
     for (const { kind, index, data } of entries) {
@@ -59,7 +59,7 @@ export class ConfigurationHistory {
     return changed;
   }
 
-  /** Goes back to what was in effect before `index`; says whether that is another one. */
+  /** Reverts to the configuration that was in effect before `index`. Returns whether the configuration changed. */
   truncateFrom(index: LogIndex): boolean {
     const [first, ...others] = this.#stages;
     invariant(first.index < index, `the configuration before ${index} is forgotten`);
@@ -69,7 +69,7 @@ export class ConfigurationHistory {
     return changed;
   }
 
-  /** Begins anew with the configuration of a snapshot. */
+  /** Starts over with the configuration of a snapshot. */
   reset(first: Configuration, index: LogIndex): void {
     this.#stages = [{ index, configuration: first }];
   }

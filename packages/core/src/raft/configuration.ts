@@ -85,7 +85,7 @@ export function encodeConfiguration(value: Configuration): Uint8Array {
   return encoder.encode(JSON.stringify({ voters, learners, outgoing, target, addresses }));
 }
 
-/** Reads the data of a `configuration` entry; a text says what is wrong with it. */
+/** Decodes the data of a `configuration` entry. If they are invalid, returns a string that says why. */
 export function decodeConfiguration(data: Uint8Array): Configuration | string {
   let value: unknown;
   try {

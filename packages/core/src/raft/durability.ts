@@ -25,7 +25,7 @@ export class Durability {
     return this.#durable as LogIndex;
   }
 
-  /** The number of the newest write, or 0 if all of them are durable: what a promise to a peer has to wait for. */
+  /** The number of the newest write, for which a promise to a peer has to wait; 0 if all writes are durable. */
   get outstanding(): number {
     return this.#issued > this.#acknowledged ? this.#issued : 0;
   }

@@ -44,8 +44,8 @@ export interface LoadEntriesEffect {
 }
 
 /**
- * Read durable entries as for {@link LoadEntriesEffect}, and send those of `entriesTerm` to a peer that lost them, in an
- * `entries-response`; where there are none, nothing.
+ * Read durable entries as for {@link LoadEntriesEffect}, and send those of `entriesTerm` in an `entries-response` to a
+ * peer that lost them. If there are none, send nothing.
  */
 export interface GiveEntriesEffect {
   readonly type: 'give-entries';
@@ -80,7 +80,7 @@ export type Effect =
   /** The commands of this step's `propose` got consecutive indices from `first`. */
   | { readonly type: 'proposed'; readonly first: LogIndex; readonly term: Term }
   | { readonly type: 'refused'; readonly reason: 'not_leader' | 'busy'; readonly leader: NodeId | null }
-  /** The commands of this step's `propose` went to the leader; what comes of them is told by `id`. */
+  /** The commands of this step's `propose` were forwarded to the leader. Their outcome is reported under `id`. */
   | { readonly type: 'forwarded'; readonly id: number }
   | {
       readonly type: 'forward-ended';
@@ -100,7 +100,9 @@ export type Effect =
   | { readonly type: 'reads-refused'; readonly id: number; readonly leader: NodeId | null }
   /** A `transfer` ended, for better or worse. */
   | { readonly type: 'transfer-ended' }
-  /** This configuration is in effect from now on. `index` is where it stands in the log, or the snapshot's. */
+  /**
+   * This configuration is in effect from now on. `index` is the index of its entry, or of the snapshot that holds it.
+   */
   | { readonly type: 'configuration'; readonly index: LogIndex; readonly configuration: Configuration }
   /** For those who watch: */
   | { readonly type: 'role'; readonly role: Role; readonly term: Term; readonly leader: NodeId | null }

@@ -48,7 +48,7 @@ export function countOwnVote(state: RaftState): void {
 export function handlePreVoteRequest(state: RaftState, from: NodeId, request: PreVoteRequest): void {
   const canWin = request.term > state.term && !state.hasLiveLeader && state.log.isUpToDate(request.last);
   const granted = state.maySupport(request.last) && canWin;
-  // A refusal teaches the own term: a node that is behind would otherwise ask in vain for ever.
+  // A refusal carries this node's term. A node with an old term would otherwise ask in vain for ever.
   state.out.send(from, { type: 'pre-vote-response', term: granted ? request.term : state.term, granted });
   if (state.current.role === 'pre-candidate' && request.term === state.term + 1 && state.peers.includes(from))
     meetRival(state, state.current, from, request.last);
@@ -79,7 +79,7 @@ export function handlePreVoteResponse(state: RaftState, from: NodeId, response: 
 
 /** RequestVote, receiver (Raft figure 2). A node that hears a living leader does not listen (thesis §4.2.3). */
 export function handleVoteRequest(state: RaftState, from: NodeId, request: VoteRequest): void {
-  // However it came to know of this term: a node that hears from a leader must not vote against it.
+  // A node that hears from a leader must not vote against it, however the node has learnt of this term.
   const mayListen = request.transfer || !state.hasLiveLeader;
   if (request.term > state.term && mayListen) becomeFollower(state, request.term, null);
   const free = state.hardState.votedFor === null || state.hardState.votedFor === from;

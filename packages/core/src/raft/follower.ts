@@ -35,7 +35,8 @@ export function handleAppend(state: RaftState, from: NodeId, request: AppendRequ
   }
   store(state, entries);
   const verified = (previous.index + entries.length) as LogIndex;
-  // Only what this very request verified may commit: the log may go on with entries that no leader confirmed.
+  // Only entries that this request has verified may commit, because the log may continue with entries that no leader
+  // has confirmed.
   state.commitTo(Math.min(request.commit, verified));
   state.out.promise(from, { type: 'append-accepted', ...reply, match: verified });
 }
@@ -105,7 +106,10 @@ function isOfAnotherHistory({ log, knownCommit }: RaftState, { index, term }: Lo
   return own === undefined ? term > log.base.term : term !== own;
 }
 
-/** Says that the log itself already holds what the snapshot stands for; entries behind it, perhaps acknowledged, stay. */
+/**
+ * Reports that the log already holds everything that the snapshot covers. Later entries stay, since they may have been
+ * acknowledged.
+ */
 function acknowledgeSnapshot(state: RaftState, from: NodeId, meta: SnapshotMeta): void {
   state.commitTo(meta.index);
   state.out.promise(from, { type: 'append-accepted', term: state.term, match: state.commit, round: 0 });

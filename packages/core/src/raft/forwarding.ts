@@ -71,7 +71,10 @@ export function handleProposeAnswer(state: RaftState, answer: ProposeAccepted | 
   state.out.push({ type: 'forward-ended', id: answer.id, outcome });
 }
 
-/** Asks again for reads whose answers are late, and gives up what has waited for an election timeout, or longer if answers came late. */
+/**
+ * Repeats reads whose answers are late. Abandons requests that have waited for an election timeout, or for longer if
+ * recent answers were late.
+ */
 export function tickRequests(state: RaftState): void {
   const { config, leader, term } = state;
   const { repeat, lostRead, lostProposals } = state.requests.tick(

@@ -3,7 +3,7 @@ import type { Progress } from './progress.ts';
 import type { RaftState } from './state.ts';
 import { logIndex, type LogIndex, type NodeId } from './types.ts';
 
-/** What is said to be committed never exceeds what the follower is known to hold. */
+/** The commit index for a follower, which never exceeds the entries that the follower is known to hold. */
 function commitFor(state: RaftState, progress: Progress): LogIndex {
   // Once the entry at `match` is compacted, the leader cannot check that the peer still has it, and not an old copy of its disk.
   return logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));

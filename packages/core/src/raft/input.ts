@@ -16,7 +16,10 @@ export type Input =
       readonly message: Message;
       readonly overloaded?: boolean;
     }
-  /** Clients want these commands in the log, in this order; all or none are taken, and none where `overloaded`. */
+  /**
+   * Clients want these commands in the log, in this order. Either all are accepted or none, and none if the node is
+   * `overloaded`.
+   */
   | { readonly type: 'propose'; readonly commands: readonly Uint8Array[]; readonly overloaded?: boolean }
   /** A client wants to read; `id` is greater than every id before. `now` is the time in milliseconds, where leases are used. */
   | { readonly type: 'read'; readonly id: number; readonly now?: number }
@@ -59,7 +62,10 @@ export type Input =
   | { readonly type: 'step-down' }
   /** Campaign now, without asking first whether it could succeed. */
   | { readonly type: 'campaign' }
-  /** The leader is known to be gone: do not wait out the election timeout to hear a candidate. Ignored where leases rest on it. */
+  /**
+   * The leader is known to be gone, so candidates are heard without waiting for the election timeout. Ignored with
+   * leases, which depend on that wait.
+   */
   | { readonly type: 'forget-leader' }
   /** The node has started, and is to apply what it knew to be committed before. */
   | { readonly type: 'replay' };

@@ -21,7 +21,7 @@ import type { RaftState } from './state.ts';
 import { continueTransfer, handOver, tickTransfer } from './transfer.ts';
 import type { LogIndex, NodeId } from './types.ts';
 
-/** What committed entries may take beyond `maxLogMemoryBytes`, while they wait for the leader's disk. */
+/** The memory that committed entries may take beyond `maxLogMemoryBytes` while they wait for the leader's disk. */
 const MAX_UNWRITTEN_BYTES = 8 * 1_048_576;
 
 const NOTHING = new Uint8Array(0);
@@ -92,7 +92,7 @@ export function handleAppendAccepted(
   if (progress.state === 'snapshot' && match >= state.log.base.index) progress.becomeReplicate();
   if (news) advanceCommit(state, leadership);
   if (state.current !== leadership) return;
-  // What its clients wait for may have been committed by others before this follower held it.
+  // The entry that this follower's clients wait for may have been committed before the follower held it.
   sendAwaitedCommit(state, leadership, peer, progress);
   replicate(state, leadership, peer, progress);
   const catchUp = leadership.catchUps.get(peer);

@@ -16,7 +16,7 @@ export class Leadership {
   readonly progress = new Map<NodeId, Progress>();
   readonly reads = new Reads();
   readonly lease: Lease | null;
-  /** How those who are to become voters catch up. */
+  /** The progress of the learners that are to become voters. */
   readonly catchUps = new Map<NodeId, CatchUp>();
   /** The newest request that was passed on by each node in each of its incarnations: no other may be taken again. */
   readonly forwarded = new Map<string, number>();

@@ -1,7 +1,8 @@
 /**
- * A leader's right to answer reads alone (thesis §6.4.1): for a while after a majority has answered a heartbeat, no other
- * node can be elected, because each node that answered refuses its vote for an election timeout. The time counts from when the
- * heartbeat was sent. Once this leader has asked a peer to campaign, that refusal is off, for the rest of its term.
+ * A leader's right to answer reads without a majority (thesis §6.4.1). For a while after a majority has answered a
+ * heartbeat, no other node can be elected, because each node that answered refuses its vote for an election timeout.
+ * The time counts from when the heartbeat was sent. Once this leader has asked a peer to campaign, it cannot rely on
+ * that refusal for the rest of its term.
  */
 export class Lease {
   readonly #durationMs: number;

@@ -15,7 +15,7 @@ export class LogRetention {
   #lag = 0;
   #setbacks = 0;
 
-  /** `sent`: the index of the snapshot that the follower is sent. */
+  /** `sent` is the index of the snapshot that is sent to the follower. */
   constructor(sent: number) {
     this.#sent = sent;
   }
@@ -26,8 +26,8 @@ export class LogRetention {
   }
 
   /**
-   * The leader has taken a snapshot at `index`. Returns whether the retention goes on. A lag of up to `tolerated`
-   * entries is no setback, however frequent snapshots are.
+   * Call when the leader has taken a snapshot at `index`. Returns whether the log is still retained for the follower. A
+   * lag of up to `tolerated` entries does not count as falling behind, however frequent snapshots are.
    */
   outlasts(index: number, match: number, tolerated: number): boolean {
     const lag = index - this.neededAfter(match);

@@ -15,13 +15,16 @@ import {
 /** Entries without data weigh nothing by their bytes; a message holds no more of them all the same. */
 const MAX_ENTRIES = 65_536;
 
-/** What an entry takes in memory beside its data, about: its object, its view, and the buffer of its own or of its frame. */
+/**
+ * The approximate memory that an entry takes in addition to its data: its object, its view, and its own buffer or its
+ * frame's.
+ */
 const ENTRY_BYTES = 320;
 
-/** The log as this node knows it: everything after `base`; by its terms alone at first, with the entries of the tail. */
+/** The log after `base`. Of the older entries only the terms are in memory, and the tail is in memory in full. */
 export class RaftLog {
   #base: LogPosition;
-  /** Of the entries behind the base that are not in memory. */
+  /** The terms of the entries after the base that are not in memory. */
   readonly #older: TermRuns;
   /** The position just before the first entry in memory. */
   #before: LogPosition;
@@ -59,7 +62,7 @@ export class RaftLog {
     return this.#entries.at(-1) ?? this.#before;
   }
 
-  /** What the entries of the log in memory take, in bytes, about. */
+  /** The approximate size of the entries in memory, in bytes. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -139,7 +142,7 @@ export class RaftLog {
     this.#bytes -= bytesOf(removed);
   }
 
-  /** Once the entries in memory take more than `maxBytes`: gives up the oldest, none after `through`, and a few more. */
+  /** If the entries in memory take more than `maxBytes`, evicts the oldest and a few more, but none after `through`. */
   relieve(through: LogIndex, maxBytes: number): void {
     if (this.#bytes <= maxBytes) return;
     const most = through - this.#before.index;

@@ -2,16 +2,16 @@ import { sameMembership } from './configuration.ts';
 import { isNodeId, type Configuration, type Membership, type NodeId } from './types.ts';
 
 /**
- * One part of a change of the members. Any number of them make one step. `add-voter` makes a newcomer or a learner a
- * voter, once it has caught up; `add-learner` makes a newcomer or a voter a learner. `address` tells transports where
- * the member is reached; for a member it may be changed by adding it again as what it is.
+ * One part of a membership change. Any number of parts are applied as one step. `add-voter` makes a new node or a
+ * learner a voter, once it has caught up. `add-learner` makes a new node or a voter a learner. `address` tells
+ * transports where the member is reached. To change a member's address, add the member again in its current role.
  */
 export type MembershipChange =
   | { readonly type: 'add-voter'; readonly id: NodeId; readonly address?: string }
   | { readonly type: 'add-learner'; readonly id: NodeId; readonly address?: string }
   | { readonly type: 'remove'; readonly id: NodeId };
 
-/** What `changes` come to, applied to the members as they are, or as they were asked to become; a text says why not. */
+/** The result of applying `changes` to the current members, or to the target of a change in progress. */
 export interface ResolvedChange {
   readonly membership: Membership;
   readonly addresses: Readonly<Record<string, string>>;
@@ -30,7 +30,7 @@ export function resolveChanges(
   const named = new Set(changes.map(({ id }) => id));
   const added = (type: MembershipChange['type']): NodeId[] =>
     changes.filter((change) => change.type === type).map(({ id }) => id);
-  // A member that is added again as what it is keeps its place.
+  // A member that is added again in its current role keeps its position.
   const after = (ids: readonly NodeId[], type: 'add-voter' | 'add-learner'): NodeId[] => [
     ...new Set([...ids.filter((id) => !named.has(id) || added(type).includes(id)), ...added(type)]),
   ];
@@ -48,7 +48,7 @@ export function resolveChanges(
 const TYPES: readonly MembershipChange['type'][] = ['add-voter', 'add-learner', 'remove'];
 
 function whyMalformed(change: MembershipChange): string | undefined {
-  // What is not written in TypeScript may say anything.
+  // A caller that does not use TypeScript may pass anything.
   const given: unknown = change;
   if (typeof given !== 'object' || given === null) return `expected a change, got ${String(given)}`;
   if (!TYPES.includes(change.type))

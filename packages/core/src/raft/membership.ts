@@ -93,8 +93,8 @@ function atRest({ voters, learners }: Membership, addresses: Addresses): Configu
 }
 
 /**
- * Takes the next step of a change that is under way, whichever leader began it: from waiting to joint once all who are to become
- * voters have caught up, from joint to rest once the joint configuration has committed.
+ * Takes the next step of a change in progress, whichever leader began it. A waiting change becomes joint once all
+ * future voters have caught up. A joint change ends once the joint configuration has committed.
  */
 export function continueChange(state: RaftState, leadership: Leadership): void {
   const { configuration } = state;
@@ -119,12 +119,12 @@ function appendConfiguration(
 ): RaftState['commit'] {
   const index = append(state, leadership, 'configuration', [encodeConfiguration(configuration)]);
   syncMembers(state, leadership);
-  // Fewer may have to agree now: what waited for those who are left out waits no longer.
+  // The quorum may be smaller now, so reads that waited for the removed voters may be confirmed.
   confirmRounds(state, leadership);
   return index;
 }
 
-/** Begins to replicate to new members, and to take leave of those that are none any more. */
+/** Begins to replicate to new members, and to phase out the nodes that are no longer members. */
 export function syncMembers(state: RaftState, leadership: Leadership): void {
   const { progress, transfer } = leadership;
   for (const peer of state.peers) {
@@ -140,7 +140,7 @@ export function syncMembers(state: RaftState, leadership: Leadership): void {
     endTransfer(state, leadership);
 }
 
-/** Asks a new member at once where its log stands. */
+/** Probes a new member's log at once. */
 function meet(state: RaftState, leadership: Leadership, peer: NodeId): void {
   const fresh = new Progress(state.log.last.index + 1);
   fresh.heartbeatAt = leadership.intervalStart;
@@ -156,7 +156,10 @@ function syncCatchUps({ configuration, config, log }: RaftState, { catchUps }: L
     if (!catchUps.has(id)) catchUps.set(id, new CatchUp(log.last.index, config.electionTicks));
 }
 
-/** Lets time pass for newcomers and for those who leave: these are told so for an election timeout, then forgotten. */
+/**
+ * Advances the timers of new and leaving members. A leaving member is told of its removal for an election timeout, and
+ * is then forgotten.
+ */
 export function tickMembers(state: RaftState, leadership: Leadership): void {
   for (const catchUp of leadership.catchUps.values()) catchUp.tick();
   for (const [peer, progress] of leadership.progress) {

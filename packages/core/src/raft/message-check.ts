@@ -2,13 +2,13 @@ import { decodeConfiguration, whyNoConfiguration } from './configuration.ts';
 import type { AppendRequest, EntriesRequest, Message } from './message.ts';
 import { isSnapshotId, type Entry, type LogPosition, type SnapshotMeta } from './types.ts';
 
-/** Any node is heard in any term up to here: elections that follow each other every millisecond take 34 years to it. */
+/** Every term up to this one is accepted. Even an election every millisecond would take 34 years to reach it. */
 export const OPEN_TERMS = 2 ** 40;
 /**
- * Beyond, a node hears only terms that are no more than this many elections ahead of its own. Without a bound, one forged
- * term could leave no room for another election; with a fixed one, the next election would be refused by every node where
- * a forged term just met it. So a node that a forger led to {@link OPEN_TERMS} still hears candidates from there; one that
- * was away at that time does not, and has to be replaced.
+ * Above {@link OPEN_TERMS}, a node accepts only terms that are at most this far ahead of its own. Without any bound,
+ * one forged term could leave no room for another election. With a fixed bound, a forged term at that bound would make
+ * every node refuse the next election. With this rule, a node that a forger has led to {@link OPEN_TERMS} still accepts
+ * candidates from there. A node that was away at that time does not, and has to be replaced.
  */
 export const MAX_TERM_LEAP = 2 ** 20;
 /** Beyond it, a forged position could leave no room for another entry. */
@@ -25,7 +25,7 @@ function isPosition({ index, term }: LogPosition, limit: number): boolean {
   );
 }
 
-/** Whether a node in term `own` can hear of `term`. */
+/** Whether a node in the term `own` may accept a message of `term`. */
 function isTerm(term: number, own: number): boolean {
   return isWhole(term) && term <= Math.max(OPEN_TERMS, own + MAX_TERM_LEAP);
 }
@@ -95,7 +95,10 @@ function isImpossibleAppend({ term, previous, entries, commit, round }: AppendRe
   return areImpossible(entries, previous.index, previous.term, term);
 }
 
-/** Whether these cannot be entries behind an entry at `index` of `newest`, in the log of a node in term `limit`. */
+/**
+ * Whether these entries cannot follow an entry at `index` of the term `newest`, in the log of a node in the term
+ * `limit`.
+ */
 function areImpossible(entries: readonly Entry[], index: number, newest: number, limit: number): boolean {
   return entries.some((entry, offset) => {
     const before = entries[offset - 1]?.term ?? newest;
@@ -110,7 +113,7 @@ function isImpossibleEntriesRequest({ term, from, through, entriesTerm }: Entrie
   return !isWhole(entriesTerm) || entriesTerm === 0 || entriesTerm > term;
 }
 
-/** Whether an entry can stand at `index`. */
+/** Whether `index` is a possible index of an entry. */
 function isPlace(index: number): boolean {
   return isWhole(index) && index > 0 && index <= MAX_INDEX;
 }

@@ -81,8 +81,8 @@ export interface HeartbeatResponse {
 }
 
 /**
- * The leader asks the receiver to campaign at once (thesis §3.10), if its log reaches `last`: what the leader's log ended
- * with when it handed over.
+ * The leader asks the receiver to campaign at once (thesis §3.10), provided that the receiver's log reaches `last`, the
+ * end of the leader's log at the handover.
  */
 export interface TimeoutNow {
   readonly type: 'timeout-now';
@@ -91,8 +91,8 @@ export interface TimeoutNow {
 }
 
 /**
- * Names a request of one node for good: `incarnation` is drawn anew at each of its starts, `id` grows from one request
- * to the next and is never used again, not even by a retry.
+ * Identifies a request of one node for good. `incarnation` is chosen at random at each of the node's starts. `id` grows
+ * with each request and is never reused, not even by a retry.
  */
 export interface RequestName {
   readonly incarnation: number;

@@ -28,7 +28,10 @@ export class Outbox {
     this.#effects.push({ type: 'send', to, message, after: 0 });
   }
 
-  /** Sends what binds this node across a crash, and so only when everything it rests on is durable. */
+  /**
+   * Sends a message that must remain true after a crash, and therefore only once the writes that it depends on are
+   * durable.
+   */
   promise(to: NodeId, message: Message): void {
     this.#effects.push({ type: 'promise', to, message });
   }

@@ -35,7 +35,10 @@ export class Progress {
   sentRound = 0;
   /** The highest commit index that the follower was sent. */
   sentCommit = 0;
-  /** The last entry that a write or read of this follower's clients waits for; it hears at once that this is committed. */
+  /**
+   * The last entry for which a write or read of this follower's clients waits. The follower is told at once when it
+   * commits.
+   */
   awaitedThrough = 0;
   /** The follower is no longer a member: it is told so, for a while, and then forgotten. */
   leavingTicks: number | null = null;
@@ -68,7 +71,7 @@ export class Progress {
     this.#clearInflight();
   }
 
-  /** `index`: that of the leader's newest snapshot. */
+  /** `index` is the index of the leader's newest snapshot. */
   becomeSnapshot(index: number): void {
     this.retention = new LogRetention(index);
     this.state = 'snapshot';
@@ -76,7 +79,7 @@ export class Progress {
     this.#clearInflight();
   }
 
-  /** Takes note that the follower holds everything up to `index`; says whether that is news. */
+  /** Records that the follower holds everything up to `index`. Returns whether that is new information. */
   acknowledge(index: LogIndex): boolean {
     while (this.#inflight[0] !== undefined && this.#inflight[0].last <= index) {
       const { bytes, sentAt, tellsCommit } = this.#inflight.shift() as Inflight;

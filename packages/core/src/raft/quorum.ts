@@ -6,8 +6,8 @@ export function majority(size: number): number {
 }
 
 /**
- * The greatest value that a majority has reached: of each voter's own value, the one that as many voters meet as make a
- * majority. Sorted anew every time: an order kept up incrementally is where quorum bugs hide.
+ * The greatest value that a majority of the voters has reached. The values are sorted on every call, because an
+ * incrementally maintained order is where quorum bugs hide.
  */
 export function quorumValue(values: readonly number[]): number {
   const descending = [...values].sort((a, b) => b - a);
@@ -22,12 +22,14 @@ export function reachedByQuorum({ voters, outgoing }: Deciders, reached: (voter:
   return outgoing.length === 0 ? incoming : Math.min(incoming, quorumValue(outgoing.map(reached)));
 }
 
-/** Whether those for whom `condition` holds make a quorum. */
+/** Whether the voters for which `condition` holds form a quorum. */
 export function isQuorum(deciders: Deciders, condition: (voter: NodeId) => boolean): boolean {
   return reachedByQuorum(deciders, (voter) => (condition(voter) ? 1 : 0)) === 1;
 }
 
-/** How a vote stands. It is lost as soon as one half of a joint configuration can no longer grant a majority. */
+/**
+ * The current result of a vote. It is lost as soon as one half of a joint configuration can no longer grant a majority.
+ */
 export function tally(
   { voters, outgoing }: Deciders,
   votes: ReadonlyMap<NodeId, boolean>,

@@ -29,12 +29,12 @@ import { viewOf, type RaftView } from './view.ts';
 export type { PeerView, RaftView } from './view.ts';
 
 /**
- * One node of the Raft protocol as a pure state machine: no clock, no chance beyond its seed, no input or output. The
- * same inputs give the same effects.
+ * One node of the Raft protocol as a pure state machine, without a clock, I/O, or randomness beyond its seed. The same
+ * inputs give the same effects.
  */
 export class Raft {
   readonly #state: RaftState;
-  /** What was seen since the last step, which alone changes anything. */
+  /** The cached view, which is valid until the next step, since only a step changes the state. */
   #view: RaftView | null = null;
 
   /** Throws `InvariantError` if what is restored contradicts itself. */
@@ -207,11 +207,11 @@ export class Raft {
     if (!state.requests.isEmpty) tickRequests(state);
     if (!state.isTimeToCampaign) return;
     state.patience.timedOut();
-    // Who is no voter cannot be elected, and must not disturb those who are (thesis §4.2.3).
+    // A node that is not a voter cannot be elected, and must not disturb the voters (thesis §4.2.3).
     if (state.mayCampaign) preCampaign(state);
     else {
       state.timer.redraw();
-      // It may have been removed without hearing of it, and is to find out.
+      // The node may have been removed without hearing of it, and needs to find that out.
       if (state.leader !== null) state.setRole(state.current, null);
     }
     seekLostEntries(state);

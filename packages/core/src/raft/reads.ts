@@ -1,7 +1,7 @@
 import type { RequestName } from './message.ts';
 import type { LogIndex, NodeId } from './types.ts';
 
-/** Who asked for a read: this node's own clients, by a number, or a follower for its clients. */
+/** The origin of a read: this node's own clients, identified by a number, or a follower on behalf of its clients. */
 export type Reader =
   | { readonly type: 'local'; readonly id: number }
   | { readonly type: 'follower'; readonly follower: NodeId; readonly name: RequestName };

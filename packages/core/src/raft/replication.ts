@@ -65,7 +65,7 @@ function load({ log, config, out }: RaftState, to: NodeId, progress: Progress): 
   out.push({ type: 'load-entries', to, from, through: log.lastOutOfMemory, maxBytes });
 }
 
-/** What flow control lets through now: more would be read in vain. */
+/** The number of bytes that flow control lets through now. Reading more would be wasted. */
 function bytesToLoad({ maxAppendBytes, maxInflightBytes }: RaftConfig, progress: Progress): number {
   const allowed = progress.state === 'replicate' ? maxInflightBytes - progress.inflightBytes : 0;
   return Math.min(Math.max(allowed, maxAppendBytes), APPENDS_PER_LOAD * maxAppendBytes);
@@ -83,7 +83,7 @@ export function handleEntriesLoaded(
   if (progress?.loading !== from) return;
   progress.loading = null;
   const { config, log } = state;
-  // Where nothing is sent now, the follower's next answer leads back here.
+  // If nothing is sent now, the follower's next answer triggers another attempt.
   if (entries === null || progress.next !== from || from <= log.base.index) return;
   const isPaused = (): boolean => progress.isPaused(config.maxInflightAppends, config.maxInflightBytes);
   if (isPaused()) return;

@@ -10,8 +10,9 @@ interface PendingRead {
 }
 
 /**
- * What this node, as a follower, has asked of its leader for its own clients. Every request has a number of its own,
- * a repeated one too, so that no answer can be taken for another's (cf. stale reads by reused contexts, etcd#20418).
+ * The requests that this node, as a follower, has sent to its leader for its own clients. Every request has its own
+ * number, even a repeated one, so that no answer can be mistaken for another (cf. stale reads by reused contexts,
+ * etcd#20418).
  */
 export class Requests {
   readonly #incarnation: number;
@@ -102,7 +103,7 @@ export class Requests {
     };
   }
 
-  /** Gives everything up; says whether any read waited, and which proposals did. */
+  /** Abandons all requests. Returns whether any read was waiting, and which proposals were. */
   clear(): { readonly hadReads: boolean; readonly proposals: number[] } {
     const hadReads = this.#reads.length > 0;
     const proposals = [...this.#proposals.keys()];

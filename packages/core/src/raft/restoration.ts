@@ -19,14 +19,14 @@ interface Gap {
   readonly term: Term;
 }
 
-/** Asks all others for what this node lost; comes when no leader is heard of. */
+/** Asks all other nodes for the entries that this node has lost. Called when the election timeout expires. */
 export function seekLostEntries(state: RaftState): void {
   const gap = goOn(state);
   if (gap === null) return;
   for (const peer of state.peers) ask(state, peer, gap);
 }
 
-/** Gives what was saved from behind damage, or what the log holds. */
+/** Answers with entries that were salvaged from beyond damage, or with entries from the log. */
 export function handleEntriesRequest(state: RaftState, peer: NodeId, request: EntriesRequest): void {
   const { log, durability, config, out, salvaged } = state;
   const { from, through, entriesTerm } = request;
@@ -41,7 +41,7 @@ export function handleEntriesRequest(state: RaftState, peer: NodeId, request: En
   out.push({ type: 'give-entries', to: peer, from, through: last, entriesTerm, maxBytes });
 }
 
-/** Takes what was missing, goes on with what was saved behind it, and asks for more. */
+/** Appends the missing entries and the salvaged entries that follow them, and asks for the next gap. */
 export function handleEntriesResponse(state: RaftState, peer: NodeId, response: EntriesResponse): void {
   if (!state.peers.includes(peer)) {
     state.ignore(peer, 'unknown_peer');
@@ -62,7 +62,7 @@ function ask({ out, term }: RaftState, peer: NodeId, gap: Gap): void {
   out.send(peer, { type: 'entries-request', term, from, through, entriesTerm: gap.term });
 }
 
-/** Puts saved entries back that come right behind the log; returns what is missing before the next ones. */
+/** Appends the salvaged entries that directly follow the log. Returns the gap before the next salvaged entries. */
 function goOn(state: RaftState): Gap | null {
   while (state.lost !== null) {
     const { last } = state.log;

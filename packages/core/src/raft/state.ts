@@ -36,14 +36,17 @@ const UNNEEDED_BYTES = 4 * 1024 * 1024;
 export interface Restored {
   readonly hardState: HardState;
   readonly base: LogPosition;
-  /** Set where entries behind the base were not loaded; those after the snapshot are committed, and no effect hands them over. */
+  /**
+   * Set if entries after the base were not loaded. Those after the snapshot are committed, and no effect hands them
+   * over.
+   */
   readonly omitted?: OmittedEntries;
   readonly entries: readonly Entry[];
   /** The snapshot that the state machine was restored from; the log holds its position, or begins after it. */
   readonly snapshot: SnapshotMeta | null;
   /** Set where the log was damaged, and lacks what it held. */
   readonly lost?: LostEntries;
-  /** Entries that were saved from behind the damage; see `StoredLog`. */
+  /** The entries salvaged from beyond the damage; see `StoredLog`. */
   readonly salvaged?: readonly Entry[];
   /** An entry that was known to be committed before this start; it counts only if the log holds it. */
   readonly committed?: LogPosition | undefined;
@@ -63,11 +66,11 @@ export type Votes = Map<NodeId, boolean>;
 export interface PreCandidacy {
   readonly role: 'pre-candidate';
   readonly votes: Votes;
-  /** Whether this attempt would give way to a rival, has done so, or goes on regardless. See `meetRival`. */
+  /** Whether this attempt would yield to a rival, has yielded, or continues regardless. See `meetRival`. */
   rivalry: 'open' | 'yielded' | 'insists';
 }
 
-/** What a node is, with what it knows only as such. */
+/** A node's role, with the state that it has only in that role. */
 export type RoleState =
   | { readonly role: 'follower' }
   | PreCandidacy
@@ -90,9 +93,12 @@ export class RaftState {
   current: RoleState = { role: 'follower' };
   /** The leader of the current term, where known. */
   leader: NodeId | null = null;
-  /** The time of the newest tick, in milliseconds, where it was told. */
+  /** The time of the newest tick, in milliseconds, if the tick had one. */
   nowMs = Number.NaN;
-  /** Whether too much waits to be applied here, as the step at hand was told: no commands are taken then. */
+  /**
+   * Whether too many entries are waiting to be applied, according to the current step's input. No commands are accepted
+   * then.
+   */
   overloaded = false;
   /** Ticks since a leader was last heard from; infinite for one that is known to be gone. */
   #ticksSinceLeader: number;
@@ -166,7 +172,7 @@ export class RaftState {
     return this.#configurations.current;
   }
 
-  /** Where the configuration in effect stands in the log. */
+  /** The log index of the configuration in effect. */
   get configurationIndex(): LogIndex {
     return this.#configurations.index;
   }
@@ -181,12 +187,12 @@ export class RaftState {
     return this.#peers;
   }
 
-  /** What this node lost to damage and still misses; null where nothing. */
+  /** The entries that this node lost to damage and still lacks; null if there are none. */
   get lost(): LostEntries | null {
     return this.#lost;
   }
 
-  /** Entries that were saved from behind the damage; none once nothing is missing. */
+  /** The entries salvaged from beyond the damage; empty once nothing is missing. */
   get salvaged(): readonly Entry[] {
     return this.#salvaged;
   }
@@ -201,8 +207,8 @@ export class RaftState {
   }
 
   /**
-   * Whether a candidate with this log may have the vote of a node that lost entries: as if it had them still, so only where
-   * it is known how far they reached (the election restriction, Raft §5.4.1).
+   * Whether a node that lost entries may vote for a candidate with this log. The node votes as if it still had the
+   * entries, which is possible only if it knows how far they reached (the election restriction, Raft §5.4.1).
    */
   maySupport(candidate: LogPosition): boolean {
     if (this.#lost === null) return true;
@@ -212,8 +218,8 @@ export class RaftState {
   }
 
   /**
-   * Whether this node may stand for election: as a voter, or as one that a configuration removes which may not have
-   * committed. In that case it may be the only one that holds the configuration's entry (thesis §4.2.2).
+   * Whether this node may campaign. A voter may, and so may a node whose removal is perhaps not committed yet, because
+   * it may be the only node that holds the entry of that configuration (thesis §4.2.2).
    */
   get mayCampaign(): boolean {
     if (!this.#isWhole) return false;

@@ -1,12 +1,12 @@
 import type { LogIndex, OmittedEntries, Term, TermRun } from './types.ts';
 
-/** The terms of consecutive entries. Terms never fall along a log (Raft §5.3), so a handful of runs says them all. */
+/** The terms of consecutive entries. Terms never decrease along a log (Raft §5.3), so a few runs describe them all. */
 export class TermRuns {
   /** Ascending; each reaches to just before the next one. */
   #runs: TermRun[];
   #last: number;
 
-  /** Those of `omitted`; without it, of nothing yet. */
+  /** Starts with the terms of `omitted`, or empty. */
   constructor(omitted?: OmittedEntries) {
     this.#runs = [...(omitted?.terms ?? [])];
     this.#last = omitted?.through ?? 0;
@@ -16,7 +16,7 @@ export class TermRuns {
     return this.#runs;
   }
 
-  /** `index` comes right behind the last one. */
+  /** `index` must directly follow the last index. */
   add(index: LogIndex, term: Term): void {
     if (this.#runs.at(-1)?.term !== term) this.#runs.push({ first: index, term });
     this.#last = index;
@@ -36,7 +36,7 @@ export class TermRuns {
     return undefined;
   }
 
-  /** Forgets `index` and everything behind it. */
+  /** Forgets `index` and all later indexes. */
   truncate(index: number): void {
     while ((this.#runs.at(-1)?.first ?? 0) >= index) this.#runs.pop();
     this.#last = Math.min(this.#last, index - 1);
@@ -54,7 +54,10 @@ export class TermRuns {
     this.#runs = [];
   }
 
-  /** The place of the run that `index` is in, or would be in behind the end; -1 before the first. */
+  /**
+   * The position of the run that contains `index`, or of the last run if `index` is beyond the end; -1 if `index` is
+   * before the first run.
+   */
   #runOf(index: number): number {
     let low = 0;
     let high = this.#runs.length;

@@ -18,7 +18,7 @@ export function transfer(state: RaftState, leadership: Leadership, to: NodeId): 
   continueTransfer(state, leadership, to, progress);
 }
 
-/** A voter that is being left behind may not lead: it would have to leave at once. */
+/** A voter that is being removed may not lead, because it would have to step down at once. */
 function mayLead({ configuration }: RaftState, id: NodeId): boolean {
   return configuration.voters.includes(id);
 }

@@ -46,16 +46,16 @@ export interface TermRun {
   readonly term: Term;
 }
 
-/** Entries right behind a log's base that a store holds and did not load, and what is known of them. */
+/** The entries right after a log's base that a store holds but did not load, and what is known about them. */
 export interface OmittedEntries {
   readonly through: LogIndex;
-  /** Ascending; the first begins at the entry behind the base. */
+  /** In ascending order. The first run begins at the entry after the base. */
   readonly terms: readonly TermRun[];
   /** Those of the entries that hold a configuration. Without this list, a node loads all entries after its snapshot at once. */
   readonly configurations?: readonly Entry[];
 }
 
-/** What a node lost that had a damaged log. */
+/** What a node with a damaged log has lost. */
 export interface LostEntries {
   /** Entries that the node acknowledged in this and earlier terms may be missing at the end of its log. */
   readonly term: Term;
@@ -100,11 +100,14 @@ export interface Membership {
 export interface Configuration extends Membership {
   readonly outgoing: readonly NodeId[];
   readonly target: Membership | null;
-  /** Where members are reached; a transport goes by this rather than by what else it was told. Not every member need be here. */
+  /**
+   * The members' addresses, which a transport prefers to any others that it was given. Not every member needs to have
+   * one.
+   */
   readonly addresses: Readonly<Record<string, string>>;
 }
 
-/** What a snapshot stands for: the state after applying every entry up to and including this position. */
+/** Describes a snapshot, which holds the state after applying every entry up to and including this position. */
 export interface SnapshotMeta extends LogPosition {
   /** Names these very bytes: two nodes' snapshots of one position need not be the same bytes. See {@link isSnapshotId}. */
   readonly id: string;
@@ -119,5 +122,5 @@ export function isSnapshotId(value: string): boolean {
   return SNAPSHOT_ID.test(value);
 }
 
-/** What a node is at the moment (Raft figure 4; `pre-candidate` from thesis §9.6). */
+/** A node's current role (Raft figure 4; `pre-candidate` from thesis §9.6). */
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';

@@ -27,12 +27,12 @@ export interface RaftView {
   readonly snapshot: LogIndex;
   /** Set while entries are missing that this node lost to damage: it follows, but does not campaign. */
   readonly lost: LostEntries | null;
-  /** The configuration in effect, committed or not, and where it stands in the log. */
+  /** The configuration in effect, whether committed or not, and its index in the log. */
   readonly configuration: Configuration;
   readonly configurationIndex: LogIndex;
   /** On a leader, the peer that is to take over, if any. */
   readonly transferTo: NodeId | null;
-  /** What the entries of the log in memory take, in bytes, about. */
+  /** The approximate size of the log entries in memory, in bytes. */
   readonly logMemoryBytes: number;
   /** On a leader, the bytes of commands that wait for their commit. */
   readonly uncommittedBytes: number;

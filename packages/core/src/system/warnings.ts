@@ -1,13 +1,13 @@
 import process from 'node:process';
 
-/** Reports what no listener would hear as a warning of the process, which Node.js prints to standard error. */
+/** Reports a problem for which there is no listener as a process warning, which Node.js prints to standard error. */
 export function warnProcess(message: string): void {
   process.emitWarning(message, 'SeaworthyWarning');
 }
 
 /**
- * For authors of ports: makes a user's listener safe to call in the middle of other work. What it throws becomes a warning of the
- * process; without a listener, the warning itself does.
+ * For authors of ports: makes a user's listener safe to call in the middle of other work. An error that the listener
+ * throws becomes a process warning. If there is no listener, the warning itself becomes one.
  */
 export function warningListener<Warning extends { readonly message: string }>(
   listener: ((warning: Warning) => void) | undefined,
