@@ -135,7 +135,8 @@ function majorityOf(values: readonly string[], count: number): string | null {
 
 function describeDivergence(members: readonly string[], { index, agreedAt, isOutvoted }: Divergence): string {
   const names = members.join(', ');
-  const since = agreedAt === 0 ? 'no earlier comparison showed that they agreed' : `they agreed at index ${agreedAt}`;
+  const since =
+    agreedAt === 0 ? 'no earlier comparison showed that they agreed' : `they agreed at index ${agreedAt}`;
   const cause = 'Look for what makes apply(), snapshot() or restore() differ between members';
   return isOutvoted
     ? `the state of ${names} differs from that of the majority at index ${index}; ${since}. ${cause}, then start ${names} again with an empty data directory`

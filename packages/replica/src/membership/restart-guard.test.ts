@@ -55,13 +55,16 @@ it('the guard holds back the entry after a bound until that entry is durable, wi
 it.each([
   ['a write, which has made the old bound void', WRITE, false],
   ['housekeeping, which leaves the old bound valid', TIME, true],
-])('the guard tells the record whether the next bound revokes the old one after %s', async (_, command, revokes) => {
-  const { guard, view, saves } = await setUp(5);
-  Object.assign(view, { commit: 6, last: 6, durable: 6 });
-  void guard.gate([entry(6, command)]);
-  guard.update(true);
-  expect([saves, guard.isSettled]).toMatchObject([[{ bound: { last: at(6) }, revokes }], false]);
-});
+])(
+  'the guard tells the record whether the next bound revokes the old one after %s',
+  async (_, command, revokes) => {
+    const { guard, view, saves } = await setUp(5);
+    Object.assign(view, { commit: 6, last: 6, durable: 6 });
+    void guard.gate([entry(6, command)]);
+    guard.update(true);
+    expect([saves, guard.isSettled]).toMatchObject([[{ bound: { last: at(6) }, revokes }], false]);
+  },
+);
 
 it('the guard removes a bound from the disk before it applies entries that were uncommitted when the bound was stored', async () => {
   const { guard, view, saves } = await setUp(3);

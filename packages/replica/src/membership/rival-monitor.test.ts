@@ -62,13 +62,16 @@ it.each([
 it.each([
   ['stops', 'a'],
   ['warns', 'c'],
-])('a restored node %s if the node %s was restored too and both await further members', async (expected, rival) => {
-  const awaited = ['unstarted-voter..00000001', 'unstarted-voter..00000002'];
-  const { monitor, appear, reaction } = setUp(['b', ...awaited]);
-  await monitor.start();
-  appear(rival, [rival, ...awaited]);
-  expect(await reaction()).toBe(expected);
-});
+])(
+  'a restored node %s if the node %s was restored too and both await further members',
+  async (expected, rival) => {
+    const awaited = ['unstarted-voter..00000001', 'unstarted-voter..00000002'];
+    const { monitor, appear, reaction } = setUp(['b', ...awaited]);
+    await monitor.start();
+    appear(rival, [rival, ...awaited]);
+    expect(await reaction()).toBe(expected);
+  },
+);
 
 it('a restored node refuses to start if a rival that takes precedence is running', async () => {
   const { monitor, appear } = setUp();

@@ -87,14 +87,17 @@ it('the guard stores the marks that a peer reports', async () => {
   expect((await stored())?.stored['b']).toEqual(b);
 });
 
-it.each(['update', 'send'] as const)('the guard retries a failed %s without a further event', async (what) => {
-  const { note, send, pass, commit } = await setUp();
-  const call = what === 'send' ? send : note.update;
-  for (let count = 0; count < 3; count++) call.mockRejectedValueOnce(new Error('not now'));
-  commit(2);
-  await pass(8_000);
-  expect(call).toHaveBeenCalledTimes(4);
-});
+it.each(['update', 'send'] as const)(
+  'the guard retries a failed %s without a further event',
+  async (what) => {
+    const { note, send, pass, commit } = await setUp();
+    const call = what === 'send' ? send : note.update;
+    for (let count = 0; count < 3; count++) call.mockRejectedValueOnce(new Error('not now'));
+    commit(2);
+    await pass(8_000);
+    expect(call).toHaveBeenCalledTimes(4);
+  },
+);
 
 it('the guard keeps its timer running while other periodic work is left, until it is stopped', async () => {
   const { guard, onPeriod, isSettled, pass, commit } = await setUp();

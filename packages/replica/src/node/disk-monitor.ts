@@ -17,11 +17,9 @@ export type Disk = Readonly<z.infer<typeof disk>>;
 
 const DISK_REQUEST = 'disk';
 const CHECK_MS = 1_000;
-/**
- * A disk counts as slow from this sync latency on. Leadership moves only to a node whose disk is faster by the factor
- * below.
- */
+/** A disk counts as slow from this sync latency on. */
 const SLOW_MS = 200;
+/** The disk of a transferee must be this many times faster. */
 const TIMES_SLOWER = 5;
 /** Consecutive checks that must find the disk slow: a single sync may take long for many reasons. */
 const SLOW_CHECKS = 5;

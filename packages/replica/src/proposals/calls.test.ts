@@ -142,7 +142,9 @@ describe('the calls of a replica', () => {
     const { calls, node } = cluster.at(at);
     const propose = vi.spyOn(node, 'propose');
     const session = calls.openSession().catch(String);
-    expect((await cluster.failure(calls.propose(Uint8Array.of(1)))).message).toContain('cannot switch between JSON and bytes');
+    expect((await cluster.failure(calls.propose(Uint8Array.of(1)))).message).toContain(
+      'cannot switch between JSON and bytes',
+    );
     expect(await session).toContain('cannot switch between JSON and bytes');
     expect(propose).not.toHaveBeenCalled();
     expect(await cluster.run(leader.calls.propose(2))).toMatchObject({ count: 2 });

@@ -73,7 +73,10 @@ async function replay(
   committed: number,
 ): Promise<void> {
   if ((snapshot?.index ?? 0) + entries.length !== kept.index)
-    throw new ReplicaError('not_recoverable', 'the beginning of the log is missing, and no snapshot covers it');
+    throw new ReplicaError(
+      'not_recoverable',
+      'the beginning of the log is missing, and no snapshot covers it',
+    );
   if (snapshot === null) await resetToInitialState(machine, storage);
   else await machine.restore(storage.snapshotStore.read(snapshot));
   const commands = entries.filter(({ kind }) => kind === 'command');

@@ -14,6 +14,8 @@ export async function takeSnapshot(
   const isTaken = await node.takeSnapshot().finally(unsubscribe);
   if (isStopped()) throw new ReplicaError('stopped', 'this replica has stopped');
   if (isTaken) return;
-  const why = seen.cause?.message ?? 'the member is installing a snapshot from the leader, or cannot read its own snapshot';
+  const why =
+    seen.cause?.message ??
+    'the member is installing a snapshot from the leader, or cannot read its own snapshot';
   throw new ReplicaError('snapshot_failed', `no snapshot was taken, and the log is kept: ${why}`, seen);
 }

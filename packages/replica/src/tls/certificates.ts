@@ -160,7 +160,9 @@ export class Certificates {
   #reject(why: string | null): void {
     const { use, onWarning } = this.#options;
     const rejection =
-      why === null ? null : `the new certificates for ${use} cannot be used, and the old ones stay in use: ${why}`;
+      why === null
+        ? null
+        : `the new certificates for ${use} cannot be used, and the old ones stay in use: ${why}`;
     if (rejection !== null && rejection !== this.#rejection) onWarning(rejection);
     this.#rejection = rejection;
   }

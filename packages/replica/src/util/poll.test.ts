@@ -22,18 +22,21 @@ it.each([
   ['role', false, 2],
   ['progress', false, 1],
   ['progress', true, 2],
-])('after the event %s, with the option progress set to %s, a poll has run its check %i times', (type, progress, expected) => {
-  const clock = new VirtualClock();
-  const listeners = new Set<(event: NodeEvent) => void>();
-  let checks = 0;
-  const poll = new Poll(clock, 100, () => (checks++, false));
-  poll.follow(
-    { subscribe: (listener) => (listeners.add(listener), () => listeners.delete(listener)) },
-    { progress },
-  );
-  clock.advance(1_000);
-  for (const listener of listeners) listener({ type } as NodeEvent);
-  clock.advance(1_000);
-  poll.stop();
-  expect([checks, listeners.size]).toEqual([expected, 0]);
-});
+])(
+  'after the event %s, with the option progress set to %s, a poll has run its check %i times',
+  (type, progress, expected) => {
+    const clock = new VirtualClock();
+    const listeners = new Set<(event: NodeEvent) => void>();
+    let checks = 0;
+    const poll = new Poll(clock, 100, () => (checks++, false));
+    poll.follow(
+      { subscribe: (listener) => (listeners.add(listener), () => listeners.delete(listener)) },
+      { progress },
+    );
+    clock.advance(1_000);
+    for (const listener of listeners) listener({ type } as NodeEvent);
+    clock.advance(1_000);
+    poll.stop();
+    expect([checks, listeners.size]).toEqual([expected, 0]);
+  },
+);
