@@ -67,7 +67,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/peer-addresses.test.ts`,
-    test: 'keeps a listed peer that is no member',
+    test: 'keeps a listed peer that is not a member',
     failure: "expected [ 'n1' ] to",
   },
   {
@@ -81,7 +81,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/load-identity.test.ts`,
-    test: 'although the list still names a removed member',
+    test: 'even if its list still names a removed member',
     failure: 'cannot add n3',
   },
   {
@@ -105,7 +105,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       { file: `${MEMBERSHIP}/stale-data-check.ts`, find: 'lacks(logState, acknowledged) ||', replace: '' },
     ],
     testFile: `${MEMBERSHIP}/stale-data-check.test.ts`,
-    test: 'log is longer than it acknowledged',
+    test: 'log is longer than the one it acknowledged',
     failure: 'instead of rejecting',
   },
   {
@@ -119,7 +119,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/judge-peer.test.ts`,
-    test: 'log is longer than it acknowledged',
+    test: 'log is longer than the one it acknowledged',
     failure: "to be 'outdated'",
   },
   {
@@ -147,7 +147,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/member-changes.test.ts`,
-    test: 'brings no member back',
+    test: 'does not bring back a member',
     failure: 'member_not_found',
   },
   {
@@ -161,7 +161,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/member-changes.test.ts`,
-    test: 'takes no node in when another of its name',
+    test: 'does not admit a node if another node of that name',
     failure: 'change_in_progress',
   },
   {
@@ -203,7 +203,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: 'storage-fs/src/damage.test.ts',
-    test: 'leaves no repaired log that understates where it ended',
+    test: 'never causes a repaired log to understate its old end',
     failure: '[ 10 ]',
   },
   {
