@@ -6,9 +6,9 @@
 // message, the welcome, names its cluster and leader. A channel is a queue of calls that outlives its links. A session
 // numbers a client's writes, so that the cluster recognises a repeated one.
 //
-// Three invariants hold. Every call is settled exactly once. A write that may have taken effect is resent only with the
-// same session and sequence number, and fails only with an unknown outcome. A session, lease or revision of one cluster
-// is never used in an unrelated one.
+// Three invariants hold. Every call is resolved or rejected exactly once. A write that may have taken effect is resent
+// only with the same session and sequence number; if the client gives up on it, the error says that its outcome is
+// unknown. A session, lease or revision of one cluster is never used in an unrelated one.
 //
 // Read the files in this order:
 // - channel.ts batches calls into frames, and requeues them when a link fails. It pauses when a server is busy, and
@@ -17,11 +17,10 @@
 //   pending.ts settles its promise, also on an abort, and deadline-queue.ts runs the timers.
 // - session-manager.ts opens a session for the first write, and replaces an expired one.
 // - link.ts matches replies to calls (in-flight.ts), and drops a server that stays silent on an open connection.
-//   failure-detector.ts sets how long that silence may last, and allows more on slow networks. stuck-writes.ts tells a
-//   slow transfer from writes that the cluster cannot commit.
+//   failure-detector.ts sets how long that silence may last, and allows more on slow networks. stuck-writes.ts finds
+//   out why writes get no answer: either they are still being transferred, or the cluster cannot commit them.
 // - leader-finder.ts tries the endpoints and follows leader hints, with the cache in address-book.ts. If the leader is
-//   unreachable, it settles for a follower that forwards requests. leader-probe.ts then looks for a direct connection
-//   again.
+//   unreachable, it uses a follower that forwards requests. leader-probe.ts then looks for a direct connection again.
 // - cluster-identity.ts refuses a server of another cluster, such as a wiped node that runs alone, and decides when to
 //   switch to a restored cluster.
 // - watch-channels.ts gives watches their own connections, with heartbeats that reveal a dead server. watch-call.ts

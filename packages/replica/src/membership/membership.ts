@@ -3,10 +3,12 @@
 // disk can help to elect a leader that lacks acknowledged writes, and a node that starts afresh can form a second
 // cluster. This folder decides which cluster a node belongs to, and stops the node when its data cannot be trusted.
 //
-// A node has a name, which the operator chooses, and a member id, which Raft uses. The founders are the nodes that
-// formed the cluster, and the cluster's identity is a random id that they agreed on. An incarnation is one start of a
-// node, with a random id of its own. Commit marks say which committed entries each voter is known to have stored. The
-// member record, a file beside the log, keeps these ids and marks, and the last incarnation seen of each peer.
+// A guard is a check that stops a node whose data cannot be trusted. A voter is a member that counts towards the
+// majority, and a learner is a member that only receives the log. A node has a name, which the operator chooses, and a
+// member id, which Raft uses. The founders are the nodes that formed the cluster, and the cluster's identity is a
+// random id that they agreed on. An incarnation is one start of a node, with a random id of its own. Commit marks say
+// which committed entries each voter is known to have stored. The member record, a file beside the log, keeps these ids
+// and marks, and the last incarnation seen of each peer.
 //
 // The guards maintain four invariants:
 // - A cluster is formed only after every founder has been seen without data.
@@ -22,27 +24,29 @@
 // and member-id.ts, and follow the life of a node.
 //
 // A node starts with data:
-// - load-identity.ts refuses a directory whose own record rules out a start, because the member was removed or a
-//   recovery was interrupted. legacy-data.ts adopts data of release 0.1.0, and refuses a `--cluster` list that names
-//   new nodes.
+// - load-identity.ts refuses a directory whose own record rules out a start, because the member was removed or the
+//   command `recover` was interrupted. legacy-data.ts adopts data of release 0.1.0, and refuses a `--cluster` list that
+//   names new nodes.
 // - stale-data-check.ts asks the reachable peers before Raft runs. It refuses an old copy of the directory, a copy of a
 //   member that is still running, and a `--join` address in another cluster.
 //
 // A node starts without data:
 // - bootstrap.ts waits for all founders and forms a cluster, or asks an existing cluster for admission. A node that is
-//   configured to run alone first waits in this file for calls from members that miss it.
+//   configured to run alone waits briefly before it forms its cluster, in case it is a wiped member whose former peers
+//   are still calling it.
 // - member-changes.ts runs on the leader. It admits the node as a learner with a new id, and removes the former member
 //   of that name when the learner is promoted. It also carries out the changes that operators ask for, and refuses a
 //   removal that would leave no working majority.
 //
 // Raft runs:
 // - judge-peer.ts checks the other side of every handshake, and so covers the peers that were unreachable at the start.
-//   It rejects a node of another cluster, a release that is too old, and a directory that lacks the last incarnation
-//   seen (incarnation-history.ts) or entries that the node acknowledged to this leader (acknowledged.ts).
+//   It rejects a node of another cluster, and a release that is too old. It also rejects a peer that has forgotten the
+//   incarnation in which this node last saw it (incarnation-history.ts), or that has lost entries which it acknowledged
+//   to this leader (acknowledged.ts).
 // - rollback-guard.ts stores and exchanges the commit marks (commit-marks.ts). They expose a rollback within one
-//   incarnation, such as a reverted snapshot of a running virtual machine, even after every node has restarted. The
-//   guard also stops a healthy node whose committed entries the others have lost and replaced, which preserves those
-//   writes.
+//   incarnation, such as a reverted snapshot of a running virtual machine, even after every node has restarted. If the
+//   other nodes have lost committed entries and written new ones in their place, the guard stops the healthy node too,
+//   so that the last copy of those writes is not overwritten.
 // - split-brain-guard.ts lets the leader call the address of each unresponsive member. If a wiped node has formed a
 //   cluster of its own there, that node stops.
 // - rival-monitor.ts watches the listed nodes that are not members. It finds the separate clusters that result from

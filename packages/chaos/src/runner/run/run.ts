@@ -1,5 +1,7 @@
-// Performs one chaos run on one cluster. A run must end with evidence even if the system hangs or the test's own code
-// throws.
+// Performs one chaos run on one cluster. In a run, clients call the system under test while the _nemesis_ injects
+// faults. The _history_ records all of that, and _checkers_ judge it. The _environment_ provides the nodes, as
+// processes, containers or remote machines. Any of these parts may hang or throw, since the system is being broken on
+// purpose and users write much of the code. The run must still end, clean up, and leave its evidence behind.
 //
 // A _test_ is what the user writes, and an _experiment_ is that test with a seed and all defaults filled in. A _series_
 // runs a test with consecutive seeds. An _attempt_ is one try at a seed, on a new cluster. Six calls lead here:
@@ -7,10 +9,12 @@
 // 1. `runSeries` (`cli/run-command.ts`) prints each summary, shrinks a failure and returns the exit code.
 // 2. `repeatTest` (`repeat-test.ts`) loops over the seeds until a run is invalid, and writes JUnit and Markdown.
 // 3. `SeriesRunner.run` (`cli/series-runner.ts`) gives each attempt a new process that loads the test file.
-// 4. `runAndRepeat` (`repeat-run.ts`) makes another attempt if the runner's own choices caused the failure: its disk or
-//    clock (the _aids_), a fault too harsh for the system, or too short a wait.
+// 4. `runAndRepeat` (`repeat-run.ts`) makes another attempt if the runner itself may have caused the failure. The cause
+//    can be a fault that is too harsh for the system, a wait that was too short, or an _aid_: the special disk or clock
+//    that the runner gives a node so that it can inject faults there.
 // 5. `attemptExperiment` (`run-experiment.ts`) creates the run's folder and environment, and afterwards stores results.
-// 6. `Run.perform` goes through the phases: set-up, operations under faults, recovery, final reads, convergence.
+// 6. `Run.perform` goes through the phases: set-up, operations under faults, recovery, the final reads that show what
+//    survived, and the wait for all nodes to agree.
 //
 // Four invariants hold. Every observation goes into the history, so `analyze` can reach the same verdict later. Every
 // call into the test's code has a deadline. `tearDown` follows even a failed `perform`. No later error hides a
@@ -22,7 +26,7 @@
 // - `monitoring/` watches the nodes: `await-start.ts` reports a node that never starts, `cluster-monitor.ts` follows
 //   the leader, and `crash-monitor.ts` records exits that the runner did not cause.
 // - `load/` drives the clients. Its introduction is in `workload-runner.ts`.
-// - `nemesis-driver.ts` has the faults planned and injected, and ends them when the time is up.
+// - `nemesis-driver.ts` tells the nemesis to plan and inject the faults, and stops it when the time is up.
 // - `live-check.ts` feeds the checkers during the run, and `final-reads.ts` starts the last operations.
 // - `aid-errors.ts` and `fatal-line.ts` decide from a node's log whether an aid caused its failure.
 // - `interrupt.ts` handles Ctrl-C. `recover-run.ts` reports a run whose process died after finding a violation.

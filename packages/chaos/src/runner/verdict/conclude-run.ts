@@ -4,11 +4,13 @@
 // A _checker_ comes with the workload and judges the system's answers. A _rule_, such as liveness, applies to every
 // workload unless the test waives it. Each gives a _report_: valid, invalid or unknown. A _reason_ says why a run is
 // not valid. A _remark_ is printed beside the verdict and never changes it. An _assumption_ is a guess that the runner
-// made in the system's favour; it makes a strict test UNKNOWN.
+// made in the system's favour. If the test sets `strict`, any assumption makes the run UNKNOWN.
 //
-// Three invariants hold. One violation makes the run INVALID, even if the run also failed; only a doubtful set-up, a
-// reused test or final reads that came too early reduce it to UNKNOWN. A run is VALID only if every report is valid and
-// no reason remains. The verdict depends only on what the run recorded, so `analyze` reaches it again.
+// Three invariants hold. One violation makes the run INVALID, even if an error also ended the run early. The verdict is
+// UNKNOWN instead only if the runner may have caused the violation: the system's set-up may not have finished, the test
+// may hold state from an earlier run, or the final reads came too early. A run is VALID only if every report is valid
+// and no reason remains. The verdict depends only on what the run recorded, so the command `analyze` reaches it again
+// from the stored run.
 //
 // Read this file first: it combines all reports and reasons. Then read:
 //

@@ -1,13 +1,14 @@
 // This folder lets programs written for etcd use the store unchanged. It translates each call of etcd's v3 API into
 // the store's own commands, and translates the answer back. `../grpc` carries the calls.
 //
-// The two APIs differ in three ways. etcd's first revision is 1 and the store's is 0. etcd's clients have no sessions,
-// which make a retried write take effect once, so the server must retry for them. And etcd answers a range in one
-// message, whereas the store returns a page, a bounded part of the range, at a time.
+// The two APIs differ in three ways. A revision is the number that a store gives each transaction, and etcd's first
+// revision is 1, whereas the store's is 0. The store's own client retries a write safely by numbering it within a
+// session. etcd's clients have no sessions, so the server must retry for them. And etcd answers a range in one message,
+// whereas the store returns a page, a bounded part of the range, at a time.
 //
-// These invariants follow. Every revision is one higher outside than inside. A write that the server retries takes
-// effect at most once. All pages of a range come from one revision, which is pinned (kept in memory despite compaction)
-// while the server reads them. Errors have etcd's exact text, because clients compare it.
+// These invariants follow. Every revision that an etcd client sees is the store's revision plus one. A write that the
+// server retries takes effect at most once. All pages of a range come from one revision, which is pinned (kept in
+// memory despite compaction) while the server reads them. Errors have etcd's exact text, because clients compare it.
 //
 // Read the files in this order:
 //
@@ -18,7 +19,8 @@
 //    `errors.ts` maps the store's refusals to etcd's status codes and texts.
 // 3. `kv.ts` has Range, Put, DeleteRange, Txn and Compact, and splits a deletion that is too large into batches.
 //    `txn.ts` checks a transaction's limits and translates it, and `distinct-keys.ts` refuses one that changes a key
-//    twice. `deferred-reads.ts` handles a transaction whose answer is too large for the store, by reading afterwards.
+//    twice. `deferred-reads.ts` handles a transaction whose answer would exceed the store's limit: it performs the
+//    large reads after the transaction.
 // 4. `range.ts` sorts, filters and limits a range, and refuses it if memory is short. `range-scan.ts` reads the later
 //    pages, and `history-pins.ts` protects their revision from compaction. `range-stream.ts` sends a message per page.
 // 5. `watch.ts` creates, reopens and cancels watches, and reports their progress. `watch-responses.ts` encodes events

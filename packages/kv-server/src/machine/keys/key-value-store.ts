@@ -1,14 +1,15 @@
 // This folder holds the keys, their values and their recent history in memory. Millions of keys must not lengthen
 // garbage collection pauses, so they live in a few large buffers, and maintenance runs in small steps.
 //
-// A record is one version of a key, and a deletion leaves a record called a tombstone. Records are appended to pages,
-// and each links to the key's previous record. The journal lists the changes in order, for watches and snapshots.
-// Compacting the history makes old revisions unreadable. Reclaiming frees their memory later.
+// A revision is the number of a transaction that changed the store. A record is one version of a key, and a deletion
+// leaves a record called a tombstone. Records are appended to pages, which are those large buffers, and each record
+// links to the key's previous record. The journal lists the changes in order, for watches and snapshots. Compacting the
+// history makes old revisions unreadable. Reclaiming frees their memory later.
 //
 // Three invariants hold. The bytes of a record's key and value never change, so readers and snapshots need no copy. A
-// transaction changes each key at most once, at one revision, and is undone completely if it fails. Whatever decides a
-// command's result, such as the quota or the oldest readable revision, is the same on every replica, whereas the layout
-// of memory and the time of reclaiming may differ.
+// transaction changes each key at most once, at one revision, and is undone completely if it fails. Everything that
+// decides a command's result, such as the quota on the store's size or the oldest readable revision, is the same on
+// every replica. Only the layout of memory and the time of reclaiming may differ between replicas.
 //
 // Read the files in this order:
 //
@@ -23,11 +24,13 @@
 // 4. `journal.ts` stores the changes. `journal-index.ts` lets a watch that is catching up find the changes of its own
 //    range without scanning all others.
 // 5. `history-marks.ts` decides which revisions to compact by age, and `history-limit.ts` by size. `compaction.ts`
-//    decides whether the changes of the compacted revision itself can still be watched. `reclaim.ts` frees compacted
-//    records fast enough to keep up with writes. `watch-hold.ts` delays that, within a limit, for a slow watch.
-// 6. Two files keep a new cluster from reusing the old one's revisions. After `recover`, `renumber.ts` gives new
-//    revisions to the keys whose changes may not have been committed. After a restore from etcd, `revision-gap.ts`
-//    treats the revisions between etcd's snapshot and the new cluster as compacted.
+//    settles the boundary case of a compaction to revision N: whether a watch can still start at N. `reclaim.ts` frees
+//    compacted records fast enough to keep up with writes. `watch-hold.ts` delays that, within a limit, for a slow
+//    watch.
+// 6. Two files keep a new cluster from reusing the old one's revisions. The command `recover` builds a cluster from one
+//    node's data, whose last changes may never have been committed. `renumber.ts` gives those keys new revisions. After
+//    a restore from etcd, `revision-gap.ts` treats the revisions between etcd's snapshot and the new cluster as
+//    compacted.
 
 import type { Comparison, ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core';

@@ -2,14 +2,16 @@
 // a kill of the leader. This folder decides which faults a run gets, in which order and for how long. The result is
 // a plan, which `../playing` carries out.
 //
-// A goal is a situation that a run should test: a fault with a certain effect hits certain nodes. A window is a group
-// of faults that are active together. A filler is a fault, usually a random round, that uses up the time left after
-// the goals. A paced plan gives each fault the least time that it needs, whereas a spread plan divides a given
-// duration among its faults. The policy, shown below, selects the kind of plan.
+// A kind is a type of fault, such as `kill` or `pause`. A goal is a situation that a run should test, such as "the
+// leader is stopped". It names an effect and the nodes that must suffer it, and any kind with that effect can meet it.
+// A random round is a fault that lasts about ten seconds and combines other faults at random. A window is a group of
+// faults that are active together. A filler is a fault, usually a random round, that uses up the time left after the
+// goals. A paced plan gives each fault the least time that it needs, whereas a spread plan divides a given duration
+// among its faults. The policy, shown below, selects the kind of plan.
 //
-// Three invariants hold. The same seed and options give the same plan, so the order of the random draws matters. A
-// plan is plain JSON, so it can be stored, replayed and shrunk. Two faults overlap only if they occupy different
-// resources.
+// Three invariants hold. The same seed and options give the same plan, so the order of the random draws matters. A plan
+// is plain JSON, so it can be stored, replayed and shrunk. Two faults overlap only if they occupy different resources,
+// such as the processes and the network.
 //
 // `../make-nemesis.ts` calls the steps. Read them in this order:
 //
@@ -25,13 +27,15 @@
 // 7. `windows.ts` groups faults into windows, and `occupancy.ts` says which faults may overlap.
 // 8. `lengths.ts` sets the lengths of faults and gaps. `timetable.ts` assigns the start times and calls each fault's
 //    `plan()`. `turns.ts` rotates the targets, so that one kind does not always hit the same node.
-// 9. `dependencies-last.ts` moves the restarts of workers to the front if the runner cannot see an application's
-//    jobs, because a late restart would hide a stuck worker.
+// 9. `dependencies-last.ts` handles applications whose background work the runner cannot observe. A late restart would
+//    repair a stuck worker and so hide the bug. The file therefore moves the restarts of workers to the start of the
+//    plan.
 //
 // Two files are used after planning. `unmet-goals.ts` compares the history with the goals, for retries and for the
 // summary's line `Untested`. `keep-faults.ts` closes the gaps in a plan from which shrinking has removed faults.
 //
-// The policy (`../interface/policy.ts`) of a user's test that names no faults and sets no `interval`:
+// The table shows the policy of a user's test that names no faults and sets no `interval`. A thorough run is a longer
+// search for rare bugs. `../interface/policy.ts` explains each field.
 //
 // | field                 | default run | thorough run | run with a time limit |
 // | --------------------- | ----------- | ------------ | --------------------- |
@@ -53,8 +57,8 @@
 // | keepsMajority (4)     | undefined   | undefined    | undefined             |
 //
 // (1) True if the thorough run has a time limit.
-// (2) Ignored, because the plan does not choose the duration.
-// (3) A paced plan ends after its goals, so it has no time left for rounds.
+// (2) The field has no effect here, because the time limit decides how many goals fit.
+// (3) Rounds are allowed, but none is played, because a paced plan ends after its goals.
 // (4) Set if the test waives `durability`, or if the system has needed an operator after an outage.
 import { SeededRandom } from '@seaworthy/core';
 

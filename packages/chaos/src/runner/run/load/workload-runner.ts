@@ -1,8 +1,9 @@
 // Drives the clients of a run. The checkers can judge only what the history shows, so this code must record each answer
 // faithfully, and must not mistake a system that is merely late for one that has lost data.
 //
-// A _process_ is one logical client. A _group_ is a workload with its processes and its rate. A _job_ is an
-// acknowledged write that the system completes in the background. _Final reads_ are the operations after the last
+// A _workload_ defines the operations of a test: its _generator_ chooses the next one, and its _checker_ judges the
+// recorded history. A _process_ is one logical client. A _group_ is a workload with its processes and its rate. A _job_
+// is an acknowledged write that the system completes in the background. _Final reads_ are the operations after the last
 // fault, which show what survived. `Run` calls the phases in order: `open`, `mainPhase`, `finalReads`, `drain` and
 // `close`.
 //
@@ -17,16 +18,19 @@
 //   connection that has failed. `test-client.ts` adapts a client from `makeClient` to it.
 // - `completion-validator.ts` rejects a client's result that has the wrong shape, before a checker can misread it.
 //   `locate-misuse.ts` adds the node and the latest fault to that error.
-// - `fault-follower.ts` tells the generators about faults and leaders. `standby.ts` keeps one process per node free
-//   during a failover, so that a new leader is used at once.
-// - `stall-monitor.ts` detects that the runner's event loop was blocked, and gives waits a clock without that time.
+// - `fault-follower.ts` tells the generators about faults and leaders. `standby.ts` holds back the last idle process of
+//   a node that has stopped answering. The other processes may be blocked on the old leader, but this one can test the
+//   first moments of the new leader.
+// - `stall-monitor.ts` detects that the runner's event loop was blocked, and offers a clock that leaves out the blocked
+//   time, so that deadlines do not expire because of it.
 // - `accepted-work.ts` waits between faults until jobs are done, which exposes a stuck worker. `watch-work.ts` sets
 //   that up, and `work-probes.ts` asks whether a job is done, usually through the workload's `done`.
 // - `rechecks.ts` reads keys again between faults, to find out which fault lost a write. `missing-writes.ts` tracks
 //   what those reads lack, and `missing-data-hold.ts` delays the next fault while a write is missing.
 // - `node-comparer.ts` repeats each final read on every node until their answers agree or the time is up.
 // - `settle.ts` repeats the final reads if a test's own checker rejects them while the system may still be catching up.
-//   It uses `checker-answer.ts` to ask the checker, and `patience.ts` for a deadline that progress extends.
+//   It uses `checker-answer.ts` to ask the checker, and `patience.ts` for a deadline that is extended as long as the
+//   system makes progress.
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 

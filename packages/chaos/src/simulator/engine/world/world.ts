@@ -2,12 +2,13 @@
 // a cluster's real code in one process, with simulated clocks, disks and networks.
 //
 // A *plan* describes one run: the cluster, its load and its faults. A *world* holds the plan's nodes. A *node* is a
-// computer whose disk and clocks outlive its processes. A *step* runs the next scheduled event and the promise
-// callbacks that follow it. The *trace* logs what happened. A *violation* names a broken property, and ends the run.
+// simulated computer, on which one server process runs at a time. Its disk and clocks survive when that process
+// crashes. A *step* runs the next scheduled event and the promise callbacks that follow it. The *trace* logs what
+// happened. A *violation* names a broken property, and ends the run.
 //
 // The world keeps three invariants:
 // - The same plan gives the same trace, because all events pass through one scheduler and all randomness comes from the
-//   seed. Rewording a note or a violation changes the trace's hash.
+//   seed. Tests compare runs by a hash of the trace, which covers the text of every line in it.
 // - After each step, the nodes that ran are checked against Raft's safety properties (`../safety`).
 // - Generated faults leave a majority of the voters with intact disks, so the healed cluster must recover.
 //

@@ -1,10 +1,11 @@
-// This environment tests a user's compose file as it is. The images may have no shell or tools, so every fault must
-// act from outside the containers. The user's own project may be running on the same engine with real data, so a run
-// works on a private copy.
+// This environment tests a user's compose file, and the user need not change that file. The images may have no shell or
+// tools, so every fault must act from outside the containers. The user's own project may be running on the same
+// container engine (Docker or Podman) with real data, so a run works on a private copy.
 //
-// The model is the parsed compose file, which the runner rewrites before Compose starts it. A node is a service that
-// can get clients and faults. A set-up service runs once, for example to migrate a database. A holder is an idle
-// container that owns the network namespace of a service, so that addresses and packet filters survive restarts.
+// The model is the parsed compose file, of which the runner makes a modified copy for Compose to start. A node is a
+// service that clients may connect to and that faults may target. A set-up service runs once, for example to migrate a
+// database. A holder is an idle container that owns the network namespace of a service, so that addresses and packet
+// filters survive restarts.
 //
 // Three invariants hold. A run starts with new volumes and writes to none of the user's files. A service reaches
 // nothing outside the run unless it is listed in `allowOutside`. Every container, network and named volume of a run
@@ -26,10 +27,10 @@
 // - `network`: `create-networks.ts` creates the subnets, `network-holders.ts` the holders, and `choose-ports.ts` the
 //   published ports. `service-names.ts` keeps the user's host names resolvable, and `node-addresses.ts` moves a node
 //   to a new address.
-// - `startup`: `check-engine-access.ts` detects an engine whose ports or files the runner does not share.
-//   `await-start.ts` reports a node that exits or never listens. `guessed-ports.ts` decides when to stop waiting for
-//   a port that only the image declares. `one-shot-services.ts` recognizes set-up services and waits for them to
-//   finish.
+// - `startup`: `check-engine-access.ts` detects that the runner cannot reach the engine's published ports or share
+//   files with it, as can happen in a dev container. `await-start.ts` reports a node that exits or never listens.
+//   `guessed-ports.ts` handles a port that the runner has guessed from the image's `EXPOSE`, and gives up waiting if
+//   the service never listens on it. `one-shot-services.ts` recognizes set-up services and waits for them to finish.
 // - `nodes`: `compose-node.ts` kills, pauses and restarts one container. `restarts.ts` makes a restart wait for the
 //   node's dependencies, and `service-exits.ts` reports the exits of services that are not nodes.
 import { mkdir } from 'node:fs/promises';
