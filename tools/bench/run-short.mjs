@@ -5,11 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { chosen } from './flags.mjs';
 import { SHORT_RUNS } from './short-runs.mjs';
 
-// The former targets, `bench` and `bench-NAME`, are accepted as names.
-const names = process.argv
-  .slice(2)
-  .flatMap((text) => text.split(','))
-  .map((name) => (name === 'bench' ? 'cluster' : name.replace(/^bench-/, '')));
+const names = process.argv.slice(2);
 const runs = Object.fromEntries(Object.entries(SHORT_RUNS).map((run) => [run[0], run]));
 // The benchmark of the storage reads 64 MiB of the log that it opens.
 const env = { ...process.env, SEAWORTHY_BENCH_OPEN_MIB: '80' };
