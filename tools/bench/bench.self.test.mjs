@@ -86,7 +86,7 @@ it.each([
   ['bench.mjs', ['--rounds', '1.5'], '--rounds: expected a whole number'],
   ['bench.mjs', ['--seconds', 'soon'], '--seconds: expected a number above 0, got soon'],
   ['bench.mjs', ['--fast'], "Unknown option '--fast'"],
-  ['bench.mjs', ['wathces'], 'There is no benchmark wathces. Choose one of apiserver, bundle,'],
+  ['bench.mjs', ['wathces'], 'There is no benchmark wathces. Choose one of bundle, check,'],
   ['bench.mjs', ['check', '--tolerance=-1'], '--tolerance: expected a number above 0 and below 1, got -1'],
   ['bench.mjs', ['profile', '--in-flight', '0'], 'inFlight'],
 ])('%s %j is refused', async (name, flags, expected) => {

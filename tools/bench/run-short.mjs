@@ -12,10 +12,6 @@ const env = { ...process.env, SEAWORTHY_BENCH_OPEN_MIB: '80' };
 const outcomes = [];
 
 for (const [name, args] of chosen('benchmarks', names.length > 0 ? names : undefined, runs)) {
-  if (name === 'apiserver' && spawnSync('kube-apiserver', ['--version']).error !== undefined) {
-    outcomes.push(`skipped: ${name}, which needs kube-apiserver`);
-    continue;
-  }
   const began = performance.now();
   const { status } = spawnSync(`npm run bench -- ${name} ${args}`, {
     cwd: new URL('..', import.meta.url),
