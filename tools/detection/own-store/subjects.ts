@@ -9,8 +9,8 @@ import { promisify } from 'node:util';
 import { PLANTED_BUGS } from '../bugs/catalog.ts';
 import { runTestFile } from '../driver/run-test-file.ts';
 import type { Outcome, Subject } from '../driver/subject.ts';
-import { Copy } from '../mutants/copy.ts';
 import type { Bug } from '../planting/bug.ts';
+import { Copy } from '../planting/copy.ts';
 import { plantedSources } from '../planting/planted-sources.ts';
 import { setOf } from './lot.ts';
 

@@ -13,12 +13,10 @@ interface BundleOptions {
   readonly outfile: string;
   /** Null bundles the sources as they are. */
   readonly bug: Bug | null;
-  /** Further changes of the sources. Default: none. */
-  readonly plugins?: readonly Plugin[];
 }
 
 /** Bundles a program for Node.js from the sources of all packages, with a bug in it if one is given. */
-export async function bundle({ packages, entry, outfile, bug, plugins = [] }: BundleOptions): Promise<void> {
+export async function bundle({ packages, entry, outfile, bug }: BundleOptions): Promise<void> {
   const planted = new Set<string>();
   await build({
     entryPoints: [join(packages, ...entry.split('/'))],
@@ -36,7 +34,7 @@ export async function bundle({ packages, entry, outfile, bug, plugins = [] }: Bu
     // `ws` uses these where they are installed, and does without otherwise.
     external: ['bufferutil', 'utf-8-validate'],
     logLevel: 'error',
-    plugins: [...(bug === null ? [] : [planting(packages, bug, planted)]), ...plugins],
+    plugins: bug === null ? [] : [planting(packages, bug, planted)],
   });
   for (const { file } of bug?.edits ?? [])
     if (!planted.has(file)) throw new Error(`${bug?.id ?? ''}: ${file} is not part of what is run`);

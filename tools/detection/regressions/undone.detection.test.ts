@@ -3,11 +3,11 @@ import { fileURLToPath } from 'node:url';
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
-import { Copy } from '../mutants/copy.ts';
-import { runTests, type TestCatch } from '../mutants/run-tests.ts';
+import { Copy } from '../planting/copy.ts';
 import { plantedSources } from '../planting/planted-sources.ts';
 import { REGRESSIONS } from './catalog.ts';
 import type { Regression } from './regression.ts';
+import { runTests, type TestCatch } from './run-tests.ts';
 
 const REPOSITORY = resolve(fileURLToPath(new URL('../../..', import.meta.url)));
 
@@ -25,16 +25,11 @@ async function runWithoutFix(regression: Regression, signal: AbortSignal): Promi
   const [owner = '', ...path] = regression.testFile.split('/');
   const pattern = regression.test.replace(/[^\w ]/g, '\\$&');
   // The cache saves compiling the unchanged sources again for each bug.
-  const command = [
-    'run',
-    path.join('/'),
-    `--testNamePattern=${pattern}`,
-    '--experimental.fsModuleCache',
-  ] as const;
+  const args = [path.join('/'), `--testNamePattern=${pattern}`, '--experimental.fsModuleCache'];
   const sources = plantedSources(copy.packages, regression);
   try {
     for (const { file, planted } of sources) await copy.write(file, planted);
-    return await runTests(copy, { package: owner, command, leaveOut: [], signal });
+    return await runTests(copy, { package: owner, args, signal });
   } finally {
     for (const { file, original } of sources) await copy.write(file, original);
   }

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 const LEFT_OUT = new Set(['node_modules', 'dist', 'bundle', 'coverage', 'store', '.git', '.nx']);
 const SCOPE = '@seaworthy';
 
-/** A copy of the sources of the repository, in which mutants are tried while the repository itself stays as it is. */
+/** A copy of the sources of the repository, in which bugs are planted while the repository itself stays as it is. */
 export class Copy {
   readonly root: string;
   /** The directory of all packages. */
@@ -18,7 +18,7 @@ export class Copy {
 
   /** The copy's packages resolve each other within the copy, and all dependencies in the repository. */
   static async of(repository: string): Promise<Copy> {
-    const copy = new Copy(await realpath(await mkdtemp(join(tmpdir(), 'seaworthy-mutants-'))));
+    const copy = new Copy(await realpath(await mkdtemp(join(tmpdir(), 'seaworthy-copy-'))));
     try {
       await copy.#fill(repository);
       return copy;

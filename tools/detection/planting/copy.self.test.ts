@@ -4,9 +4,7 @@ import { join } from 'node:path';
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { Compiler } from './compiler.ts';
 import { Copy } from './copy.ts';
-import { runProgram } from './run-program.ts';
 
 const MODULE = 'export const half = (a: number): number => a / 2;\n';
 
@@ -15,7 +13,6 @@ let repository: string;
 beforeAll(async () => {
   repository = await mkdtemp(join(tmpdir(), 'seaworthy-repository-'));
   const files = {
-    'tsconfig.base.json': '{"compilerOptions": {"strict": true, "target": "es2023", "noUnusedLocals": true}}',
     'packages/core/src/a.ts': MODULE,
     'packages/core/dist/a.js': '',
     'node_modules/ws/index.js': '',
@@ -32,7 +29,7 @@ afterAll(async () => {
 });
 
 describe('a copy of the repository', () => {
-  it('leads to itself, and can be changed', async () => {
+  it('resolves the packages within itself, and can be changed without changing the repository', async () => {
     const copy = await Copy.of(repository);
     try {
       expect(await readdir(join(copy.packages, 'core'))).toEqual(['src']);
@@ -46,35 +43,5 @@ describe('a copy of the repository', () => {
     } finally {
       await copy.remove();
     }
-  });
-});
-
-describe('the compiler', () => {
-  it('refuses wrong types, not what is left over', () => {
-    const compiler = new Compiler(join(repository, 'packages'));
-    expect(compiler.refuses('core/src/a.ts', `const b = 1;\n${MODULE}`)).toBeNull();
-    expect(compiler.refuses('core/src/a.ts', MODULE.replace('a / 2', "'a'"))).toMatch(/'string'.*'number'/);
-    expect(compiler.refuses('core/src/a.ts', MODULE)).toBeNull();
-  });
-});
-
-describe('a program', () => {
-  const run = async (
-    code: string,
-    quietMs: number,
-    signal = new AbortController().signal,
-  ): Promise<unknown> => await runProgram(['-e', code], { cwd: repository, quietMs, signal });
-
-  it('is run to its end, and its output is kept', async () => {
-    expect(await run('console.log("a"); process.exitCode = 3', 600_000)).toEqual({
-      type: 'ended',
-      exitCode: 3,
-      outputTail: 'a\n',
-    });
-  });
-
-  it('is killed when it is silent for too long, or on abort', async () => {
-    expect(await run('for (;;);', 100)).toMatchObject({ type: 'quiet', exitCode: null });
-    await expect(run('for (;;);', 600_000, AbortSignal.timeout(100))).rejects.toThrow(/timeout/);
   });
 });
