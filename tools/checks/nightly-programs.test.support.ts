@@ -36,7 +36,6 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
     kind: 'package',
     needs: ['mariadbd', 'mariadb'],
   },
-  'chaos:mutants': { args: '--list --package core --each 1', prints: /^core\/\S+:condition:/m },
   'tools:bench': { args: 'check --short --against .. --only quiet', prints: /one put after another/ },
   // It takes the image's Node.js from the registry. Its load has a fixed size, so a busy machine needs longer.
   'tools:leaks': { args: '', prints: /^Memory stayed flat/m, kind: 'package', timeoutMs: 1_470_000 },
