@@ -1,5 +1,7 @@
 import { parseArgs } from 'node:util';
 
+import { positive } from '@seaworthy/test-support';
+
 const QUICK = {
   rounds: 3,
   seconds: 1,
@@ -106,11 +108,4 @@ export function chosen(flag, texts, choices) {
     if (!known.includes(name))
       throw new RangeError(`${flag}: expected some of ${known.join(', ')}, got ${name}`);
   return known.filter((name) => names.includes(name)).map((name) => choices[name]);
-}
-
-export function positive(flag, text) {
-  const value = Number(text);
-  if (!(value > 0 && Number.isFinite(value)))
-    throw new RangeError(`${flag}: expected a number above 0, got ${text}`);
-  return value;
 }

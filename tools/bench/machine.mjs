@@ -1,8 +1,8 @@
 import fs from 'node:fs';
-import { join } from 'node:path';
 import { availableParallelism, cpus, loadavg, release, totalmem } from 'node:os';
+import { join } from 'node:path';
 
-import { median, MIB, p99, round } from './numbers.mjs';
+import { median, MIB, p99, round } from '@seaworthy/test-support';
 
 const SYNCS = 300;
 const SYNC_BYTES = 4096;

@@ -1,7 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { median, round } from './numbers.mjs';
+import { median, round } from '@seaworthy/test-support';
+
 import { Loader, loadMicros, serverMicros } from './load/loader.mjs';
 
 /** What makes the servers' code hot before anything is measured. */

@@ -1,4 +1,5 @@
-import { round, sum } from './numbers.mjs';
+import { round, sum } from '@seaworthy/test-support';
+
 import { pairedRatio } from './report.mjs';
 
 /** What is compared, and whether more of it is better. */

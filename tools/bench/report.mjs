@@ -1,4 +1,4 @@
-import { median, round, sum } from './numbers.mjs';
+import { median, round, sum } from '@seaworthy/test-support';
 
 /** The median of the ratios of the rounds, which were measured one right after the other; undefined where one lacks. */
 export function pairedRatio(row, figure, system, other) {

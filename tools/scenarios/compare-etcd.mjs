@@ -4,10 +4,8 @@
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 
 import { until } from '@seaworthy/test-support';
+import { etcdVersion, inDirectory, startEtcd, startServers } from '@seaworthy/test-support/servers';
 
-import { etcdVersion, startEtcd } from '../bench/clusters/etcd.mjs';
-import { startSeaworthy } from '../bench/clusters/seaworthy.mjs';
-import { inDirectory } from '../bench/workplace.mjs';
 import { ClusterRun } from './compare/cluster-run.ts';
 import { Requests } from './compare/requests.mjs';
 import { Watch } from './compare/watch.mjs';
@@ -102,7 +100,7 @@ for (let seed = from; seed <= to; seed++)
   await inDirectory(undefined, async (directory) => {
     const clusters = await Promise.all([
       startEtcd(directory, { nodes: 1, program: flags.etcd }),
-      startSeaworthy(directory, { nodes: 1 }),
+      startServers(directory, { nodes: 1 }),
     ]);
     const isReady = async () => (await ask(clusters[1].endpoints[0], READY)).status === 200 || undefined;
     await until('the server to take requests', isReady, { retryOnError: true });
@@ -119,7 +117,7 @@ for (let seed = from; seed <= to; seed++)
   await inDirectory(undefined, async (directory) => {
     const clusters = await Promise.all([
       startEtcd(directory, { program: flags.etcd }),
-      startSeaworthy(directory, { flags: ['--log-level', 'error'] }),
+      startServers(directory, { flags: ['--log-level', 'error'] }),
     ]);
     const [theirs, ours] = await Promise.all(
       clusters.map((cluster) => new ClusterRun(cluster, seed).transcript(Number(flags.steps))),

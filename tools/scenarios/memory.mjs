@@ -9,11 +9,9 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
-import { freePorts, until } from '@seaworthy/test-support';
+import { freePorts, inMib, MIB, positive, until } from '@seaworthy/test-support';
+import { inDirectory } from '@seaworthy/test-support/servers';
 
-import { positive } from '../bench/flags.mjs';
-import { inMib, MIB } from '../bench/numbers.mjs';
-import { inDirectory } from '../bench/workplace.mjs';
 import { NODES, offlineBaseImage } from './container-cluster.mjs';
 import { clients } from './memory/clients/clients.mjs';
 import { nodeOf } from './memory/clients/server.mjs';

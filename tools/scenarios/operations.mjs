@@ -13,9 +13,8 @@ import { parseArgs, promisify } from 'node:util';
 
 import { createClient } from '@seaworthy/client';
 import { freePorts, until } from '@seaworthy/test-support';
+import { inDirectory, spawnProgram, stop } from '@seaworthy/test-support/servers';
 
-import { spawnProgram, stop } from '../bench/processes.mjs';
-import { inDirectory } from '../bench/workplace.mjs';
 import { ContainerCluster, docker, NODES, offlineBaseImage, PEERS } from './container-cluster.mjs';
 
 const SERVER = fileURLToPath(new URL('../../packages/kv-server/dist/cli.js', import.meta.url));

@@ -9,11 +9,9 @@ import { parseArgs } from 'node:util';
 
 import { connect } from '@seaworthy/client';
 import { until } from '@seaworthy/test-support';
+import { inDirectory, startServers, stop, untilReady } from '@seaworthy/test-support/servers';
 
-import { startSeaworthy } from '../bench/clusters/seaworthy.mjs';
-import { buildLastRelease } from '../bench/last-release.mjs';
-import { stop } from '../bench/processes.mjs';
-import { inDirectory } from '../bench/workplace.mjs';
+import { buildLastRelease } from '../release/last-release.mjs';
 
 const { values: flags } = parseArgs({ options: { from: { type: 'string' } } });
 const HERE = fileURLToPath(new URL('../..', import.meta.url));
@@ -62,7 +60,7 @@ async function checkOlderIsRefused(cluster, kv, from) {
 
 await inDirectory(undefined, async (directory) => {
   const from = flags.from ?? buildLastRelease(directory);
-  const cluster = await startSeaworthy(directory, { checkout: from });
+  const cluster = await startServers(directory, { checkout: from });
   const { endpoints, processes } = cluster;
   const kv = await connect({ endpoints, timeoutMs: 10_000 });
   const load = { isOver: false, done: 0, errors: [], longestMs: 0 };
@@ -73,8 +71,7 @@ await inDirectory(undefined, async (directory) => {
     await until('appends between two replacements', () => load.done >= before + APPENDS_BETWEEN);
     await stop([processes[position]], 'SIGTERM');
     cluster.restart(position, HERE);
-    const isReady = async () => (await fetch(`http://${endpoints[position]}/readyz`)).ok || undefined;
-    await until(`n${position + 1} to be ready`, isReady, { retryOnError: true });
+    assert.ok(await untilReady(endpoints[position], processes), 'a server has exited');
     console.log(`n${position + 1} replaced; ${load.done} appends, ${load.errors.length} failed`);
   }
   const { value } = await kv.increment('number', 5);

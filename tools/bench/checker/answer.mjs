@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
-import { median } from '../numbers.mjs';
+import { median } from '@seaworthy/test-support';
+
 import { casRegister, check, kv, parseHistory } from '../../../packages/porcupine/dist/index.js';
 
 const [, , directory, timeLimit] = process.argv;

@@ -2,8 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { median, round } from '@seaworthy/test-support';
+
 import { registerHistory } from './histories.mjs';
-import { median, round } from '../numbers.mjs';
 import { runFresh } from './process.mjs';
 
 const MILLION = 1_000_000;

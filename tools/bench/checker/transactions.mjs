@@ -3,7 +3,8 @@ import { mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { median, round } from '../numbers.mjs';
+import { median, round } from '@seaworthy/test-support';
+
 import { runFresh } from './process.mjs';
 
 const VALID = { model: 'list-append', level: 'strict-serializable', sessions: 10, anomalies: 0 };

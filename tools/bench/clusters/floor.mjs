@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { forkProgram, stop } from '../processes.mjs';
+import { forkProgram, stop } from '@seaworthy/test-support/servers';
 
 const FOLLOWER = fileURLToPath(new URL('../floor/follower.mjs', import.meta.url));
 const LEADER = fileURLToPath(new URL('../floor/leader.mjs', import.meta.url));

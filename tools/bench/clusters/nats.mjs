@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 import { freePorts, until } from '@seaworthy/test-support';
-
-import { spawnProgram, stop } from '../processes.mjs';
+import { spawnProgram, stop } from '@seaworthy/test-support/servers';
 
 const run = promisify(execFile);
 const NODES = 3;

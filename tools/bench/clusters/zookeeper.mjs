@@ -6,8 +6,7 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 
 import { freePorts, until } from '@seaworthy/test-support';
-
-import { spawnProgram, stop } from '../processes.mjs';
+import { spawnProgram, stop } from '@seaworthy/test-support/servers';
 
 const run = promisify(execFile);
 /** Debian's, whose manifest names the libraries. */

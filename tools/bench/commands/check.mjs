@@ -5,8 +5,8 @@
 //   [--short: too briefly to measure, and so without a verdict]
 import { parseArgs } from 'node:util';
 
+import { buildLastRelease } from '../../release/last-release.mjs';
 import { chosen, SHORT } from '../flags.mjs';
-import { buildLastRelease } from '../last-release.mjs';
 import { measureLoads, wantedGroups } from '../loads.mjs';
 import { measureEtcdApi } from '../parts/etcd-api.mjs';
 import { measureQuiet } from '../parts/quiet.mjs';

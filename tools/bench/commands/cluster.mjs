@@ -11,6 +11,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 
+import { stopAll } from '@seaworthy/test-support/servers';
+
 import { measureParts } from '../alone.mjs';
 import { findNats } from '../clusters/nats.mjs';
 import { findZooKeeper } from '../clusters/zookeeper.mjs';
@@ -21,7 +23,6 @@ import { measureLoads, wantedGroups } from '../loads.mjs';
 import { machineLine } from '../machine.mjs';
 import { PARTS } from '../parts/index.mjs';
 import { growthPicture } from '../picture.mjs';
-import { stopAll } from '../processes.mjs';
 import { loadLine, partLines, showEvents, storeLines } from '../report.mjs';
 import { compareWithTargets } from '../targets.mjs';
 import { withWorkplace } from '../workplace.mjs';

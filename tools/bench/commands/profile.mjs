@@ -9,14 +9,14 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import { parsePlan, parseShape } from '@seaworthy/client/bench';
+import { round, sum } from '@seaworthy/test-support';
+import { inDirectory } from '@seaworthy/test-support/servers';
 
 import { startSeaworthy, startWithEtcdApi } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { now } from '../load/timeline.mjs';
-import { cpuSeconds, mainThreadSeconds } from '../processes.mjs';
 import { readProfile } from '../profile/stages.mjs';
-import { inDirectory } from '../workplace.mjs';
-import { round, sum } from '../numbers.mjs';
+import { cpuSeconds, mainThreadSeconds } from '../usage.mjs';
 
 const SAMPLE_MICROS = 400;
 const TOP_FUNCTIONS = 40;

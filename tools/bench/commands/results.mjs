@@ -6,10 +6,10 @@ import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { connect } from '@seaworthy/client';
+import { median, round } from '@seaworthy/test-support';
+import { inDirectory } from '@seaworthy/test-support/servers';
 
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
-import { inDirectory } from '../workplace.mjs';
-import { median, round } from '../numbers.mjs';
 
 const IN_FLIGHT = 1000;
 const GETS = 100_000;

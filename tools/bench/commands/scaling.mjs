@@ -4,6 +4,8 @@
 //   [--users 100,10000] [--jobs 1,10] [--only TEXT] [--dir DIRECTORY]
 import { join } from 'node:path';
 
+import { inDirectory } from '@seaworthy/test-support/servers';
+
 import { describeMachine, machineLine } from '../machine.mjs';
 import { readFlags } from '../scaling/flags.mjs';
 import { MAX_HOLD_MS, measureJob } from '../scaling/measure-job.mjs';
@@ -11,7 +13,6 @@ import { MAX_RATIO, measure } from '../scaling/measure.mjs';
 import { startServer } from '../scaling/server.mjs';
 import { select } from '../scaling/stages.mjs';
 import { tableHead, tableLine } from '../scaling/table.mjs';
-import { inDirectory } from '../workplace.mjs';
 
 const { small, large, factors, only, dir } = readFlags();
 const { stages, jobs } = select(only);

@@ -7,11 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 import { connect } from '@seaworthy/client';
+import { median, round, sum } from '@seaworthy/test-support';
 
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
-import { cpuSeconds } from '../processes.mjs';
+import { cpuSeconds } from '../usage.mjs';
 import { withWorkplace } from '../workplace.mjs';
-import { median, round, sum } from '../numbers.mjs';
 
 const { values: flags } = parseArgs({
   options: { rounds: { type: 'string', default: '5' }, seconds: { type: 'string', default: '2' } },

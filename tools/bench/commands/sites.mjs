@@ -8,11 +8,12 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { positive, sum } from '@seaworthy/test-support';
+import { stopAll } from '@seaworthy/test-support/servers';
+
 import { startOther, startSeaworthy } from '../clusters/seaworthy.mjs';
-import { chosen, positive, SHORT } from '../flags.mjs';
+import { chosen, SHORT } from '../flags.mjs';
 import { measureGroup, spread } from '../measure-group.mjs';
-import { sum } from '../numbers.mjs';
-import { stopAll } from '../processes.mjs';
 import { pairedRatio } from '../report.mjs';
 import { NoDiskLimitError } from '../sites/cloud-disk.mjs';
 import { timeFailover } from '../sites/failover.mjs';

@@ -4,13 +4,14 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { MIB, round, sum } from '@seaworthy/test-support';
+import { inDirectory } from '@seaworthy/test-support/servers';
+
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { describeMachine, machineLine } from '../machine.mjs';
 import { timeRestart } from '../parts/join.mjs';
-import { cpuSeconds, residentBytes } from '../processes.mjs';
-import { inDirectory } from '../workplace.mjs';
-import { MIB, round, sum } from '../numbers.mjs';
+import { cpuSeconds, residentBytes } from '../usage.mjs';
 
 const KEY_BYTES = 64;
 const IN_FLIGHT = 1000;

@@ -9,12 +9,11 @@ import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-import { until } from '@seaworthy/test-support';
+import { median, MIB, until } from '@seaworthy/test-support';
 
 import { startNode, systemClock, systemRandom } from '../../../packages/core/dist/index.js';
 import { MemoryHub } from '../../../packages/core/dist/testing/index.js';
 import { openStorage } from '../../../packages/storage-fs/dist/index.js';
-import { median, MIB } from '../numbers.mjs';
 
 const ROUNDS = 9;
 const ENTRY_BYTES = 256;

@@ -9,11 +9,12 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 
-import { cpuSeconds } from '../processes.mjs';
+import { median, round, sum } from '@seaworthy/test-support';
+
+import { cpuSeconds } from '../usage.mjs';
 import { watchedSystems } from '../watches/clients.mjs';
 import { checkEvents, counter, PREFIX, VALUE, WARM_UP, watchByThousand } from '../watches/delivery.mjs';
 import { withWorkplace } from '../workplace.mjs';
-import { median, round, sum } from '../numbers.mjs';
 
 const { values: flags } = parseArgs({
   options: {

@@ -1,7 +1,8 @@
 import { connect } from 'node:http2';
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { MIB } from '../numbers.mjs';
+import { MIB } from '@seaworthy/test-support';
+
 import { bytesField, fieldsIn, numberField, numberIn, putRequest } from './protobuf.mjs';
 
 const PREFIX_BYTES = 5;

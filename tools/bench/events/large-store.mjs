@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { until } from '@seaworthy/test-support';
+import { median, round, until } from '@seaworthy/test-support';
+import { status, stop } from '@seaworthy/test-support/servers';
 
-import { median, round } from '../numbers.mjs';
-import { startSeaworthy, status } from '../clusters/seaworthy.mjs';
+import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { now } from '../load/timeline.mjs';
-import { residentBytes, stop } from '../processes.mjs';
+import { residentBytes } from '../usage.mjs';
 import { longestStall, rateIn, silenceAfter } from './gaps.mjs';
 import { SnapshotWatch } from './snapshot-watch.mjs';
 

@@ -1,6 +1,6 @@
 import fs from 'node:fs';
 
-import { MIB } from '../numbers.mjs';
+import { MIB } from '@seaworthy/test-support';
 
 /** Written over and over: a log of this size is never full while it is never read. */
 const FILE_BYTES = 64 * MIB;

@@ -1,10 +1,10 @@
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 
-import { withDeadline } from '@seaworthy/test-support';
+import { sum, withDeadline } from '@seaworthy/test-support';
+import { forkProgram, stop } from '@seaworthy/test-support/servers';
 
-import { cpuSeconds, forkProgram, machineSeconds, residentBytes, stop } from '../processes.mjs';
-import { sum } from '../numbers.mjs';
+import { cpuSeconds, machineSeconds, residentBytes } from '../usage.mjs';
 
 const PROGRAM = fileURLToPath(new URL('program.mjs', import.meta.url));
 /** The longest load fills a store with ten million keys. */

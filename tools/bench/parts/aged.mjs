@@ -1,4 +1,5 @@
-import { MIB, sum } from '../numbers.mjs';
+import { MIB, sum } from '@seaworthy/test-support';
+
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { Rounds } from './rounds.mjs';

@@ -1,5 +1,6 @@
+import { outputOf } from '@seaworthy/test-support/servers';
+
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
-import { outputOf } from '../processes.mjs';
 import { Rounds } from './rounds.mjs';
 
 /** The check takes a minute, and then deletes its keys. */

@@ -1,7 +1,8 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { median, p99, sum } from '../numbers.mjs';
+import { median, p99, sum } from '@seaworthy/test-support';
+
 import { startFloor } from '../clusters/floor.mjs';
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { withDeadline } from '@seaworthy/test-support';
+import { spawnProgram } from '@seaworthy/test-support/servers';
 
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
-import { spawnProgram } from '../processes.mjs';
 import { Rounds } from './rounds.mjs';
 
 export const EMPTY_NODE = { name: 'node', label: `node -e 0 (${process.version})` };

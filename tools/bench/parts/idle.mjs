@@ -1,9 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { MIB, sum } from '../numbers.mjs';
+import { MIB, sum } from '@seaworthy/test-support';
+import { spawnProgram } from '@seaworthy/test-support/servers';
+
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
-import { exactCpuSeconds, residentBytes, spawnProgram } from '../processes.mjs';
+import { exactCpuSeconds, residentBytes } from '../usage.mjs';
 import { Rounds } from './rounds.mjs';
 
 const BURST = { mix: { put: 1 }, keys: 10_000, inFlight: 1000, seconds: 3, rounds: 1, warmupSeconds: 0 };

@@ -2,10 +2,10 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { until } from '@seaworthy/test-support';
+import { status, stop } from '@seaworthy/test-support/servers';
 
-import { startSeaworthy, status } from '../clusters/seaworthy.mjs';
+import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
-import { stop } from '../processes.mjs';
 import { Rounds } from './rounds.mjs';
 
 const FILL = { keyBytes: 64, inFlight: 1000, fill: true, warmupSeconds: 0, rounds: 1, seconds: 0.5 };

@@ -2,10 +2,12 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
+import { median, MIB, sum } from '@seaworthy/test-support';
+import { stopAll } from '@seaworthy/test-support/servers';
+
 import { startOther, startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
-import { median, MIB, sum } from '../numbers.mjs';
-import { exactCpuSeconds, residentBytes, stopAll } from '../processes.mjs';
+import { exactCpuSeconds, residentBytes } from '../usage.mjs';
 import { Rounds } from './rounds.mjs';
 
 /** V8 shrinks its heap about eight seconds after the start. */

@@ -2,12 +2,12 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { freePorts, withDeadline } from '@seaworthy/test-support';
+import { freePorts, sum, withDeadline } from '@seaworthy/test-support';
+import { forkProgram, stop } from '@seaworthy/test-support/servers';
 
-import { sum } from '../numbers.mjs';
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader, serverMicros } from '../load/loader.mjs';
-import { cpuSeconds, forkProgram, stop } from '../processes.mjs';
+import { cpuSeconds } from '../usage.mjs';
 import { Rounds } from './rounds.mjs';
 
 const MEMBER = fileURLToPath(new URL('../replica/member.mjs', import.meta.url));

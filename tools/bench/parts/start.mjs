@@ -2,10 +2,8 @@ import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { freePorts, until } from '@seaworthy/test-support';
+import { spawnEtcd, spawnServer, stop } from '@seaworthy/test-support/servers';
 
-import { spawnEtcd } from '../clusters/etcd.mjs';
-import { spawnSeaworthy } from '../clusters/seaworthy.mjs';
-import { stop } from '../processes.mjs';
 import { EMPTY_NODE, timeCommand } from './commands.mjs';
 import { Rounds } from './rounds.mjs';
 
@@ -25,10 +23,9 @@ async function measureRound(directory, etcd, measured) {
   const folder = await mkdtemp(join(directory, 'round-'));
   const ports = await freePorts(4);
   const [client, peer, etcdClient, etcdPeer] = ports.map((port) => `127.0.0.1:${port}`);
-  const etcdMember = { name: 'e1', port: ports[2], peer: `http://${etcdPeer}` };
+  const etcdMember = { name: 'e1', client: etcdClient, peer: etcdPeer, advertised: etcdPeer };
   const timeEmptyNode = async () => ({ ms: await timeCommand(process.execPath, ['-e', '0']) });
-  const timeSeaworthy = (member) =>
-    timeStart(() => spawnSeaworthy(folder, member), `http://${client}/readyz`);
+  const timeSeaworthy = (member) => timeStart(() => spawnServer(folder, member), `http://${client}/readyz`);
   for (const shape of ['first start', 'restart']) {
     measured.add(shape, EMPTY_NODE, await timeEmptyNode());
     measured.add(shape, SEAWORTHY, await timeSeaworthy({ id: 'n1', client, peer }));

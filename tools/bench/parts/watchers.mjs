@@ -1,7 +1,8 @@
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { median } from '../numbers.mjs';
+import { median } from '@seaworthy/test-support';
+
 import { watchedSystems } from '../watches/clients.mjs';
 import { checkEvents, WARM_UP, watchByThousand } from '../watches/delivery.mjs';
 import { Rounds } from './rounds.mjs';

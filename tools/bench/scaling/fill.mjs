@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { inParallel } from '@seaworthy/test-support';
+
 import { keyAt, newKey, PASSWORD, PREFIX, times, TTL_MS, VALUE } from './data.mjs';
 
 const KEYS_PER_TRANSACTION = 1000;
@@ -91,12 +93,4 @@ export function inBatches(count, itemAt, send) {
     const first = batch * KEYS_PER_TRANSACTION;
     return send(times(Math.min(KEYS_PER_TRANSACTION, count - first), (at) => itemAt(first + at)));
   });
-}
-
-export async function inParallel(count, workers, run) {
-  let next = 0;
-  const work = async () => {
-    while (next < count) await run(next++);
-  };
-  await Promise.all(times(workers, work));
 }

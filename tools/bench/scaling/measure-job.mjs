@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 import { withDeadline } from '@seaworthy/test-support';
 
-import { exactCpuSeconds } from '../processes.mjs';
+import { exactCpuSeconds } from '../usage.mjs';
 import { MAX_RATIO, TIMEOUT_MS } from './measure.mjs';
 import { startServer } from './server.mjs';
 

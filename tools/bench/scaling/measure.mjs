@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { withDeadline } from '@seaworthy/test-support';
 
-import { exactCpuSeconds } from '../processes.mjs';
+import { exactCpuSeconds } from '../usage.mjs';
 
 export const MAX_RATIO = 2;
 const ROUNDS = 3;

@@ -1,7 +1,6 @@
 import { connect as connectNative } from '@seaworthy/client';
-import { freePorts } from '@seaworthy/test-support';
+import { startServers } from '@seaworthy/test-support/servers';
 
-import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { EtcdClient } from './clients/etcd.mjs';
 import { HttpClient } from './clients/http.mjs';
 import { LineClient } from './clients/lines.mjs';
@@ -11,12 +10,11 @@ const TIMEOUT_MS = 120_000;
 
 /** A single node with a client for each API. The stages add what their rows need, such as `lease`. */
 export async function startServer(directory, sizes, moreFlags = []) {
-  const [linePort] = await freePorts(1);
   // A sync costs the same at each size, and would hide what does not.
-  const flags = ['--listen-lines', `127.0.0.1:${linePort}`, '--sync', 'none', ...moreFlags];
+  const flags = ['--sync', 'none', ...moreFlags];
   const probe = new ProbeClient();
-  const cluster = await startSeaworthy(directory, { nodes: 1, flags, nodeFlags: probe.nodeFlags });
-  const [endpoint] = cluster.endpoints;
+  const cluster = await startServers(directory, { nodes: 1, lines: true, flags, nodeFlags: probe.nodeFlags });
+  const [[endpoint], [linePort]] = [cluster.endpoints, cluster.linePorts];
   const opened = [];
   const connect = async (token) => {
     const clients = {

@@ -3,7 +3,8 @@
 // begin with `afterHeat`: under them, a server would need minutes of requests until V8 has optimized its code.
 import { readFileSync } from 'node:fs';
 
-import { sum } from '../numbers.mjs';
+import { sum } from '@seaworthy/test-support';
+
 import { CloudDisk, diskOf, findHierarchy } from './cloud-disk.mjs';
 import { distantLink } from './distant-link.mjs';
 
@@ -15,8 +16,8 @@ const ROUND_TRIP_MS = 30;
  *
  * @typedef {object} Cluster
  * @property {string} name
- * @property {ChildProcess[]} processes
- * @property {string[]} endpoints
+ * @property {readonly ChildProcess[]} processes
+ * @property {readonly string[]} endpoints
  * @property {() => Promise<number>} leader the position of the node that leads.
  * @property {(position: number) => ChildProcess} restart
  * @property {() => Promise<void>} stop

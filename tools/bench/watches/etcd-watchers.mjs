@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 
-import { until } from '@seaworthy/test-support';
+import { sum, until } from '@seaworthy/test-support';
 
 import {
   FLAG,
@@ -12,7 +12,6 @@ import {
   uint32,
 } from '../etcd/grpc-connection.mjs';
 import { watchRequest } from '../etcd/protobuf.mjs';
-import { sum } from '../numbers.mjs';
 import { EventCounter } from './event-counter.mjs';
 
 const WATCH = '/etcdserverpb.Watch/Watch';

@@ -8,10 +8,8 @@ import { promisify } from 'node:util';
 
 import { connect } from '@seaworthy/client';
 import { freePorts, until } from '@seaworthy/test-support';
+import { spawnProgram, startServers, stop } from '@seaworthy/test-support/servers';
 import { expect, it } from 'vitest';
-
-import { startSeaworthy } from '../../bench/clusters/seaworthy.mjs';
-import { spawnProgram, stop } from '../../bench/processes.mjs';
 
 const path = (name) => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
 const run = promisify(execFile);
@@ -95,7 +93,7 @@ it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader
     '--client',
     'kubernetes',
   ]);
-  const cluster = await startSeaworthy(directory, {
+  const cluster = await startServers(directory, {
     flags: ['--tls-dir', join(certs, 'node'), '--tls-optional'],
   });
   const kv = await connect({ endpoints: cluster.endpoints });

@@ -6,10 +6,8 @@ import { fileURLToPath } from 'node:url';
 
 import { connect } from '@seaworthy/client';
 import { freePorts, until } from '@seaworthy/test-support';
+import { spawnProgram, startServers, stop } from '@seaworthy/test-support/servers';
 import { expect, it } from 'vitest';
-
-import { startSeaworthy } from '../../bench/clusters/seaworthy.mjs';
-import { spawnProgram, stop } from '../../bench/processes.mjs';
 
 const path = (name) => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
 const hasPrometheus = () => {
@@ -57,7 +55,7 @@ it.skipIf(!hasPrometheus())(
     const certs = join(directory, 'certs');
     execFileSync(process.execPath, [path('packages/kv-server/dist/cli.js'), 'certs', certs, 'node']);
     const flags = ['--tls-dir', join(certs, 'node'), '--tls-optional', '--max-store-bytes', '100000000'];
-    const cluster = await startSeaworthy(directory, { nodes: 2, flags });
+    const cluster = await startServers(directory, { nodes: 2, flags });
     const [port] = await freePorts(1);
     const prometheus = spawnProgram('prometheus', [
       `--config.file=${configure(directory, cluster.endpoints)}`,

@@ -1,10 +1,12 @@
 // A bug that `chaos:test` misses counts only if it does harm in a real process. Each script shows that, with default settings.
+import type { ChildProcess } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { freePorts, TestProcess, until } from '@seaworthy/test-support';
+import { freePorts, until } from '@seaworthy/test-support';
+import { spawnServer, stop, untilReady } from '@seaworthy/test-support/servers';
 import { expect, it, onTestFinished } from 'vitest';
 
 import { PLANTED_BUGS } from '../bugs/catalog.ts';
@@ -19,36 +21,31 @@ type Answer = Readonly<Record<string, unknown>>;
 
 class Server {
   readonly dataDir: string;
-  readonly #args: readonly string[];
-  readonly #url: string;
-  #process: TestProcess | undefined;
+  readonly #endpoint: string;
+  readonly #spawn: () => ChildProcess;
+  readonly #processes: ChildProcess[] = [];
 
   constructor(folder: string, id: string, ports: readonly number[], flags: readonly string[]) {
-    const [clients, peers] = ports.map((port) => `127.0.0.1:${port}`) as [string, string];
+    const [client, peer] = ports.map((port) => `127.0.0.1:${port}`) as [string, string];
     this.dataDir = join(folder, id);
-    this.#url = `http://${clients}`;
-    this.#args = [
-      ...[join(folder, 'server.mjs'), '--node-id', id, '--data-dir', this.dataDir],
-      ...['--listen-clients', clients, '--listen-peers', peers, ...flags],
-    ];
+    this.#endpoint = client;
+    this.#spawn = () =>
+      spawnServer(folder, { id, client, peer }, { program: join(folder, 'server.mjs'), flags });
     onTestFinished(() => this.kill());
   }
 
   /** False if it refuses to start. */
-  async start(): Promise<boolean> {
-    const started = (this.#process = new TestProcess(process.execPath, this.#args));
-    const isReady = async (): Promise<boolean> =>
-      !started.isRunning || (await fetch(`${this.#url}/readyz`)).ok;
-    await until('a server to be ready', isReady, { retryOnError: true, details: () => started.output });
-    return started.isRunning;
+  start(): Promise<boolean> {
+    this.#processes.push(this.#spawn());
+    return untilReady(this.#endpoint, this.#processes);
   }
 
-  async kill(): Promise<void> {
-    await this.#process?.stop('SIGKILL');
+  kill(): Promise<void> {
+    return stop(this.#processes.splice(0));
   }
 
   async ask(method: string, path: string, body?: object, headers = {}): Promise<Answer> {
-    const response = await fetch(`${this.#url}/v1/${path}`, {
+    const response = await fetch(`http://${this.#endpoint}/v1/${path}`, {
       method,
       headers: { 'content-type': 'application/json', ...headers },
       ...(body && { body: JSON.stringify(body) }),

@@ -5,9 +5,8 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-import { findEtcd } from '../../bench/clusters/etcd.mjs';
-import { killAll } from '../../bench/processes.mjs';
-import { inDirectory } from '../../bench/workplace.mjs';
+import { etcdVersion, inDirectory, killAll } from '@seaworthy/test-support/servers';
+
 import { APIS } from './clients/client.ts';
 import { setUpNamespace } from './links.ts';
 import { LOADS, SHORT_LOADS } from './loads.ts';
@@ -21,7 +20,7 @@ const { values: flags } = parseArgs({
     load: { type: 'string' },
     api: { type: 'string' },
     checkout: { type: 'string', default: ROOT },
-    etcd: { type: 'string' },
+    etcd: { type: 'string', default: 'etcd' },
     'skip-etcd': { type: 'boolean', default: false },
     short: { type: 'boolean', default: false },
     'in-namespace': { type: 'boolean', default: false },
@@ -46,11 +45,13 @@ else await restartInNamespace();
 
 async function runAll(directory: string): Promise<void> {
   const options = { directory, checkout: resolve(ROOT, flags.checkout), short: flags.short };
-  const etcd = flags['skip-etcd'] ? undefined : await findEtcd(flags.etcd ?? 'etcd');
+  const version = flags['skip-etcd'] ? null : await etcdVersion(flags.etcd);
+  if (version === undefined) throw new Error(`--etcd: ${flags.etcd} cannot be run`);
   const failed: string[] = [];
   for (const { name, load, runs } of plan) {
-    const reference = etcd && (await runLoad(load, ['grpc'], { ...options, etcd: String(etcd.program) }));
-    if (reference) console.log(table(`${name} through grpc, on ${etcd.label}`, reference));
+    const reference =
+      version === null ? undefined : await runLoad(load, ['grpc'], { ...options, etcd: flags.etcd });
+    if (reference) console.log(table(`${name} through grpc, on etcd ${version}`, reference));
     for (const apis of runs) {
       const title = `${name} through ${apis.join(', ')}`;
       const result = await runLoad(load, apis, options);

@@ -1,11 +1,10 @@
-import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 
 import { withDeadline } from '@seaworthy/test-support';
+import { forkProgram } from '@seaworthy/test-support/servers';
 
-import { forkProgram } from '../../bench/processes.mjs';
 import {
   startBystander,
   startBystanders,
@@ -88,13 +87,11 @@ export async function runLoad(
 
 async function forkBystanders(...[target, all]: Parameters<typeof startBystanders>): Promise<Bystanders> {
   const file = fileURLToPath(new URL('bystander-process.ts', import.meta.url));
-  const { child } = (await forkProgram(
+  const { child } = await forkProgram(
     file,
     [JSON.stringify([{ ...target, host: UNSHAPED_HOST }, all])],
     process.execArgv,
-  )) as {
-    child: ChildProcess;
-  };
+  );
   return {
     begin: () => child.send('begin'),
     async stop() {

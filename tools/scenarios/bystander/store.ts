@@ -2,11 +2,9 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { freePorts, until } from '@seaworthy/test-support';
+import { inBatches, until } from '@seaworthy/test-support';
+import { startEtcd, startServers } from '@seaworthy/test-support/servers';
 
-import { startEtcd } from '../../bench/clusters/etcd.mjs';
-import { startSeaworthy } from '../../bench/clusters/seaworthy.mjs';
-import { inBatches } from '../../bench/load/in-parallel.mjs';
 import { EtcdClient } from '../../bench/scaling/clients/etcd.mjs';
 import type { Load, Puts } from './loads.ts';
 
@@ -30,16 +28,15 @@ export async function startStore(
   options: StoreOptions,
 ): Promise<Store> {
   const directory = await mkdtemp(join(options.directory, 'run-'));
-  const linePorts = await freePorts(nodes);
-  const ownFlags = linePorts.map((port) => ['--listen-lines', `127.0.0.1:${port}`]);
-  const cluster = await (options.etcd === undefined
-    ? startSeaworthy(directory, { nodes, flags: [...flags], ownFlags, checkout: options.checkout })
-    : startEtcd(directory, { nodes, program: options.etcd }));
+  const cluster =
+    options.etcd === undefined
+      ? await startServers(directory, { nodes, flags, lines: true, checkout: options.checkout })
+      : { ...(await startEtcd(directory, { nodes, program: options.etcd })), linePorts: [] };
   for (const puts of data) await fill(String(cluster.endpoints[await cluster.leader()]), puts);
   const leader = await cluster.leader();
   return {
     port: Number(cluster.endpoints[leader]?.split(':')[1]),
-    linePort: Number(linePorts[leader]),
+    linePort: Number(cluster.linePorts[leader]),
     async stop() {
       await cluster.stop('SIGKILL');
       await rm(directory, { recursive: true });

@@ -1,17 +1,16 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { freePorts, until, withDeadline } from '@seaworthy/test-support';
+import { MIB, until, withDeadline } from '@seaworthy/test-support';
+import { startServers } from '@seaworthy/test-support/servers';
 
-import { MIB } from '../../bench/numbers.mjs';
 import type { Target } from './clients/client.ts';
-import { basic, HttpConnection } from './clients/http-connection.ts';
 import { connectGrpc } from './clients/grpc.ts';
-import { ProbedProcess } from './probed-process.ts';
+import { basic, HttpConnection } from './clients/http-connection.ts';
+import { PROBED, ProbedProcess } from './probed-process.ts';
 import { ROOT, VISITOR } from './users.ts';
 import { LONG_KEY } from './worker.ts';
 
-const NODES = 3;
 /** What may grow up to a limit gets a low one, so that the first part of the load reaches it. */
 const FLAGS = {
   '--max-log-memory-bytes': MIB,
@@ -38,34 +37,24 @@ export class Cluster {
   }
 
   static async start(node: string, checkout: string, directory: string): Promise<Cluster> {
-    const [ports, linePorts, peerPorts] = [
-      await freePorts(NODES),
-      await freePorts(NODES),
-      await freePorts(NODES),
-    ];
     const passwordFile = join(directory, 'password');
     writeFileSync(passwordFile, ROOT.password);
-    const nodes = ports.map((port, at) => {
-      const id = `n${at + 1}`;
-      const flags = {
-        ...FLAGS,
-        '--node-id': id,
-        '--data-dir': join(directory, id),
-        '--cluster': peerPorts.map((peer, other) => `n${other + 1}=127.0.0.1:${peer}`).join(','),
-        '--listen-clients': `127.0.0.1:${port}`,
-        '--listen-lines': `127.0.0.1:${linePorts[at]}`,
-        '--listen-peers': `127.0.0.1:${peerPorts[at]}`,
-        '--root-password-file': passwordFile,
-      };
-      const program = join(checkout, 'packages/kv-server/bin/seaworthy-server.js');
-      return new ProbedProcess(id, node, [program, ...Object.entries(flags).flat().map(String)]);
+    const { processes, endpoints, linePorts } = await startServers(directory, {
+      ...PROBED,
+      node,
+      checkout,
+      lines: true,
+      flags: [...Object.entries(FLAGS).flat().map(String), '--root-password-file', passwordFile],
+      waitFor: 'readiness',
     });
     const cluster = new Cluster(
-      nodes,
-      ports.map((port, at) => ({ port, linePort: linePorts[at] as number, checkout })),
+      processes.map((child, at) => new ProbedProcess(`n${at + 1}`, child)),
+      endpoints.map((endpoint, at) => ({
+        port: Number(endpoint.split(':')[1]),
+        linePort: linePorts[at] as number,
+        checkout,
+      })),
     );
-    const ready = Promise.all(ports.map((port) => call(port, 'GET', '/readyz')));
-    await Promise.race([ready, ...nodes.map(({ failure }) => failure)]);
     await cluster.#setVisitor();
     await cluster.#call('PUT', `/v1/kv/${LONG_KEY}`, { value: 'x'.repeat(15_000) });
     return cluster;

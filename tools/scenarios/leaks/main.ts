@@ -5,13 +5,14 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-import { positive } from '../../bench/flags.mjs';
-import { inDirectory } from '../../bench/workplace.mjs';
+import { positive } from '@seaworthy/test-support';
+import { inDirectory, spawnProgram } from '@seaworthy/test-support/servers';
+
 import { APIS } from './clients/client.ts';
 import { Cluster } from './cluster.ts';
 import type { LoadOrder, LoadPlan, LoadResult } from './load.ts';
 import type { Usage } from './probe.ts';
-import { nodeOfImage, ProbedProcess } from './probed-process.ts';
+import { nodeOfImage, PROBED, ProbedProcess } from './probed-process.ts';
 import { leaksOf, lineOf, type Measured } from './verdict.ts';
 
 const REPOSITORY = fileURLToPath(new URL('../../../', import.meta.url));
@@ -38,11 +39,14 @@ const firstPart: LoadOrder =
     ? { rounds: positive('--rounds', flags.rounds) }
     : { ms: (positive('--minutes', flags.minutes) * 60_000) / 10 };
 
-await inDirectory(undefined, async (directory: string) => {
+await inDirectory(undefined, async (directory) => {
   const node = nodeOfImage();
   const cluster = await Cluster.start(node.program, resolve(REPOSITORY, flags.checkout), directory);
   const plan: LoadPlan = { apis, targets: cluster.targets };
-  const client = new ProbedProcess('client', node.program, [LOAD, JSON.stringify(plan)]);
+  const client = new ProbedProcess(
+    'client',
+    spawnProgram(node.program, [...PROBED.nodeFlags, LOAD, JSON.stringify(plan)], PROBED),
+  );
   const processes = [...cluster.nodes, client];
   console.log(`Node.js ${node.version}, through ${apis.join(', ')}`);
   try {

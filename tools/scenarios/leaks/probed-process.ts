@@ -1,4 +1,4 @@
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 
@@ -18,25 +18,30 @@ export function nodeOfImage(): { readonly program: string; readonly version: str
   return { program, version: execFileSync(program, ['--version'], { encoding: 'utf8' }).trim() };
 }
 
-/** A program with the probe in it. It ends with this process. */
+/** How to start a program with the probe in it. */
+export const PROBED: { readonly nodeFlags: readonly string[]; readonly stdio: StdioOptions } = {
+  // What V8 records for its optimizing compilers grows by a megabyte during a short load, and dropped code would hide a leak.
+  nodeFlags: [
+    '--expose-gc',
+    '--max-opt=1',
+    '--no-lazy-feedback-allocation',
+    '--no-flush-bytecode',
+    '--import',
+    PROBE,
+  ],
+  stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+};
+
+/** A process that was started with {@link PROBED}. It ends with this process. */
 export class ProbedProcess {
   readonly name: string;
   /** Rejects when the program has ended. */
   readonly failure: Promise<never>;
   readonly #child: ChildProcess;
 
-  constructor(name: string, node: string, args: readonly string[]) {
+  constructor(name: string, child: ChildProcess) {
     this.name = name;
-    // What V8 records for its optimizing compilers grows by a megabyte during a short load, and dropped code would hide a leak.
-    const flags = [
-      '--expose-gc',
-      '--max-opt=1',
-      '--no-lazy-feedback-allocation',
-      '--no-flush-bytecode',
-      '--import',
-      PROBE,
-    ];
-    this.#child = spawn(node, [...flags, ...args], { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
+    this.#child = child;
     this.failure = once(this.#child, 'exit').then(([code, signal]) => {
       throw new Error(`${name} ended with ${String(code ?? signal)}`);
     });

@@ -1,4 +1,5 @@
-import { MIB } from '../../bench/numbers.mjs';
+import { MIB } from '@seaworthy/test-support';
+
 import { WATCH_CACHE_BYTES } from './cluster.ts';
 import type { Usage } from './probe.ts';
 

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 
-import { until } from '@seaworthy/test-support';
+import { inBatches, MIB, until } from '@seaworthy/test-support';
 
 import { EtcdClient } from '../../bench/etcd/client.mjs';
-import { inBatches } from '../../bench/load/in-parallel.mjs';
-import { MIB } from '../../bench/numbers.mjs';
 
 /** As in etcd, a transaction has no more. */
 const MOST_OPERATIONS = 128;

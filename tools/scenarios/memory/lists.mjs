@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 
-import { inMib, MIB } from '../../bench/numbers.mjs';
+import { inMib, MIB } from '@seaworthy/test-support';
+
 import { fill, withGrpc } from './fill.mjs';
 
 const LISTS = 10;

@@ -2,9 +2,9 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { createClient } from '@seaworthy/client';
+import { MIB, sum } from '@seaworthy/test-support';
 
 import { EtcdClient } from '../../bench/etcd/client.mjs';
-import { MIB, sum } from '../../bench/numbers.mjs';
 import { NODES } from '../container-cluster.mjs';
 import { keyOf } from './fill.mjs';
 

@@ -2,9 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 
-import { until, withDeadline } from '@seaworthy/test-support';
+import { inMib, MIB, until, withDeadline } from '@seaworthy/test-support';
 
-import { inMib, MIB } from '../../bench/numbers.mjs';
 import { NODES } from '../container-cluster.mjs';
 import { fillQuota, withGrpc } from './fill.mjs';
 import { startOverwriting } from './overwrite.mjs';

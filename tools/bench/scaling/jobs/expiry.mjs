@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 
+import { inParallel } from '@seaworthy/test-support';
+
 import { keyAt, PREFIX, TTL_MS, VALUE } from '../data.mjs';
-import { grantAll, inBatches, inParallel, untilStatus } from '../fill.mjs';
+import { grantAll, inBatches, untilStatus } from '../fill.mjs';
 
 export const EXPIRY = [
   {

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 
+import { inParallel } from '@seaworthy/test-support';
+
 import { etcdRevision, prefixRange } from '../clients/etcd.mjs';
 import { keyAt, VALUE } from '../data.mjs';
-import { addUsers, enableAccessControl, inParallel, putAll } from '../fill.mjs';
+import { addUsers, enableAccessControl, putAll } from '../fill.mjs';
 import { deleteAll } from './history.mjs';
 
 const CHANGES_PER_WATCH = 100;

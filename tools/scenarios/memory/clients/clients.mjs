@@ -5,10 +5,8 @@ import { Worker } from 'node:worker_threads';
 
 import { createClient } from '@seaworthy/client';
 import { SeededRandom } from '@seaworthy/core/testing';
-import { until } from '@seaworthy/test-support';
+import { inBatches, inMib, until } from '@seaworthy/test-support';
 
-import { inBatches } from '../../../bench/load/in-parallel.mjs';
-import { inMib } from '../../../bench/numbers.mjs';
 import { APIS } from './connections.mjs';
 import { LISTED, LOADS, LONGEST_SUFFIX, VALUE } from './loads.mjs';
 import { LimitedServer } from './server.mjs';

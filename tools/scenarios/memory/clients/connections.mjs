@@ -14,10 +14,10 @@ import {
   NATIVE_PATH,
   NATIVE_PROTOCOL,
 } from '@seaworthy/client/wire';
+import { MIB } from '@seaworthy/test-support';
 import WebSocket from 'ws';
 
 import { bytesField, casRequest, numberField, rangeRequest } from '../../../bench/etcd/protobuf.mjs';
-import { MIB } from '../../../bench/numbers.mjs';
 
 const HOST = '127.0.0.1';
 const BUSY = /^HTTP\/1.1 (429|503)/;

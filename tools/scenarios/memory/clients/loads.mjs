@@ -2,9 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { until } from '@seaworthy/test-support';
-
-import { inMib } from '../../../bench/numbers.mjs';
+import { inMib, until } from '@seaworthy/test-support';
 
 export const VALUE = 'v'.repeat(1_000_000);
 export const LISTED = { keys: 10_000, value: 'l'.repeat(2_000) };

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { withoutNx } from '../release/without-nx.mjs';
+import { withoutNx } from './without-nx.mjs';
 
 const REPOSITORY = fileURLToPath(new URL('../../', import.meta.url));
 /** The last release that `tools:release` did not make. */
