@@ -1,4 +1,3 @@
-import { GrpcConnection } from './grpc-connection.mjs';
 import {
   casRequest,
   hasField,
@@ -9,7 +8,9 @@ import {
   putRequest,
   rangeRequest,
   transactionRequest,
-} from './protobuf.mjs';
+} from '@seaworthy/test-support/clients';
+
+import { GrpcConnection } from './grpc-connection.mjs';
 
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';

@@ -1,9 +1,8 @@
 import { connect as connectNative } from '@seaworthy/client';
+import { HttpClient, LineClient } from '@seaworthy/test-support/clients';
 import { startServers } from '@seaworthy/test-support/servers';
 
 import { EtcdClient } from './clients/etcd.mjs';
-import { HttpClient } from './clients/http.mjs';
-import { LineClient } from './clients/lines.mjs';
 import { ProbeClient } from './clients/probe.mjs';
 
 const TIMEOUT_MS = 120_000;
@@ -19,8 +18,8 @@ export async function startServer(directory, sizes, moreFlags = []) {
   const connect = async (token) => {
     const clients = {
       native: await connectNative({ endpoints: endpoint, token, timeoutMs: TIMEOUT_MS }),
-      http: new HttpClient(endpoint, token),
-      lines: new LineClient(linePort, token),
+      http: new HttpClient(endpoint, token && { authorization: `Bearer ${token}` }),
+      lines: new LineClient(linePort, token && { token }),
       etcd: new EtcdClient(endpoint, token),
     };
     opened.push(...Object.values(clients));

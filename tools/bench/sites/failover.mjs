@@ -4,10 +4,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { until, withDeadline } from '@seaworthy/test-support';
+import { putRequest } from '@seaworthy/test-support/clients';
 import { stop } from '@seaworthy/test-support/servers';
 
 import { GrpcConnection } from '../etcd/grpc-connection.mjs';
-import { putRequest } from '../etcd/protobuf.mjs';
 
 const PUT_EVERY_MS = 10;
 /** Longer than the longest election timeout, so that the node that came back is an ordinary follower again. */

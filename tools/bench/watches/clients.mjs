@@ -1,8 +1,8 @@
 import { connect } from '@seaworthy/client';
+import { fieldsIn, putRequest, watchRequest } from '@seaworthy/test-support/clients';
 
 import { startSeaworthy, startWithEtcdApi } from '../clusters/seaworthy.mjs';
 import { GrpcConnection } from '../etcd/grpc-connection.mjs';
-import { fieldsIn, putRequest, watchRequest } from '../etcd/protobuf.mjs';
 import { PREFIX } from './delivery.mjs';
 import { EtcdWatchers } from './etcd-watchers.mjs';
 import { NativeWatchers } from './native-watchers.mjs';

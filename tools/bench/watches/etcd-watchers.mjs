@@ -1,6 +1,7 @@
 import { connect } from 'node:net';
 
 import { sum, until } from '@seaworthy/test-support';
+import { watchRequest } from '@seaworthy/test-support/clients';
 
 import {
   FLAG,
@@ -11,7 +12,6 @@ import {
   openingFrames,
   uint32,
 } from '../etcd/grpc-connection.mjs';
-import { watchRequest } from '../etcd/protobuf.mjs';
 import { EventCounter } from './event-counter.mjs';
 
 const WATCH = '/etcdserverpb.Watch/Watch';

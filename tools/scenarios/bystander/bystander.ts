@@ -3,9 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 import { withDeadline } from '@seaworthy/test-support';
 
+import type { Api, Target } from '../clients/client.ts';
 import { noCalls, record, type Calls } from './calls.ts';
-import type { Api, Client, Target } from './clients/client.ts';
-import { CONNECT } from './clients/connect.ts';
+import { CONNECT, type Client } from './clients.ts';
 
 export interface BystanderOptions {
   readonly api: Api;
@@ -37,9 +37,11 @@ export async function startBystander(client: Client, options: BystanderOptions):
   const calls = noCalls();
   const since = await client.put(`${prefix}/read`, value);
   const awaited = new Map<string, () => void>();
-  const broken = new Promise((resolve) =>
-    client.watch(`${prefix}/watched`, since, { onValue: (seen) => awaited.get(seen)?.(), onError: resolve }),
-  ).then((error) => calls.failures.push(`watch: ${String(error)}`));
+  const broken = new Promise((onError) => {
+    client
+      .watch(`${prefix}/watched`, { since, onValue: (seen) => awaited.get(seen)?.(), onError })
+      .catch(onError);
+  }).then((error) => calls.failures.push(`watch: ${String(error)}`));
   const lock = await client.lock(`${prefix}/lock`, options.ttlMs);
   const loops = Object.entries({
     get: async () => assert.ok((await client.get(`${prefix}/read`)) === value, 'the value is wrong'),

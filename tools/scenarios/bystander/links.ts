@@ -6,7 +6,7 @@ import { networkInterfaces } from 'node:os';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import type { Target } from './clients/client.ts';
+import type { Target } from '../clients/client.ts';
 
 const QUEUE_MS = 100;
 const BYTES_PER_MS_AND_MBIT = 125;

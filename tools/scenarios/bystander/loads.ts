@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
-import { APIS, type Api, type Client } from './clients/client.ts';
+import { APIS, type Api } from '../clients/client.ts';
+import { type Client } from './clients.ts';
 
 export interface LoadContext {
   /** The load's clients, spread evenly over its APIs. */
@@ -115,7 +116,10 @@ function watches(count: number, changes: number): Work {
         assert.ok(client);
         return call(
           'watch',
-          () => new Promise((onValue, onError) => client.watch(`quiet/${index}`, 2, { onValue, onError })),
+          () =>
+            new Promise((onValue, onError) => {
+              client.watch(`quiet/${index}`, { since: 2, onValue, onError }).catch(onError);
+            }),
         );
       }),
   };

@@ -7,7 +7,7 @@ import { parseArgs } from 'node:util';
 
 import { etcdVersion, inDirectory, killAll } from '@seaworthy/test-support/servers';
 
-import { APIS } from './clients/client.ts';
+import { APIS } from '../clients/client.ts';
 import { setUpNamespace } from './links.ts';
 import { LOADS, SHORT_LOADS } from './loads.ts';
 import { runLoad } from './run.ts';

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { withDeadline } from '@seaworthy/test-support';
 import { forkProgram } from '@seaworthy/test-support/servers';
 
+import { APIS, type Api } from '../clients/client.ts';
 import {
   startBystander,
   startBystanders,
@@ -13,8 +14,7 @@ import {
   type Outcome,
 } from './bystander.ts';
 import { noCalls, record, type Calls } from './calls.ts';
-import { APIS, MULTIPLEXED, type Api, type Client } from './clients/client.ts';
-import { CONNECT } from './clients/connect.ts';
+import { CONNECT, MULTIPLEXED, type Client } from './clients.ts';
 import { proxiedLink, shapedLink, UNSHAPED_HOST, type Link } from './links.ts';
 import type { Load } from './loads.ts';
 import { startStore, type StoreOptions } from './store.ts';
@@ -44,7 +44,8 @@ export async function runLoad(
     port: store.port,
     linePort: store.linePort,
     checkout: options.checkout,
-    timeoutMs,
+    library: { discover: false, timeoutMs },
+    listsRaw: true,
   };
   const served: readonly Api[] = options.etcd === undefined ? APIS : ['grpc', 'gateway'];
   const others = await startOthers(

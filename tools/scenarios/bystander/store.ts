@@ -3,9 +3,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { inBatches, until } from '@seaworthy/test-support';
+import { GrpcClient, putAllRequest } from '@seaworthy/test-support/clients';
 import { startEtcd, startServers } from '@seaworthy/test-support/servers';
 
-import { EtcdClient } from '../../bench/scaling/clients/etcd.mjs';
 import type { Load, Puts } from './loads.ts';
 
 export interface StoreOptions {
@@ -45,12 +45,14 @@ export async function startStore(
 }
 
 async function fill(endpoint: string, [count, put]: Puts): Promise<void> {
-  const client = new EtcdClient(endpoint);
-  await inBatches({ to: count, size: 100, width: 4 }, (indexes: number[]) => {
-    const success = indexes.map(put).map(([key, bytes]) => ({
-      request_put: { key: Buffer.from(key), value: Buffer.from(randomBytes(bytes / 2).toString('hex')) },
-    }));
-    return until('the store to take the data', () => client.call('Txn', { success }), { retryOnError: true });
+  const client = new GrpcClient(endpoint);
+  await inBatches({ to: count, size: 100, width: 4 }, (indexes) => {
+    const request = putAllRequest(
+      indexes.map(put).map(([key, bytes]) => [key, Buffer.from(randomBytes(bytes / 2).toString('hex'))]),
+    );
+    return until('the store to take the data', () => client.call('etcdserverpb.KV/Txn', request), {
+      retryOnError: true,
+    });
   });
   client.close();
 }

@@ -4,9 +4,8 @@ import { join } from 'node:path';
 import { MIB, until, withDeadline } from '@seaworthy/test-support';
 import { startServers } from '@seaworthy/test-support/servers';
 
-import type { Target } from './clients/client.ts';
-import { connectGrpc } from './clients/grpc.ts';
-import { basic, HttpConnection } from './clients/http-connection.ts';
+import { httpTo, type Target } from '../clients/client.ts';
+import { connectGrpc } from '../clients/grpc.ts';
 import { PROBED, ProbedProcess } from './probed-process.ts';
 import { ROOT, VISITOR } from './users.ts';
 import { LONG_KEY } from './worker.ts';
@@ -25,6 +24,8 @@ export const WATCH_CACHE_BYTES = 8 * MIB;
 /** The memory of the load's few keys, once a node has freed their history in the background. */
 const MAX_STORE_BYTES = 2 * MIB;
 const LARGE_BYTES = MIB / 8;
+/** Of the client library. A watch that reconnected on a busy machine could find its revision compacted. */
+const TIMEOUT_MS = 30_000;
 
 /** Three servers with access control, and the steps that bring them into the same state after any load. */
 export class Cluster {
@@ -50,9 +51,13 @@ export class Cluster {
     const cluster = new Cluster(
       processes.map((child, at) => new ProbedProcess(`n${at + 1}`, child)),
       endpoints.map((endpoint, at) => ({
+        host: '127.0.0.1',
         port: Number(endpoint.split(':')[1]),
         linePort: linePorts[at] as number,
         checkout,
+        library: { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS },
+        passesOn: true,
+        pipelines: true,
       })),
     );
     await cluster.#setVisitor();
@@ -73,9 +78,10 @@ export class Cluster {
    * with their own watch.
    */
   async evictWatchPages(): Promise<void> {
-    const clients = await Promise.all(this.targets.map((target) => connectGrpc(target, ROOT)));
+    const clients = await Promise.all(this.targets.map(async (target) => connectGrpc(target, ROOT)));
     const listeners = clients.map(() => (): void => undefined);
-    for (const [at, client] of clients.entries()) await client.watch('large', () => listeners[at]?.());
+    for (const [at, client] of clients.entries())
+      await client.watch('large', { onValue: () => listeners[at]?.(), onError: () => undefined });
     // A page counts with its encoding for gRPC.
     for (let bytes = 0; bytes <= WATCH_CACHE_BYTES; bytes += 2 * LARGE_BYTES) {
       const changes = clients.map((_, at) => new Promise<void>((resolve) => (listeners[at] = resolve)));
@@ -91,9 +97,9 @@ export class Cluster {
     const { revision } = await this.#call<{ revision: number }>('PUT', '/v1/kv/compacted', { value: '' });
     await this.#call('POST', '/v1/compact', { revision });
     // A linearizable read waits until its node has applied the compaction.
-    for (const { port } of this.targets) await call(port, 'GET', '/v1/kv/compacted');
-    for (const { port } of this.targets)
-      await until(`the store to shrink to ${MAX_STORE_BYTES} bytes`, () => storeBytes(port), {
+    for (const target of this.targets) await call(target, 'GET', '/v1/kv/compacted');
+    for (const target of this.targets)
+      await until(`the store to shrink to ${MAX_STORE_BYTES} bytes`, () => storeBytes(target), {
         accept: (bytes) => bytes <= MAX_STORE_BYTES,
       });
   }
@@ -108,18 +114,18 @@ export class Cluster {
   }
 
   #call<Answer>(method: string, path: string, body?: object): Promise<Answer> {
-    return call((this.targets[0] as Target).port, method, path, body);
+    return call(this.targets[0] as Target, method, path, body);
   }
 }
 
-async function storeBytes(port: number): Promise<number> {
-  const metrics = await call<string>(port, 'GET', '/metrics');
+async function storeBytes(target: Target): Promise<number> {
+  const metrics = await call<string>(target, 'GET', '/metrics');
   return Number(/^seaworthy_store_bytes (\S+)/m.exec(metrics)?.[1]);
 }
 
 /** Tries until the request succeeds. */
-async function call<Answer>(port: number, method: string, path: string, body?: object): Promise<Answer> {
-  const http = new HttpConnection(port, basic(ROOT));
+async function call<Answer>(target: Target, method: string, path: string, body?: object): Promise<Answer> {
+  const http = httpTo(target, ROOT);
   const request = async () => ({ answer: await http.call<Answer>(method, path, body) });
   try {
     return (await until(`${method} ${path}`, request, { retryOnError: true })).answer;

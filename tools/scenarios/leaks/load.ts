@@ -1,7 +1,7 @@
 // The client's process of the leak test. It runs as many rounds as its parent asks for, and keeps its clients in between.
 import { withDeadline } from '@seaworthy/test-support';
 
-import type { Api, Target } from './clients/client.ts';
+import type { Api, Target } from '../clients/client.ts';
 import { operatorRound } from './operator.ts';
 import { Worker } from './worker.ts';
 
@@ -48,7 +48,7 @@ async function run({ rounds: most = Infinity, ms = Infinity }: LoadOrder): Promi
     lanes.map(async ({ target, workers }) => {
       while (rounds < most && performance.now() < endsAt) {
         if (rounds++ % OPERATOR_EVERY === 0)
-          await withDeadline("an operator's round", operatorRound(target.port)).catch(count);
+          await withDeadline("an operator's round", operatorRound(target)).catch(count);
         for (const worker of workers) await worker.round().catch(count);
       }
     }),

@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util';
 import { positive } from '@seaworthy/test-support';
 import { inDirectory, spawnProgram } from '@seaworthy/test-support/servers';
 
-import { APIS } from './clients/client.ts';
+import { APIS } from '../clients/client.ts';
 import { Cluster } from './cluster.ts';
 import type { LoadOrder, LoadPlan, LoadResult } from './load.ts';
 import type { Usage } from './probe.ts';

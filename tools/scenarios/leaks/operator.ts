@@ -2,13 +2,13 @@ import { once } from 'node:events';
 
 import WebSocket from 'ws';
 
-import { basic, HttpConnection } from './clients/http-connection.ts';
+import { basic, httpTo, type Target } from '../clients/client.ts';
 import { ROOT } from './users.ts';
 
 /** What monitoring, the console and administrators ask of a node. */
-export async function operatorRound(port: number): Promise<void> {
+export async function operatorRound(target: Target): Promise<void> {
   const authorization = basic(ROOT);
-  const http = new HttpConnection(port, authorization);
+  const http = httpTo(target, ROOT);
   try {
     for (const path of ['/metrics', '/readyz', '/v1/status', '/v1/members', '/v1/leases'])
       await http.call('GET', path);
@@ -16,13 +16,15 @@ export async function operatorRound(port: number): Promise<void> {
     const { id, token } = await http.call<{ id: string; token: string }>('POST', '/v1/tokens', {
       user: ROOT.user,
     });
-    http.authorization = `Bearer ${token}`;
+    http.headers['authorization'] = `Bearer ${token}`;
     const { session } = await http.call<{ session: number }>('POST', '/v1/sessions', {});
     await http.call('DELETE', `/v1/sessions/${session}`);
-    http.authorization = authorization;
+    http.headers['authorization'] = authorization;
     await http.call('DELETE', `/v1/tokens/${id}`);
 
-    const viewer = new WebSocket(`ws://127.0.0.1:${port}/v1/live`, { headers: { authorization } });
+    const viewer = new WebSocket(`ws://${target.host}:${target.port}/v1/live`, {
+      headers: { authorization },
+    });
     await once(viewer, 'message');
     viewer.terminate();
   } finally {

@@ -1,4 +1,4 @@
-import type { Login } from './clients/client.ts';
+import type { Login } from '../clients/client.ts';
 
 /** Of the clients that stay. */
 export const ROOT: Login = { user: 'root', password: 'password of root' };

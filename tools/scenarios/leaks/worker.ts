@@ -2,21 +2,10 @@ import { EventEmitter, once } from 'node:events';
 
 import { withDeadline } from '@seaworthy/test-support';
 
-import type { Api, Client, Connect, Target } from './clients/client.ts';
-import { connectGateway } from './clients/gateway.ts';
-import { connectGrpc } from './clients/grpc.ts';
-import { connectHttp } from './clients/http.ts';
-import { connectLines } from './clients/lines.ts';
-import { connectNative } from './clients/native.ts';
+import type { Api, Client, Target, Unwatch } from '../clients/client.ts';
+import { CONNECT } from '../clients/connect.ts';
 import { ROOT, VISITOR } from './users.ts';
 
-const CONNECT: Readonly<Record<Api, Connect>> = {
-  native: connectNative,
-  http: connectHttp,
-  grpc: connectGrpc,
-  gateway: connectGateway,
-  lines: connectLines,
-};
 /** Reading this key uses up Node's buffer pool, so that a view which is kept has a slab to itself. */
 export const LONG_KEY = 'long';
 /** Below and above the lengths at which V8, Node and the server allocate in other ways. */
@@ -24,7 +13,10 @@ const VALUE_BYTES = [0, 10, 100, 1_000, 5_000];
 /** The puts, and the gets, that a round has in flight at once. Over HTTP/1.1, each of them needs a connection. */
 const BURST: Readonly<Record<Api, number>> = { native: 60, http: 2, grpc: 12, gateway: 2, lines: 24 };
 /** Longer than any pause of a busy machine. */
-const TTL_SECONDS = 30;
+const TTL_MS = 30_000;
+
+/** The load notices a watch that fails, since it waits for the changes. */
+const onError = (): void => undefined;
 
 /** A client that stays connected, with a watch that stays open, and runs rounds of the mixed load through one API. */
 export class Worker {
@@ -63,11 +55,11 @@ export class Worker {
     await client.get(LONG_KEY);
     await client.list(`data-${name}-`);
 
-    const lease = await client.grant(TTL_SECONDS);
+    const lease = await client.grant(TTL_MS);
     await lease.put(`leased-${name}`, name);
     await lease.renew();
-    const unlock = await lease.lock(`lock${round % 2}`);
-    await unlock();
+    const lock = await lease.lock(`lock${round % 2}`);
+    await lock.release();
     await lease.revoke();
 
     const unwatch = await watchOneChange(client, `brief-${name}`);
@@ -77,7 +69,7 @@ export class Worker {
 
   async #connect(): Promise<Client> {
     const client = (this.#client = await CONNECT[this.#api](this.#target, ROOT));
-    await client.watch(`watched-${this.#name}`, () => this.#changes.emit('change'));
+    await client.watch(`watched-${this.#name}`, { onValue: () => this.#changes.emit('change'), onError });
     return client;
   }
 
@@ -86,17 +78,17 @@ export class Worker {
     const visitor = await CONNECT[this.#api](this.#target, VISITOR);
     try {
       await watchOneChange(visitor, `visited-${this.#name}`);
-      await visitor.grant(1);
+      await visitor.grant(1_000);
     } finally {
       await visitor.close();
     }
   }
 }
 
-async function watchOneChange(client: Client, key: string): Promise<() => unknown> {
+async function watchOneChange(client: Client, key: string): Promise<Unwatch> {
   let onChange = (): void => undefined;
   const changed = new Promise<void>((resolve) => (onChange = resolve));
-  const unwatch = await client.watch(key, onChange);
+  const unwatch = await client.watch(key, { onValue: onChange, onError });
   await client.put(key, key);
   await changed;
   return unwatch;

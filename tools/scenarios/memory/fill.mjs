@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 
 import { inBatches, MIB, until } from '@seaworthy/test-support';
 
-import { EtcdClient } from '../../bench/etcd/client.mjs';
+import { EtcdClient } from './etcd-client.mjs';
 
 /** As in etcd, a transaction has no more. */
 const MOST_OPERATIONS = 128;
@@ -28,7 +28,7 @@ export function fill(cluster, { from, to, valueBytes }) {
     await inBatches({ from, to, size, width: 4 }, (numbers) =>
       client.putAll(numbers.map((number) => [keyOf(number), value])),
     );
-    await until('n1 to answer a read', () => client.revision(), { retryOnError: true });
+    await until('n1 to answer a read', () => client.range({ end: '' }), { retryOnError: true });
   });
 }
 

@@ -4,8 +4,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { createClient } from '@seaworthy/client';
 import { MIB, sum } from '@seaworthy/test-support';
 
-import { EtcdClient } from '../../bench/etcd/client.mjs';
 import { NODES } from '../container-cluster.mjs';
+import { EtcdClient } from './etcd-client.mjs';
 import { keyOf } from './fill.mjs';
 
 /** The most that a client has in flight. */

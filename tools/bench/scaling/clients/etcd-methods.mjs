@@ -69,7 +69,7 @@ export const METHODS = new Map(
   Object.entries(SERVICES).flatMap(([service, methods]) =>
     Object.entries(methods).map(([name, [request, response = messages.onlyHeader]]) => [
       name,
-      { path: `/${service}/${name}`, request, response },
+      { path: `${service}/${name}`, request, response },
     ]),
   ),
 );

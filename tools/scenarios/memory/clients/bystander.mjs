@@ -6,8 +6,9 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parentPort, workerData as server } from 'node:worker_threads';
 
-import { putRequest, rangeRequest } from '../../../bench/etcd/protobuf.mjs';
-import { framed, Grpc } from './connections.mjs';
+import { framed, putRequest, rangeRequest } from '@seaworthy/test-support/clients';
+
+import { Grpc } from './connections.mjs';
 
 const TIMEOUT_MS = 10_000;
 const KEY = Buffer.from('small');

@@ -15,16 +15,21 @@ import {
   NATIVE_PROTOCOL,
 } from '@seaworthy/client/wire';
 import { MIB } from '@seaworthy/test-support';
+import {
+  bytesField,
+  casRequest,
+  endOf,
+  framed,
+  numberField,
+  rangeRequest,
+} from '@seaworthy/test-support/clients';
 import WebSocket from 'ws';
-
-import { bytesField, casRequest, numberField, rangeRequest } from '../../../bench/etcd/protobuf.mjs';
 
 const HOST = '127.0.0.1';
 const BUSY = /^HTTP\/1.1 (429|503)/;
 const RETRY_MS = 500;
 const bytesOf = (text) => Buffer.from(text);
 const base64 = (text) => bytesOf(text).toString('base64');
-const endOf = (prefix) => prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
 const etcdRevision = (revision) => (revision === undefined ? 0 : revision + 1);
 
 class Connection {
@@ -149,7 +154,7 @@ export class Grpc extends Connection {
 
   list(prefix) {
     const range = [bytesField(1, bytesOf(prefix)), bytesField(2, bytesOf(endOf(prefix)))];
-    this.stream('KV/Range')?.end(framed(Buffer.concat(range)));
+    this.stream('KV/Range')?.end(framed(...range));
   }
 
   mismatch(key) {
@@ -233,12 +238,6 @@ class Lines extends Text {
 }
 
 export const APIS = { native: Native, grpc: Grpc, gateway: Gateway, http: Http, lines: Lines };
-
-export function framed(message) {
-  const head = Buffer.alloc(5);
-  head.writeUInt32BE(message.length, 1);
-  return Buffer.concat([head, message]);
-}
 
 async function openSocket({ tls }, port, protocol = 'http/1.1') {
   const options = { host: HOST, port, noDelay: true };

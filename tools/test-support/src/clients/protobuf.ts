@@ -4,16 +4,16 @@ const VARINT = 0;
 const BYTES = 2;
 const COMPARE_TARGET_VALUE = 3;
 
-/** Also of a BigInt, for ids have 64 bits. */
-function varint(value) {
-  if (value < SHORT.length) return SHORT[value];
+/** It also takes a BigInt, because ids have 64 bits. */
+function varint(value: number | bigint): Buffer {
+  if (value < SHORT.length) return SHORT[Number(value)] as Buffer;
   return encodeVarint(value);
 }
 
 /** Tags and lengths, encoded once: the load shares the cores with the servers. */
 const SHORT = Array.from({ length: 2048 }, (_, value) => encodeVarint(value));
 
-function encodeVarint(value) {
+function encodeVarint(value: number | bigint): Buffer {
   const bytes = [];
   let rest = BigInt(value);
   for (; rest > 127n; rest >>= 7n) bytes.push(Number(rest & 127n) | 128);
@@ -21,29 +21,45 @@ function encodeVarint(value) {
   return Buffer.from(bytes);
 }
 
-export function bytesField(field, bytes) {
+export function bytesField(field: number, bytes: Buffer): Buffer {
   return Buffer.concat([varint((field << 3) | BYTES), varint(bytes.length), bytes]);
 }
 
-export function numberField(field, value) {
+export function textField(field: number, text: string): Buffer {
+  return bytesField(field, Buffer.from(text));
+}
+
+export function numberField(field: number, value: number | bigint): Buffer {
   return Buffer.concat([varint((field << 3) | VARINT), varint(value)]);
 }
 
-export function putRequest(key, value) {
+/** The end of the range of all keys that begin with `prefix`, whose last character must be ASCII. */
+export function endOf(prefix: string): string {
+  return prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
+}
+
+export function putRequest(key: Buffer, value: Buffer): Buffer {
   return Buffer.concat([bytesField(1, key), bytesField(2, value)]);
 }
 
-export function rangeRequest(key, serializable) {
+/** A transaction that writes pairs of key and value. */
+export function putAllRequest(pairs: readonly (readonly [string, Buffer])[]): Buffer {
+  return Buffer.concat(
+    pairs.map(([key, value]) => bytesField(2, bytesField(2, putRequest(Buffer.from(key), value)))),
+  );
+}
+
+export function rangeRequest(key: Buffer, serializable: boolean): Buffer {
   return serializable ? Buffer.concat([bytesField(1, key), numberField(7, 1)]) : bytesField(1, key);
 }
 
 /** Up to `limit` keys from `key` on. */
-export function pageRequest(key, limit) {
+export function pageRequest(key: Buffer, limit: number): Buffer {
   return Buffer.concat([bytesField(1, key), bytesField(2, Buffer.of(0)), numberField(3, limit)]);
 }
 
 /** Where the key has the value `expected`: writes `value`, reads the key and writes `other`. */
-export function transactionRequest(key, expected, value, other) {
+export function transactionRequest(key: Buffer, expected: Buffer, value: Buffer, other: Buffer): Buffer {
   const compare = [numberField(2, COMPARE_TARGET_VALUE), bytesField(3, key), bytesField(7, expected)];
   return Buffer.concat([
     bytesField(1, Buffer.concat(compare)),
@@ -53,23 +69,21 @@ export function transactionRequest(key, expected, value, other) {
   ]);
 }
 
-export function leaseRequest(seconds) {
+export function leaseRequest(seconds: number): Buffer {
   return numberField(1, seconds);
 }
 
-export function keepAliveRequest(id) {
+export function keepAliveRequest(id: number | bigint): Buffer {
   return numberField(1, id);
 }
 
 /** Asks for the changes of all keys that begin with `prefix`. */
-export function watchRequest(prefix) {
-  const end = Buffer.from(prefix);
-  end[end.length - 1]++;
-  return bytesField(1, Buffer.concat([bytesField(1, prefix), bytesField(2, end)]));
+export function watchRequest(prefix: Buffer): Buffer {
+  return bytesField(1, Buffer.concat([bytesField(1, prefix), textField(2, endOf(prefix.toString()))]));
 }
 
 /** Compare and set: writes `value` where the key has the value `expected`, and reads the key where not. */
-export function casRequest(key, expected, value) {
+export function casRequest(key: Buffer, expected: Buffer, value: Buffer): Buffer {
   const compare = [numberField(2, COMPARE_TARGET_VALUE), bytesField(3, key), bytesField(7, expected)];
   return Buffer.concat([
     bytesField(1, Buffer.concat(compare)),
@@ -79,9 +93,9 @@ export function casRequest(key, expected, value) {
 }
 
 /** Whether a message has a value for `field` at its top: `succeeded` of a transaction and `kvs` of a range are both 2. */
-export function hasField(message, field) {
+export function hasField(message: Buffer, field: number): boolean {
   for (let at = 0; at < message.length;) {
-    const tag = message[at++];
+    const tag = message[at++] as number;
     if (tag >>> 3 === field) return true;
     const [value, next] = readVarint(message, at);
     at = (tag & 7) === BYTES ? next + value : next;
@@ -90,7 +104,7 @@ export function hasField(message, field) {
 }
 
 /** All values of `field` at the top of a message, which have a length. */
-export function fieldsIn(message, field) {
+export function fieldsIn(message: Buffer, field: number): Buffer[] {
   const found = [];
   for (let at = 0; at < message.length;) {
     const [tag, start] = readVarint(message, at);
@@ -102,14 +116,15 @@ export function fieldsIn(message, field) {
 }
 
 /** The number in `field` of a message, as a BigInt; undefined where there is none. */
-export function numberIn(message, field) {
+export function numberIn(message: Buffer, field: number): bigint | undefined {
   for (let at = 0; at < message.length;) {
-    const tag = message[at++];
+    const tag = message[at++] as number;
     if (tag >>> 3 === field) {
       let value = 0n;
       for (let shift = 0n; ; shift += 7n) {
-        value |= BigInt(message[at] & 127) << shift;
-        if (message[at++] < 128) return value;
+        const byte = message[at++] as number;
+        value |= BigInt(byte & 127) << shift;
+        if (byte < 128) return value;
       }
     }
     const [value, next] = readVarint(message, at);
@@ -118,11 +133,13 @@ export function numberIn(message, field) {
   return undefined;
 }
 
-function readVarint(bytes, start) {
+function readVarint(bytes: Buffer, start: number): [value: number, next: number] {
   let value = 0;
   let at = start;
   for (let shift = 1; ; shift *= 128) {
-    value += (bytes[at] & 127) * shift;
-    if (bytes[at++] < 128) return [value, at];
+    const byte = bytes[at++];
+    if (byte === undefined) throw new RangeError('the message ends within a number');
+    value += (byte & 127) * shift;
+    if (byte < 128) return [value, at];
   }
 }

@@ -1,15 +1,28 @@
+// The bystanders use the shared clients, except for gRPC: there they use the library etcd3, as an application would.
 import { randomUUID } from 'node:crypto';
 import { on } from 'node:events';
 import type { Duplex } from 'node:stream';
 
+import { endOf } from '@seaworthy/test-support/clients';
 import { Etcd3, type IOptions } from 'etcd3';
 
-import { prefixRange } from '../../../bench/scaling/clients/etcd.mjs';
-import type { Client, Target, Watcher } from './client.ts';
+import type { Api, Client as FullClient, Connect, Lock, Target, Watcher } from '../clients/client.ts';
+import { CONNECT as SHARED } from '../clients/connect.ts';
+
+/** The operations of loads and bystanders, which give up no lock and end no watch. */
+export interface Client extends Omit<FullClient, 'grant' | 'lock' | 'watch'> {
+  lock(name: string, ttlMs: number): Promise<Omit<Lock, 'release'>>;
+  watch(key: string, watcher: Watcher): Promise<unknown>;
+}
+
+export const CONNECT: Readonly<Record<Api, Connect<Client>>> = { ...SHARED, grpc: connectEtcd3 };
+
+/** The other APIs answer the requests of a connection in order, so their clients open one for each concurrent call. */
+export const MULTIPLEXED: readonly Api[] = ['native', 'grpc'];
 
 const ONE_ATTEMPT = { execute: async (call: () => unknown) => await call() };
 
-export function grpcClient({ host, port }: Target): Client {
+function connectEtcd3({ host, port }: Target): Client {
   const etcd = new Etcd3({
     hosts: `${host}:${port}`,
     faultHandling: { global: ONE_ATTEMPT, host: () => ONE_ATTEMPT },
@@ -41,10 +54,10 @@ export function grpcClient({ host, port }: Target): Client {
   return {
     get: async (key) => (await etcd.get(key).string()) ?? undefined,
     put: async (key, value) => Number((await etcd.put(key).value(value).exec()).header.revision),
-    watch(key, since, watcher) {
+    async watch(key, watcher) {
       watchers.set(key, watcher);
-      const create_request = { key: Buffer.from(key), start_revision: since };
-      (watchStream ??= openWatchStream()).then((stream) => stream.write({ create_request }), watcher.onError);
+      const create_request = { key: Buffer.from(key), start_revision: watcher.since ?? 0 };
+      (await (watchStream ??= openWatchStream())).write({ create_request });
     },
     async lock(name, ttlMs) {
       const { ID } = await etcd.leaseClient.leaseGrant({ TTL: ttlMs / 1000 });
@@ -69,4 +82,8 @@ export function grpcClient({ host, port }: Target): Client {
       etcd.close();
     },
   };
+}
+
+function prefixRange(prefix: string): { key: Buffer; range_end: Buffer } {
+  return { key: Buffer.from(prefix), range_end: Buffer.from(endOf(prefix)) };
 }

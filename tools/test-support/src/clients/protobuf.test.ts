@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 
-import { casRequest, hasField, putRequest, rangeRequest } from './protobuf.mjs';
+import { casRequest, hasField, putRequest, rangeRequest } from './protobuf.ts';
 
-const bytes = (text) => Buffer.from(text);
-const hex = (buffer) => buffer.toString('hex');
+const bytes = (text: string): Buffer => Buffer.from(text);
+const hex = (buffer: Buffer): string => buffer.toString('hex');
 
 describe('requests', () => {
   // By the encoding of Protocol Buffers, with the field numbers of etcd's rpc.proto.
