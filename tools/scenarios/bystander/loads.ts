@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { APIS, type Api } from '../clients/client.ts';
-import { type Client } from './clients.ts';
+import type { Client } from './clients.ts';
 
 export interface LoadContext {
   /** The load's clients, spread evenly over its APIs. */
