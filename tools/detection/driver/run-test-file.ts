@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import type { Results } from '../../../packages/chaos/src/runner/verdict/results.ts';
-import type { Anomaly } from '../jepsen/findings.ts';
-import { shows } from '../jepsen/shows.ts';
+import type { Anomaly } from '../other-systems/jepsen/findings.ts';
+import { shows } from '../other-systems/jepsen/shows.ts';
 import { isThorough, timeLimit } from './depth.ts';
 import type { Outcome } from './subject.ts';
 

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { codeSpans } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-import { DEFECTS, WORKLOADS, type DefectName } from '../../detection/matrix/defects.ts';
-import { isInMatrix } from '../../detection/matrix/trial.ts';
+import { DEFECTS, WORKLOADS, type DefectName } from '../../detection/other-systems/matrix/defects.ts';
+import { isInMatrix } from '../../detection/other-systems/matrix/trial.ts';
 import { KINDS } from '../../../packages/chaos/src/seaworthy/hostile/kinds/index.ts';
 import { code, listNames, PageTables, UNWRITTEN } from './page-tables.test.support.ts';
 

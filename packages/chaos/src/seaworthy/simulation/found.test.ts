@@ -1,4 +1,4 @@
-// Regression tests for the bugs that simulations found and that need a whole cluster. `tools/detection/regressions` undoes each
+// Regression tests for the bugs that simulations found and that need a whole cluster. `tools/detection/seaworthy/regressions` undoes each
 // fix, and requires its test to fail.
 import { encodeCommand, encodeWatch, type Reply } from '@seaworthy/client/wire';
 import { SeededRandom } from '@seaworthy/core/testing';

@@ -1,0 +1,12 @@
+import type { Results } from '../../../../packages/chaos/src/runner/verdict/results.ts';
+import type { Anomaly } from './findings.ts';
+
+/** Looks only for the published finding: a crash or a lack of liveness does not count as a loss. */
+export function shows({ checks = [], rules = [], linearizability }: Results, anomaly: Anomaly): boolean {
+  if (anomaly === 'nonlinearizable') return linearizability.verdict === 'invalid';
+  if (anomaly === 'unavailable')
+    return rules.some(({ name, verdict }) => name === 'liveness' && verdict === 'invalid');
+  const failed = checks.filter(({ verdict }) => verdict === 'invalid');
+  if (anomaly === 'isolation') return failed.some(({ isolation }) => isolation !== undefined);
+  return failed.some(({ counts }) => (counts?.[anomaly] ?? 0) > 0);
+}

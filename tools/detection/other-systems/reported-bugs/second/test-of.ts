@@ -1,0 +1,67 @@
+import type { SystemNode } from '../../../../../packages/chaos/src/runner/environment/define-system.ts';
+import { workloads } from '../../../../../packages/chaos/src/runner/index.ts';
+import type { TestDefinition } from '../../../../../packages/chaos/src/runner/test-file/test-definition.ts';
+import { Link } from './servers/network.ts';
+import { LEASE_MS } from './servers/types.ts';
+import type { Address, Outcome, Settings, Status } from './servers/types.ts';
+
+export const SERVERS = ['raft', 'quorum', 'primary-backup', 'lease', 'queue'] as const;
+
+/** This is meant to be longer than the runner's timeouts, so that those decide. */
+const TIMEOUT_MS = 10_000;
+
+const SHAPES = {
+  raft: { nodes: 3, workload: 'kv', electsLeader: true },
+  quorum: { nodes: 3, workload: 'register', electsLeader: false },
+  'primary-backup': { nodes: 3, workload: 'log', electsLeader: true },
+  lease: { nodes: 1, workload: 'lock', electsLeader: false },
+  queue: { nodes: 1, workload: 'queue', electsLeader: false },
+} as const;
+
+async function ask<Reply>(link: Link, method: string, body: unknown): Promise<Reply> {
+  const reply = await link.call<Reply>(method, body, TIMEOUT_MS);
+  if (reply === undefined) throw new Error('no reply');
+  return reply;
+}
+
+async function status(node: Address, signal: AbortSignal): Promise<Status> {
+  const link = new Link(node);
+  const close = (): void => link.close();
+  signal.addEventListener('abort', close);
+  try {
+    return await ask<Status>(link, 'status', {});
+  } finally {
+    signal.removeEventListener('abort', close);
+    close();
+  }
+}
+
+/** `program` is the bundle of servers/main.ts. The server is correct if `bug` is undefined. */
+export function testOf(program: string, server: string, bug: string | undefined): TestDefinition {
+  const name = SERVERS.find((known) => known === server);
+  if (!name) throw new Error(`There is no server "${server}".`);
+  const { nodes, workload, electsLeader } = SHAPES[name];
+  return {
+    nodes,
+    workload: workload === 'lock' ? workloads.lock({ leaseMs: LEASE_MS }) : workload,
+    system: {
+      name,
+      runtime: 'node',
+      ports: { client: 7500 },
+      command: (node: SystemNode) => {
+        const addresses = node.nodes.map(({ host, ports }) => ({ host, port: Number(ports['client']) }));
+        const settings: Settings = { self: node.index, addresses, dataDir: node.dataDir, bug };
+        return [process.execPath, program, name, JSON.stringify(settings)];
+      },
+      ...(electsLeader && { status }),
+    },
+    client: async (node) => {
+      const link = new Link(node);
+      if (!(await link.open())) throw new Error('cannot connect');
+      return {
+        invoke: ({ f, key, value }) => ask<Outcome>(link, 'invoke', { f, key, value }),
+        close: () => link.close(),
+      };
+    },
+  };
+}

@@ -1,0 +1,20 @@
+import { fileURLToPath } from 'node:url';
+
+import { expect, it } from 'vitest';
+
+import { ACCESS_BUGS } from './access.ts';
+import { plantBugs } from './plant-bugs.ts';
+
+const PACKAGES = fileURLToPath(new URL('../../../../packages', import.meta.url));
+
+/** `nx run chaos:bugs` tries all. */
+const CAUGHT_BY = { 'renewal-unchecked': 'rights-kept', 'lease-overhead-leaks': 'answer-exact' };
+
+it('each property of the model catches a bug, and raises no alarm without it', async () => {
+  const bugs = ACCESS_BUGS.filter(({ id }) => id in CAUGHT_BY);
+  const outcomes = await plantBugs(PACKAGES, bugs, () => undefined);
+  expect(
+    Object.fromEntries(outcomes.map(({ bug, caught, error }) => [bug.id, error ?? caught?.property])),
+  ).toEqual(CAUGHT_BY);
+  for (const { bug, falseAlarm } of outcomes) expect(falseAlarm, bug.id).toBeNull();
+});
