@@ -142,7 +142,7 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
       '"$NODE" launcher.cjs env NODE_OPTIONS= "$NODE" server.cjs',
       /has lost/,
     ],
-    ['a command that restricts Node.js', `"$NODE" ${restricted} -e "$SERVER"`, /permission keeps/],
+    ['a command that restricts Node.js', `"$NODE" ${restricted} -e "$SERVER"`, /permission prevents/],
     ['a script that restricts Node.js', '"$NODE" $RESTRICTED -e "$SERVER"', /started again without/],
   ] as const)(
     'is not controlled for %s, and the reason says what to install',
