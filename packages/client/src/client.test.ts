@@ -47,7 +47,7 @@ describe('a client', () => {
     expect(read?.value).toEqual(new Uint8Array([0, 255, 128]));
   });
 
-  it('puts the calls of one tick into one frame, in order', async () => {
+  it('sends the calls of one tick in a single frame, in order', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -67,7 +67,7 @@ describe('a client', () => {
     ).toHaveLength(1);
   });
 
-  it('keeps to the limits that the server names', async () => {
+  it('respects the limits that the server announces', async () => {
     const world = new World();
     world.server(1).limits = { keyBytes: 3, valueBytes: 10, frameBytes: 80, inFlight: 2 };
     const client = world.client();
@@ -142,7 +142,7 @@ describe('a client', () => {
     expect(await world.until(client.get('k', { consistency: 'serializable' }))).toBeNull();
   });
 
-  it('refuses arguments that make no sense, before anything is sent', async () => {
+  it('refuses invalid arguments before anything is sent', async () => {
     const world = new World();
     const client = world.client();
     const invalid = { code: 'invalid_argument', outcome: 'none', retryable: false };
@@ -199,7 +199,7 @@ describe('connect', () => {
     await client.close();
   });
 
-  it('fails when no server answers in time, and leaves nothing behind', async () => {
+  it('fails when no server answers in time, and leaves no connection or timer behind', async () => {
     const world = new World(2);
     world.network.place('n1:1', undefined);
     world.network.silence('n2:1');
@@ -223,8 +223,8 @@ describe('connect', () => {
   });
 });
 
-describe('closing', () => {
-  it('ends open calls, says of each whether it may have happened, and leaves nothing behind', async () => {
+describe('closing a client', () => {
+  it('fails the open calls, reports whether each may have taken effect, and leaves nothing running', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.put('k', 'v'));
@@ -268,7 +268,7 @@ describe('closing', () => {
     expect(world.client({ signal: controller.signal }).closed).toBe(true);
   });
 
-  it('without a connection stops the search', async () => {
+  it('stops the search for a server if there is no connection yet', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     const client = world.client();
@@ -325,7 +325,7 @@ describe('status', () => {
     expect(world.clock.monotonicNow()).toBe(5000);
   });
 
-  it('of one endpoint fails if it does not answer properly', async () => {
+  it('rejects if it is asked about one endpoint and that endpoint does not answer properly', async () => {
     const world = new World();
     const answer = (value: unknown) =>
       world.client({ fetchJson: () => Promise.resolve(value) }).status('n9:1');
@@ -355,7 +355,7 @@ describe('SeaworthyError', () => {
   });
 });
 
-it('stays with a server whose watched keys do not change, and leaves one that has fallen silent', async () => {
+it('a client stays connected to a server while the watched keys do not change, but leaves a server that falls silent', async () => {
   const world = new World();
   const server = world.server(1);
   server.onRequest = (received) => {

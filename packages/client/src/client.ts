@@ -49,15 +49,15 @@ const NO_OPTIONS: CallOptions = {};
 const PUT_OPTIONS = [...CALL_OPTIONS, 'lease', 'ttlMs', 'ifAbsent', 'previous'];
 const BACKUP_OPTIONS = ['signal', 'key', 'consistency', 'onProgress'];
 /**
- * The timeout of one attempt to open a session, which bounds how long it outlives the writes that
- * wait for it.
+ * The timeout of one attempt to open a session. It limits how long the attempt can continue after the writes that wait
+ * for it have ended.
  */
 const MAX_OPEN_MS = 5000;
 
 /**
  * A client of one cluster. Every call finds the leader, survives the loss of connections and of leaders, and ends by
- * its deadline, in a result or in a {@link SeaworthyError} whose `outcome` says whether a write may have taken effect.
- * Calls that overlap may take effect in any order.
+ * its deadline. It either returns a result, or rejects with a {@link SeaworthyError} whose `outcome` says whether a
+ * write may have taken effect. Calls that overlap may take effect in any order.
  */
 export class Client extends Keyspace {
   /** Lists and changes the members of the cluster. */
@@ -68,7 +68,7 @@ export class Client extends Keyspace {
   readonly #book: AddressBook;
   readonly #events: Emitter<ClientEvents>;
   readonly #channel: Channel;
-  /** A second way to the leader, which connects only when a renewal waits behind other messages. */
+  /** A second channel to the leader. It connects only when a lease renewal is stuck behind other messages. */
   readonly #renewals: Channel;
   readonly #sessions: SessionManager;
   /** Channels for serializable reads, keyed by their endpoints; created on demand. */
@@ -135,7 +135,7 @@ export class Client extends Keyspace {
     return this.#settings.endpoints;
   }
 
-  /** The node that leads, as far as is known. */
+  /** The last known leader. */
   get leader(): string | null {
     return this.#leader;
   }
@@ -158,7 +158,7 @@ export class Client extends Keyspace {
     await wait.promise;
   }
 
-  /** Reads a key; null where it does not exist. Linearizable by default. */
+  /** Reads a key, and returns null if it does not exist. Linearizable by default. */
   override get(key: Bytes, options: GetOptions = NO_OPTIONS): Promise<ReadValue | null> {
     this.#warn('get', options, GET_OPTIONS);
     if (options?.revision !== undefined) return getAt(this.#backend, key, options);
@@ -201,9 +201,9 @@ export class Client extends Keyspace {
   }
 
   /**
-   * Compare and set: sets a key if its value is `expected`, or, with null, if the key does not
-   * exist, or if it meets the conditions in `expected`, such as `{ modRevision: 7 }`. A refusal is
-   * a result, not an error.
+   * Compare and set: sets a key if its value equals `expected`. If `expected` is null, the key must not exist.
+   * `expected` may also be conditions that the key must meet, such as `{ modRevision: 7 }`. A mismatch is reported in
+   * the result, and is not an error.
    */
   override cas(
     key: Bytes,
@@ -237,9 +237,9 @@ export class Client extends Keyspace {
   }
 
   /**
-   * Writes everything that the cluster holds at one revision to a file, from which
-   * `seaworthy-server restore` makes a new cluster. Resumes an attempt at the same file that was
-   * interrupted within the last five minutes. Has no time limit of its own.
+   * Writes all of the cluster's data, as of one revision, to a file. `seaworthy-server restore` creates a new cluster
+   * from that file. If a backup to the same file was interrupted within the last five minutes, it is resumed. The call
+   * has no time limit of its own.
    */
   async backup(file: string, options: BackupOptions = {}): Promise<BackupHeader> {
     this.#warn('backup', options, BACKUP_OPTIONS);
@@ -399,7 +399,8 @@ export class Client extends Keyspace {
     const call = new Call({
       open: this.#openings,
       timeoutMs: Math.min(this.#settings.timeoutMs, MAX_OPEN_MS),
-      // A new request would wait behind the long messages again, so a busy link would never get a session.
+      // The timeout is extended for as long as the link is transferring. A new request would wait behind the long
+      // messages again, so a busy link would never get a session.
       extensions: Infinity,
       request: { op: 'open-session' },
       toResult: (answer) => answer,
@@ -471,8 +472,8 @@ export class Client extends Keyspace {
   }
 
   /**
-   * Drops everything that the old cluster issued: leases, locks and watches end through the signal,
-   * and writes get a new session.
+   * Drops everything that the old cluster issued. Aborting the cluster's signal ends leases, locks and watches, and
+   * writes get a new session.
    */
   #onClusterChange(endpoint: Endpoint, { node, floor = 0 }: Welcome, isSuccessor: boolean): void {
     const message = `the cluster was replaced by another one, which answers at ${endpoint}`;

@@ -8,7 +8,7 @@ import type { ClientOptions } from './options.ts';
 import type { ClientSpan } from './system/tracing.ts';
 import { World } from './testing/world.test.support.ts';
 
-/** The error of a call that no server answers, as a function named `application` catches it. */
+/** Makes a call that no server answers, and returns the error as caught by a function named `application`. */
 async function failureOf(
   call: (kv: Client) => Promise<unknown>,
   options: Partial<ClientOptions> = {},
@@ -26,7 +26,7 @@ async function failureOf(
   return await world.failure(application());
 }
 
-describe("an error has the caller's stack, the key and round numbers", () => {
+describe("an error has the caller's stack trace, the key, and times in whole milliseconds", () => {
   const bytes = Uint8Array.of(255);
 
   it.each<[string, (kv: Client) => Promise<unknown>, string | Uint8Array | undefined]>([
@@ -49,14 +49,14 @@ describe("an error has the caller's stack, the key and round numbers", () => {
     ['status', (kv) => kv.status('nowhere:1'), undefined],
     ['members.list', (kv) => kv.members.list(), undefined],
     ['access.users', (kv) => kv.access.users(), undefined],
-  ])('%s', async (_, call, key) => {
+  ])('for %s', async (_, call, key) => {
     const error = await failureOf(call);
     expect(error.stack).toMatch(/at (async )?application/);
     expect(error.key).toBe(key);
     expect(error.message).not.toMatch(/\d\.\d+ ms/);
   });
 
-  it('also if the call is traced', async () => {
+  it('for a traced call', async () => {
     const span: ClientSpan = {
       spanContext: () => ({ traceId: '', spanId: '', traceFlags: 0 }),
       setStatus: () => undefined,
@@ -67,7 +67,7 @@ describe("an error has the caller's stack, the key and round numbers", () => {
   });
 });
 
-it('an error that ends several calls is copied for each', () => {
+it('an error that fails several calls is copied for each call', () => {
   const shared = new SeaworthyError('outcome_unknown', 'shared', { cause: 1, outcome: 'unknown', since: 7 });
   const { stack } = shared;
   const fields = { code: 'outcome_unknown', message: 'shared', cause: 1, outcome: 'unknown', since: 7 };
@@ -76,13 +76,13 @@ it('an error that ends several calls is copied for each', () => {
   expect(shared.stack).toBe(stack);
 });
 
-it('keeps instanceof exact for subclasses and for other values', () => {
+it('instanceof SeaworthyError stays accurate for subclasses and for other values', () => {
   class OwnError extends SeaworthyError {}
   const values = [new OwnError('closed', ''), new SeaworthyError('closed', ''), new Error(''), null];
   expect(values.map((value) => value instanceof SeaworthyError)).toEqual([true, true, false, false]);
   expect(values.map((value) => value instanceof OwnError)).toEqual([true, false, false, false]);
 });
 
-it('reads the message of an error from another realm', () => {
+it('messageOf reads the message of an error from another realm', () => {
   expect(messageOf(runInNewContext('new AggregateError([new Error("refused")])'))).toBe('refused');
 });

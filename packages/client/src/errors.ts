@@ -1,8 +1,8 @@
 import { isRetryable, type ErrorCode, type MemberErrorCode } from './wire/index.ts';
 
 /**
- * Codes that the client produces itself; the others are a server's, see {@link ErrorCode} and
- * {@link MemberErrorCode}.
+ * The codes that the client produces itself. All other codes come from a server; see {@link ErrorCode} and {@link
+ * MemberErrorCode}.
  */
 export type ClientErrorCode =
   /**
@@ -10,7 +10,7 @@ export type ClientErrorCode =
    * take effect.
    */
   | 'timeout'
-  /** The deadline passed and no server could be found that takes the call. It did not take effect. */
+  /** The deadline passed before a server was found that accepts the call. The call did not take effect. */
   | 'unavailable'
   /** The caller's signal was aborted. */
   | 'aborted'
@@ -29,7 +29,10 @@ export type ClientErrorCode =
   | 'cluster_changed'
   /** A condition given to `tx.check` does not hold; nothing was written. */
   | 'condition_failed'
-  /** The server is of a release that cannot do this, or a port that it needs was not given; nothing was done. */
+  /**
+   * The server's release does not support the call, or a function that the call needs, such as `requestJson`, was not
+   * given in the client's options. Nothing was done.
+   */
   | 'unsupported';
 
 /** A stable error code; its meaning never changes. */
@@ -52,7 +55,7 @@ const RETRYABLE_CODES: ReadonlySet<string> = new Set<ClientErrorCode | MemberErr
 /** A reason why a value does not fit a schema. */
 export interface ValueIssue {
   readonly message: string;
-  /** The properties and indexes that lead to the wrong part; empty for the value itself. */
+  /** The properties and indexes that lead to the invalid part; empty for the value itself. */
   readonly path: readonly PropertyKey[];
 }
 
@@ -92,7 +95,9 @@ export class SeaworthyError extends Error {
     Object.defineProperty(this, BRAND, { value: true });
   }
 
-  /** Makes `instanceof` accept the errors of another copy of this package, such as its other module form. */
+  /**
+   * Makes `instanceof` accept errors from another copy of this package, such as its build in the other module format.
+   */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return super[Symbol.hasInstance](value) || (this === SeaworthyError && isSeaworthyError(value));
   }
@@ -111,8 +116,8 @@ export function isError(value: unknown): value is Error {
 }
 
 /**
- * A copy of a {@link SeaworthyError} with the stack of the current caller, and with `key`. The original may be shared
- * by many calls, and was made in a timer or a socket's handler. Any other value is returned as it is.
+ * Copies a {@link SeaworthyError}, and gives the copy `key` and the stack trace of the current caller. The original may
+ * be shared by many calls, and was created in a timer or a socket's handler. Any other value is returned unchanged.
  */
 export function forCaller(thrown: unknown, key?: string | Uint8Array): unknown {
   if (!isSeaworthyError(thrown)) return thrown;
@@ -120,7 +125,10 @@ export function forCaller(thrown: unknown, key?: string | Uint8Array): unknown {
   return Object.assign(copy, thrown, key === undefined ? {} : { key });
 }
 
-/** Formats a duration for a message. The remainder of a deadline has fractions that would tell a reader nothing. */
+/**
+ * Formats a duration for a message. It is rounded, because the time left until a deadline has fractions of a
+ * millisecond that mean nothing to a reader.
+ */
 export function formatMs(ms: number): string {
   return `${Math.round(ms)} ms`;
 }

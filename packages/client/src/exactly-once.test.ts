@@ -51,7 +51,8 @@ function ordain(world: World, given: readonly Fate[]): void {
         received.reply(refusal('outcome_unknown'));
         return;
       case 'late':
-        // Long after the client has given up waiting here and has sent it elsewhere.
+        // The request takes effect long after the client has given up on this server and has resent the request
+        // elsewhere.
         received.peer.cut();
         world.clock.schedule(700, apply);
         return;

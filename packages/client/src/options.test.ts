@@ -82,7 +82,7 @@ describe('an unknown option', () => {
     expect(warnings).toEqual([unknown('transaction', 'timeout', 'timeoutMs')]);
   });
 
-  it('of a client is reported once a process, also within tls and backoff', () => {
+  it('of a client is reported once per process, even if it is nested in tls or backoff', () => {
     const warnings = recordWarnings();
     const options = { endpoints: 'a:1', timeout: 5, tls: { cer: '' }, backoff: { max: 1 }, username: 'u' };
     for (let round = 0; round < 2; round++) clientOptionsOf('open', options as ClientOptions);
@@ -113,7 +113,7 @@ describe('the arguments of a client', () => {
     'http://J%C3%B6:p%2C:@s@a:1',
     new URL('http://Jö:p,:@s@a:1'),
     { endpoints: 'a:1', username: 'Jö', password: 'p,:@s' },
-  ])('may have the credentials of %s', (target) => {
+  ])('may contain credentials, given as %s', (target) => {
     expect(clientOptionsOf('connect', target)).toMatchObject({ user: 'Jö', password: 'p,:@s' });
   });
 
@@ -132,7 +132,7 @@ describe('the arguments of a client', () => {
     [{ host: 'a' }],
     [null],
     [7400],
-  ])('are refused without showing a password: %j', (target, options) => {
+  ])('are refused if invalid, with an error that does not reveal the password: %j', (target, options) => {
     recordWarnings();
     expect(() => createClient(target as string, options)).toThrow(
       expect.objectContaining({

@@ -23,7 +23,10 @@ import { warn } from './system/warn.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {
-  /** Servers of one cluster, as `host:port` or `http://host:port`, in a list or separated by commas. One will do. */
+  /**
+   * Servers of one cluster, as `host:port` or `http://host:port`, in a list or separated by commas. One server is
+   * enough.
+   */
   readonly endpoints: readonly string[] | string;
   /** Another name for `user`. */
   readonly username?: string | undefined;
@@ -40,19 +43,19 @@ export interface ClientOptions extends Credentials {
    */
   readonly attemptTimeoutMs?: number | undefined;
   /**
-   * Whether writes belong to a session, so that they are repeated without being done twice. Default true. Without,
-   * a write whose answer is lost fails with `outcome_unknown` and is never repeated.
+   * Whether writes belong to a session, so that they can be retried without being applied twice. Default true. Without
+   * a session, a write whose answer is lost fails with `outcome_unknown` and is never retried.
    */
   readonly session?: boolean | undefined;
   /** Whether addresses that servers advertise may be used, besides `endpoints`. Default true. */
   readonly discover?: boolean | undefined;
-  /** Calls that may be open at a time; further ones fail with `busy`. Default 65536. */
+  /** The maximum number of calls that may be open at a time. Further calls fail with `busy`. Default 65536. */
   readonly maxPending?: number | undefined;
-  /** Waits between failing attempts to find a server. Default from 25 up to 150. */
+  /** The delays between failed attempts to find a server. By default they grow from 25 ms to 150 ms. */
   readonly backoff?: Partial<Backoff> | undefined;
   /**
-   * Records each call, and has servers that were started with `--trace-url` record their part: `trace.getTracer('app')` of
-   * `@opentelemetry/api`. Default: nothing is recorded.
+   * An OpenTelemetry tracer, such as `trace.getTracer('app')` of `@opentelemetry/api`. It records each call, and
+   * servers that were started with `--trace-url` record their part of the call too. Default: nothing is recorded.
    */
   readonly tracer?: ClientTracer | undefined;
   /** Functions that wrap each call, once for all its retries. The first is the outermost. Default: none. */
@@ -63,13 +66,13 @@ export interface ClientOptions extends Credentials {
   readonly clock?: ClientClock | undefined;
   /** Default: `Math.random`. */
   readonly random?: ClientRandom | undefined;
-  /** Default: a WebSocket of the `ws` package, or in a browser its own. */
+  /** Default: a WebSocket of the `ws` package or, in a browser, the built-in WebSocket. */
   readonly connectSocket?: ConnectSocket | undefined;
   /** Fetches a server's status. Default: Node's HTTP client. */
   readonly fetchJson?: FetchJson | undefined;
   /**
-   * Sends the requests for members, access control and backups. Default: Node's HTTP client, but
-   * none if only `fetchJson` is replaced.
+   * Sends the requests for members, access control and backups. Default: Node's HTTP client. If `fetchJson` is replaced
+   * and this option is not, those requests fail.
    */
   readonly requestJson?: RequestJson | undefined;
 }
@@ -87,8 +90,8 @@ export interface CallOptions {
 
 export interface GetOptions extends CallOptions {
   /**
-   * `linearizable` (the default) sees every write that was answered before. `serializable` reads one server's own
-   * store, which may be behind, but does not need a majority.
+   * `linearizable` (the default) sees every write that was acknowledged before the read. `serializable` reads one
+   * server's own store, which may be stale, but does not need a majority.
    */
   readonly consistency?: 'linearizable' | 'serializable' | undefined;
   /** With `serializable`: the server to read from. Default: any. */
@@ -103,7 +106,7 @@ export interface Settings {
   /** The scheme for endpoints that name none. */
   readonly scheme: Scheme;
   readonly timeoutMs: number;
-  /** How often `timeoutMs` starts again during a slow transfer: never, if the caller has chosen it. */
+  /** How many times `timeoutMs` restarts during a slow transfer. It is 0 if the caller has set `timeoutMs`. */
   readonly extensions: number;
   readonly attemptTimeoutMs: number;
   readonly session: boolean;
@@ -115,10 +118,10 @@ export interface Settings {
   readonly ports: ClientPorts;
 }
 
-/** The longest wait of a timer of Node. */
+/** The longest delay that a Node.js timer supports. */
 export const MAX_TIMER_MS = 2_147_483_647;
 
-/** With these, the default timeout lasts two minutes. */
+/** With this many extensions, the default timeout lasts two minutes. */
 const MAX_EXTENSIONS = 23;
 const DEFAULT_ENDPOINT = '127.0.0.1:7400';
 
@@ -146,7 +149,7 @@ const CLIENT_OPTIONS = Object.keys({
   requestJson: true,
 } satisfies Record<keyof ClientOptions, true>);
 
-/** Makes one object of the arguments of `connect` or `createClient`, and warns of the options that have no effect. */
+/** Merges the arguments of `connect` or `createClient` into one object, and warns about options that have no effect. */
 export function clientOptionsOf(
   method: string,
   target: ClientOptions | ClusterUrl = DEFAULT_ENDPOINT,
@@ -158,12 +161,13 @@ export function clientOptionsOf(
     : extra
       ? { ...target, ...extra }
       : target;
-  // Once a process, because a program may make a client for each request.
+  // Warns once per process, because a program may create a client for each request.
   const warnOf = (where: string, given: unknown, known: readonly string[]): void =>
     warnOfUnknownOptions(CLIENT_OPTIONS, where, given, known);
   if (extra === undefined) warnOf(method, more, CLIENT_OPTIONS);
   warnOf(method, options, CLIENT_OPTIONS);
-  // With `{ host, port }`, the default endpoint would be another cluster than the one that was meant.
+  // Options without `endpoints`, such as `{ host, port }`, are refused. Using the default endpoint would connect to the
+  // wrong cluster.
   if (typeof options?.endpoints !== 'string' && !Array.isArray(options?.endpoints))
     throw invalidArgument(`expected a URL, or options with endpoints such as '${DEFAULT_ENDPOINT}'`);
   const { tls, backoff, username, user, password } = options;
@@ -215,7 +219,7 @@ export function resolveOptions(options: ClientOptions): Settings {
       random: options.random ?? systemRandom,
       connectSocket: options.connectSocket ?? platform.webSockets(options.clock ?? systemClock, security),
       fetchJson: options.fetchJson ?? jsonFetcher(requestJson),
-      // A caller that replaced one HTTP port does not expect real requests through the other.
+      // A caller that has replaced `fetchJson` does not expect real HTTP requests to be sent through `requestJson`.
       requestJson: options.requestJson ?? (options.fetchJson === undefined ? requestJson : noRequestJson),
     },
   };
@@ -237,7 +241,7 @@ export function isSerializable({ consistency = 'linearizable', endpoint }: GetOp
   return consistency === 'serializable';
 }
 
-/** A deadline may also be Infinity. */
+/** Validates a timeout, which may also be Infinity. */
 export function checkTimeout(timeoutMs: number): number {
   return timeoutMs === Infinity ? timeoutMs : checkMs('timeoutMs', timeoutMs);
 }

@@ -46,7 +46,7 @@ describe('the outcome of a write at its deadline', () => {
     expect(world.clock.monotonicNow()).toBe(700);
   });
 
-  it('is none when it was clearly refused every time', async () => {
+  it('is none when every attempt was definitely refused', async () => {
     const world = new World();
     world.server(1).onRequest = refuse('not_leader');
     const options = { session: false };
@@ -57,7 +57,7 @@ describe('the outcome of a write at its deadline', () => {
     expect(busy).toMatchObject({ code: 'unavailable', outcome: 'none', cause: { code: 'busy' } });
   });
 
-  it('is unknown when any attempt was unclear, however clearly later ones were refused', async () => {
+  it('is unknown if any attempt had no definite answer, even if all later attempts were definitely refused', async () => {
     const world = new World();
     const later = Array.from({ length: 200 }, () => refuse('not_leader'));
     script(world, cut, ...later);
@@ -70,7 +70,7 @@ describe('the outcome of a write at its deadline', () => {
     expect(world.server(1).calls.length).toBeGreaterThan(3);
   });
 
-  it('is none when it waited in the queue', async () => {
+  it('is none when the write never left the queue', async () => {
     const world = new World();
     const server = world.server(1);
     server.limits = { ...server.limits, inFlight: 1 };
@@ -104,7 +104,7 @@ describe('the outcome of a write at its deadline', () => {
     ]);
     expect(await world.failure(puts[2] as Promise<unknown>)).toMatchObject({ code: 'busy', outcome: 'none' });
     expect(server.calls).toHaveLength(2);
-    // It has most of its time left.
+    // This write has most of its time left, so it is not held back.
     await world.until(client.put('k', 'late', { timeoutMs: 400 }));
   });
 
@@ -118,7 +118,7 @@ describe('the outcome of a write at its deadline', () => {
     });
   });
 
-  it('can be far in the future, or infinite', async () => {
+  it('is never reached if the timeout is infinite: the write waits until a server is available', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     const put = world.client({ timeoutMs: Infinity }).put('k', 'v');
@@ -184,7 +184,7 @@ describe('a permanent refusal', () => {
     expect(world.server(1).calls).toHaveLength(2);
   });
 
-  it('of the session ends the writes that wait for it', async () => {
+  it('of the request to open a session fails the writes that wait for the session', async () => {
     const world = new World();
     world.server(1).onRequest = refuse('unknown_operation');
     const error = await world.failure(world.client().put('k', 'v'));
@@ -210,7 +210,7 @@ describe('without sessions', () => {
     expect(world.server(1).received.map(({ command }) => command.session)).toEqual([0]);
   });
 
-  it('a write is sent again after a clear refusal', async () => {
+  it('a write is sent again after a definite refusal', async () => {
     const world = new World();
     script(world, refuse('not_leader'), refuse('busy'), refuse('shutting_down'));
     await world.until(world.client({ session: false }).append('k', 'x'));
@@ -247,7 +247,7 @@ describe('an expired session', () => {
     ]);
   });
 
-  it('after a clear refusal is replaced too', async () => {
+  it("is replaced too if the write's earlier attempt was definitely refused", async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -257,7 +257,7 @@ describe('an expired session', () => {
     expect(world.store.text('k')).toBe('ab');
   });
 
-  it('after an unclear attempt leaves the outcome unknown, and nothing is sent again', async () => {
+  it('leaves the outcome unknown if an earlier attempt had no definite answer, and the write is not resent', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -276,7 +276,7 @@ describe('an expired session', () => {
     expect(world.store.text('k')).toBe('abc');
   });
 
-  it('is not replaced without a pause if the new sessions keep expiring', async () => {
+  it('is replaced only after a backoff if the new sessions keep expiring', async () => {
     const world = new World();
     world.server(1).onRequest = (received) => {
       received.reply(
@@ -289,7 +289,7 @@ describe('an expired session', () => {
   });
 });
 
-describe('the floor of a session', () => {
+describe('the floor of a session (its lowest unfinished sequence number)', () => {
   const marks = (world: World) =>
     world.server(1).calls.map(({ command }) => ({ sequence: command.sequence, floor: command.floor }));
 
@@ -321,7 +321,7 @@ describe('the floor of a session', () => {
     ]);
   });
 
-  it('is renewed after a clear refusal, so that a server full of kept answers can drop them', async () => {
+  it('is updated after a definite refusal, so that a server that is full of cached answers can drop them', async () => {
     const world = new World();
     script(world, refuse('busy'));
     const client = world.client();
@@ -341,7 +341,7 @@ describe('the floor of a session', () => {
     ]);
   });
 
-  it('stays at the oldest open command, and passes it once its caller has given up', async () => {
+  it('stays at the oldest open command, and advances past that command once its caller has given up', async () => {
     const world = new World();
     script(world, ignore);
     const client = world.client({ attemptTimeoutMs: 4000 });
@@ -360,15 +360,15 @@ describe('the floor of a session', () => {
   });
 });
 
-describe('abort', () => {
-  it('before the call sends nothing', async () => {
+describe('aborting the signal', () => {
+  it('before the call is made sends nothing', async () => {
     const world = new World();
     const error = await world.failure(world.client().put('k', 'v', { signal: AbortSignal.abort('enough') }));
     expect(error).toMatchObject({ code: 'aborted', outcome: 'none', cause: 'enough' });
     expect(world.network.dialled).toEqual([]);
   });
 
-  it('before the write is sent leaves no effect', async () => {
+  it('before the write is sent means that the write has no effect', async () => {
     const world = new World();
     world.server(1).leader = null;
     const controller = new AbortController();
@@ -401,7 +401,7 @@ describe('abort', () => {
     expect(world.server(1).connections).toBe(1);
   });
 
-  it('of a read leaves no effect, and no listener', async () => {
+  it('of a read gives the outcome none, and leaves no listener behind', async () => {
     const world = new World();
     script(world, ignore);
     const controller = new AbortController();

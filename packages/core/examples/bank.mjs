@@ -1,4 +1,5 @@
-// A replicated bank: transfers that never overdraw, the same on every node. Run it with `node examples/bank.mjs`.
+// A replicated bank. Transfers never overdraw an account, and have the same result on every node. Run it with `node
+// examples/bank.mjs`.
 import { nodeId, startNode, systemClock, systemRandom } from '@seaworthy/core';
 import { MemoryHub, MemoryLogStore, MemorySnapshotStore } from '@seaworthy/core/testing';
 

@@ -1,16 +1,17 @@
 import type { NodeId } from './raft/types.ts';
 
 /**
- * Why Raft did not do what was asked.
+ * The reason why a request failed.
  *
- * - `not_leader`: this node cannot; `leader` can, where known. Nothing was appended.
- * - `outcome_unknown`: the command was appended, but leadership was lost before it was seen to commit; it may still be applied.
- * - `busy`: too much is waiting already. Nothing was appended.
- * - `quorum_at_risk`: the change of the members would leave too few voters that answer. Nothing was appended.
- * - `superseded`: the members became others than this change asked for.
+ * - `not_leader`: only the leader can do this. The error's `leader` names it, if known. Nothing was appended.
+ * - `outcome_unknown`: the command was appended, but leadership was lost before it was seen to commit. It may still be
+ *   applied.
+ * - `busy`: too much work is already waiting. Nothing was appended.
+ * - `quorum_at_risk`: the membership change would leave too few responsive voters. Nothing was appended.
+ * - `superseded`: the membership has changed, but not in the way that this call requested.
  * - `stopped`: the node is stopping or has stopped. Nothing was appended.
  * - `invalid_argument`: the call itself is wrong.
- * - `corrupt_state`: what was stored contradicts itself; the node does not start.
+ * - `corrupt_state`: the stored state is inconsistent, so the node does not start.
  */
 export type RaftErrorCode =
   | 'not_leader'

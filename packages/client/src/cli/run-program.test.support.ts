@@ -5,9 +5,9 @@ export interface Run {
   readonly args: readonly string[];
   readonly stdin?: string | Uint8Array;
   readonly endpoints?: string;
-  /** Whether what is printed goes to a terminal. */
+  /** Whether the output goes to a terminal. */
   readonly tty?: boolean;
-  /** Types on the terminal; by default everything at once. */
+  /** Simulates typing on the terminal. By default, all input is typed at once. */
   readonly type?: (keys: PassThrough, screen: () => string) => Promise<void>;
   /** Receives a function that presses Ctrl-C, once the command listens for it. */
   readonly onInterruptible?: (interrupt: () => void) => void;

@@ -17,8 +17,8 @@ export function exitCodeOf(signal: NodeJS.Signals): number {
 }
 
 /**
- * A terminal sends Ctrl-C and Ctrl-\ to the whole foreground process group; forwarding them would
- * deliver them twice.
+ * Whether child processes have received the signal too. A terminal sends Ctrl-C and Ctrl-\ to the whole foreground
+ * process group, so forwarding these signals would deliver them twice.
  */
 export function reachesChildren(signal: NodeJS.Signals): boolean {
   return (signal === 'SIGINT' || signal === 'SIGQUIT') && [0, 1, 2].some((descriptor) => isatty(descriptor));

@@ -1,6 +1,6 @@
 import { editDistance, nearest } from '../util/nearest.ts';
 
-/** The known word that a mistyped or shortened one stands for; undefined if none is close. */
+/** The known word that was probably meant by a mistyped or abbreviated `word`; undefined if none is close. */
 export function suggestionFor(word: string, known: readonly string[]): string | undefined {
   const given = word.toLowerCase();
   const maxEdits = given.length <= 3 ? 1 : 2;

@@ -7,6 +7,6 @@ it.each([
   ['0s', {}, 'Expected a time above 0.'],
   ['30d', {}, 'Expected a time of at most 24 days.'],
   ['50ms', { minMs: 100 }, 'Expected a time of at least 100 ms.'],
-])('says why %s is not a time for an option', (text, limits, message) => {
+])('the parser of a time option explains why it refuses %s', (text, limits, message) => {
   expect(() => timeParser('--time', process.stderr, limits)(text)).toThrow(message);
 });

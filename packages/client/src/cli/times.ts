@@ -11,11 +11,11 @@ const LIKELY_SECONDS = 100;
 export interface TimeLimits {
   /** Default: any time above 0. */
   readonly minMs?: number;
-  /** Default: the longest wait of a timer. */
+  /** Default: the longest delay that a timer supports. */
   readonly maxMs?: number;
 }
 
-/** A time in milliseconds. */
+/** Parses a duration and returns it in milliseconds. */
 function parseTime(text: string, { minMs, maxMs = MAX_TIMER_MS }: TimeLimits): number {
   const ms = millisecondsOf(text);
   if (Number.isNaN(ms)) throw new InvalidArgumentError(EXPECTED);
@@ -42,7 +42,7 @@ export function timeParser(
   };
 }
 
-/** A time from 0, in seconds. */
+/** Parses a duration, which may be 0, and returns it in seconds. */
 export function parseSeconds(text: string): number {
   const ms = millisecondsOf(text);
   if (Number.isNaN(ms)) throw new InvalidArgumentError(EXPECTED);

@@ -42,7 +42,7 @@ export class AddressBook {
     return this.#nodes.get(endpoint);
   }
 
-  /** Where `node` answered last. */
+  /** The endpoint at which `node` last answered. */
   endpointOf(node: string): Endpoint | undefined {
     let latest: Endpoint | undefined;
     for (const [endpoint, name] of this.#nodes) if (name === node) latest = endpoint;

@@ -13,8 +13,8 @@ import { commandBytes, stampSession, writeCommand } from '../wire/index.ts';
 import { Pending, type FailureSource, type PendingOptions } from './pending.ts';
 
 /**
- * A call's state after a reply: `settled`; `open`, more replies follow; `again`, it must be resent;
- * `expired`, its session is gone.
+ * A call's state after a reply. `settled`: it has ended. `open`: more replies follow. `again`: it must be resent.
+ * `expired`: its session is gone.
  */
 export type Verdict = 'settled' | 'open' | 'again' | 'expired';
 
@@ -24,21 +24,22 @@ export interface CallOptions extends PendingOptions {
   readonly toResult: (answer: Answer) => unknown;
   /** The channel that carries the call. */
   readonly channel: FailureSource & { readonly isTransferring: boolean; readonly hasStuckWrites?: boolean };
-  /** How often the timeout starts again if it expires while the channel is transferring. Default 0. */
+  /** How many times the timeout restarts if it expires while the channel is transferring. Default 0. */
   readonly extensions?: number;
 }
 
 /** A reply is expected to take at most this multiple of the latest latency. */
 const LATENCY_MARGIN = 2;
 
-/** One slab for all clients of the process, so that little of it stays unused. Only calls hold pieces of it. */
+/**
+ * All clients of the process share one slab, so that little of its memory stays unused. Only calls hold pieces of it.
+ */
 const slab = new Slab();
 
 /**
- * One request across all its retries, with outcome tracking: it prevents reporting "did not happen"
- * for a write that may still happen. An attempt that reached a socket and got no definite reply may
- * take effect at any later time, so only a reply to the very same command makes the outcome certain
- * again (thesis §6.3).
+ * One request across all its retries. It tracks the outcome, so that a write that may still take effect is never
+ * reported as having had none. An attempt that reached a socket and got no definite reply may take effect at any later
+ * time. After such an attempt, only a reply to the very same command makes the outcome certain again (thesis §6.3).
  */
 export class Call extends Pending {
   readonly request: Request;
@@ -86,9 +87,9 @@ export class Call extends Pending {
   }
 
   /**
-   * Deadline-aware load shedding: whether a write sent at `now` would probably miss its deadline,
-   * and so only make its outcome unknown. A call with over half its time left is always sent, and
-   * so is one that may have taken effect and must find out.
+   * Deadline-aware load shedding: whether a write sent at `now` would probably miss its deadline. Sending such a write
+   * would only make its outcome unknown. A call with over half its time left is always sent. A call that may already
+   * have taken effect is always sent too, because it must learn its outcome.
    */
   isTooLate(now: number, latencyMs: number): boolean {
     const leftMs = this.deadline - now;
@@ -99,9 +100,9 @@ export class Call extends Pending {
   /** The bytes for an attempt that begins now. */
   beginAttempt(): Uint8Array {
     if (this.#idempotencyKey !== undefined && this.indeterminateAttempts === 0) {
-      // While no earlier copy can be in flight, the command carries the latest floor; otherwise the
-      // server's cached answers would pile up behind a long queue. After that the bytes must not
-      // change.
+      // As long as no earlier copy can be in flight, the command carries the session's latest floor (its lowest
+      // unfinished sequence number). Otherwise a long queue would make the server's cached answers pile up. Once a copy
+      // may be in flight, the bytes must not change.
       stampSession(this.bytes, {
         ...this.#idempotencyKey,
         floor: this.#session?.floor ?? this.#idempotencyKey.floor,
@@ -129,9 +130,9 @@ export class Call extends Pending {
   }
 
   /**
-   * Fails the call if it may have taken effect in the old cluster, because the new one cannot
-   * deduplicate it. Unless the new cluster is a successor, also fails a call that may name
-   * revisions or leases, which belong to other clients there.
+   * Fails the call if it may have taken effect in the old cluster, because the new cluster cannot deduplicate it.
+   * Unless the new cluster is a successor, also fails a call that may refer to revisions or leases, because the same
+   * numbers belong to other clients in the new cluster.
    */
   leaveCluster(error: SeaworthyError, isSuccessor: boolean): void {
     const { op } = this.request;
@@ -155,8 +156,8 @@ export class Call extends Pending {
   }
 
   /**
-   * Whether the timeout may be extended. A write that waits for the cluster gets no extension for the transfers of
-   * other calls.
+   * Whether the timeout may be extended. A write that is waiting for the cluster is not extended merely because other
+   * calls are transferring data.
    */
   get #mayExtend(): boolean {
     if (this.#extensions === 0 || !this.isTransferring) return false;

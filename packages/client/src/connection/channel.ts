@@ -57,7 +57,7 @@ export class Channel implements LinkOwner {
   readonly #finder: LeaderFinder;
   readonly #probe: LeaderProbe;
   readonly #readyWaits = new Set<ReadyWait>();
-  /** Links that take no new calls but still owe replies. */
+  /** Links that accept no new calls but still await replies. */
   readonly #draining = new Set<Link>();
   readonly #delays = new Map<Call, Cancel>();
   #queue: Call[] = [];
@@ -97,7 +97,9 @@ export class Channel implements LinkOwner {
     return this.#current?.quietMs ?? Infinity;
   }
 
-  /** Whether a connection that owes replies is busy with a message that is long for its bandwidth. */
+  /**
+   * Whether a connection that awaits replies is busy transferring a message that is large relative to its bandwidth.
+   */
   get isTransferring(): boolean {
     return this.#current?.isTransferring === true || [...this.#draining].some((link) => link.isTransferring);
   }
@@ -140,7 +142,7 @@ export class Channel implements LinkOwner {
     return calls.filter(({ settled }) => !settled).sort((a, b) => a.order - b.order);
   }
 
-  /** Ends all connections. `last`, if given, is sent first where that is possible at once. */
+  /** Closes all connections. If `last` is given and can be sent immediately, it is sent first. */
   close(last?: Uint8Array): void {
     this.#closed = true;
     this.#finder.stop();
@@ -172,7 +174,7 @@ export class Channel implements LinkOwner {
     }
     if (!reply.ok && link === this.#current) this.#reactToRefusal(link, reply.refusal);
     if (this.#draining.has(link)) this.#drained(link);
-    // A link that is draining may refuse a call after the search for another has ended.
+    // A draining link may refuse a call after the search for a new link has ended.
     if (this.#queue.length > 0) this.#wake();
   }
 
@@ -214,8 +216,8 @@ export class Channel implements LinkOwner {
   }
 
   /**
-   * Requeues a definitely rejected call at once; backs off after an indeterminate reply and during
-   * an upgrade.
+   * Requeues a call at once if it was definitely rejected. Backs off first after an indeterminate reply, and during an
+   * upgrade.
    */
   #retry(call: Call, refusal: ErrorReply | undefined): void {
     const isUpgrade = refusal?.code === 'upgrade_incomplete';
@@ -243,7 +245,7 @@ export class Channel implements LinkOwner {
     if (refusal.code !== 'not_leader' && refusal.code !== 'shutting_down') return;
     this.#leave(link, error);
     this.#draining.add(link);
-    // Watches need no leader: a server that refuses them is cut off, or does not keep up.
+    // Watches need no leader, so a server that refuses them must be cut off or lagging. It is treated as failed.
     if (refusal.code === 'shutting_down' || !this.#options.leader) this.#finder.failed(link.endpoint, error);
     else {
       if (refusal.leader !== null) this.#hooks.onLeader(refusal.leader);

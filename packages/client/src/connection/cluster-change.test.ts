@@ -6,7 +6,7 @@ import { World } from '../testing/world.test.support.ts';
 import { decodeWatch } from '../wire/index.ts';
 import { namedEndpoint } from './leader-finder.ts';
 
-/** Puts a cluster of one server at an address, in the place of what was there. */
+/** Places a cluster of one server at an address, replacing any server at that address. */
 function place(world: World, address: string, identity: string, floor = 0) {
   const model = new KeysModel();
   const server = new FakeServer('n1', model);
@@ -19,7 +19,7 @@ function place(world: World, address: string, identity: string, floor = 0) {
 describe.each([
   ['restored', 1_000_000],
   ['new', 0],
-])('a client that meets a %s cluster', (_, floor) => {
+])('a client whose cluster is replaced by a %s cluster', (_, floor) => {
   it('ends its lease, lock and watch, and uses none of their ids in the new cluster', async () => {
     const world = new World(0);
     const old = place(world, 'n1:1', 'a');
@@ -65,7 +65,7 @@ describe.each([
   });
 });
 
-it('carries no watch into a new cluster through a server that belonged to no cluster when the client connected', async () => {
+it('a client does not carry a watch into a new cluster through a server that had no cluster yet when the client connected', async () => {
   const world = new World(0);
   const old = place(world, 'n1:1', 'a');
   await using client = world.client({ endpoints: 'n1:1' });
@@ -80,7 +80,7 @@ it('carries no watch into a new cluster through a server that belonged to no clu
   expect(await world.failure(watch)).toMatchObject({ code: 'compacted' });
 });
 
-it('does not go back to the cluster that a restored one replaced', async () => {
+it('a client does not return to the old cluster after it has switched to a restored cluster', async () => {
   const world = new World(0);
   const old = place(world, 'n1:1', 'a');
   await using client = world.client({ endpoints: 'n1:1,n2:1' });
@@ -97,7 +97,7 @@ it('does not go back to the cluster that a restored one replaced', async () => {
 });
 
 describe('a watch whose only endpoint dies', () => {
-  it('continues at another member that the endpoint had named', async () => {
+  it('continues at another member that the endpoint had advertised', async () => {
     const world = new World(0);
     const { server, model } = place(world, 'n1:1', 'a');
     const other = new FakeServer('n2', model);
@@ -128,7 +128,7 @@ describe('a watch whose only endpoint dies', () => {
   });
 
   it.each([5_000, Infinity])(
-    'gives up its start after maxSilenceMs, though calls wait for %d ms',
+    "fails to start after maxSilenceMs, even if the client's timeout is %d ms",
     async (timeoutMs) => {
       const world = new World(0);
       await using client = world.client({ endpoints: 'n1:1', timeoutMs });
@@ -145,7 +145,7 @@ describe('a watch whose only endpoint dies', () => {
   );
 });
 
-it('keeps the connection of a watch where the server refuses the heartbeat', async () => {
+it('a client keeps the connection of a watch even if the server refuses the heartbeat', async () => {
   const world = new World(1);
   const server = world.server(1);
   const refusal = { code: 'permission_denied', message: '', leader: null, leaderUrl: null } as const;
@@ -161,7 +161,7 @@ it('keeps the connection of a watch where the server refuses the heartbeat', asy
   expect(await world.failure(next)).toMatchObject({ code: 'closed' });
 });
 
-it('releases a lock without hiding the error of what was done under it', async () => {
+it('a failed release of a lock does not hide the error of the work that was done under the lock', async () => {
   const world = new World(0);
   const { server } = place(world, 'n1:1', 'a');
   await using client = world.client({ endpoints: 'n1:1' });
@@ -184,7 +184,7 @@ it('a client that was given only TLS endpoints follows no unencrypted address', 
 });
 
 describe('a client whose own cluster is still running', () => {
-  it('does not count the duration of a connection as time without contact', async () => {
+  it('does not count the time that it spent connected as time without contact with its cluster', async () => {
     const world = new World(0);
     const own = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1,n2:1' });
@@ -211,7 +211,7 @@ describe('a client whose own cluster is still running', () => {
   });
 });
 
-it('a queued call with a lease id is not sent to a new cluster, where the id means another lease', async () => {
+it('a queued call with a lease id is not sent to a new cluster, in which that id belongs to another lease', async () => {
   const world = new World(0);
   const old = place(world, 'n1:1', 'a');
   await using client = world.client({ endpoints: 'n1:1' });

@@ -3,8 +3,8 @@ import type { Endpoint } from '../system/endpoint.ts';
 import type { Welcome } from '../wire/index.ts';
 
 /**
- * Another cluster must answer for this long, and the client's own not at all, before the client
- * switches to it.
+ * The client switches to another cluster only after that cluster has answered for this long while the client's own
+ * cluster has not answered at all.
  */
 const CONFIRM_MS = 1_000;
 /**
@@ -19,7 +19,7 @@ const ABANDON_AFTER_MS = 30_000;
  */
 export type OnClusterChange = (endpoint: Endpoint, welcome: Welcome, isSuccessor: boolean) => void;
 
-/** A cluster that answers in the place of the client's own. */
+/** A cluster that answers instead of the client's own cluster. */
 interface Candidate {
   readonly identity: string;
   readonly firstSeenAt: number;
@@ -61,7 +61,8 @@ export class ClusterIdentity {
   includes({ cluster, identity, floor = 0 }: Welcome): boolean {
     if (this.#name === undefined) return true;
     if (cluster !== this.#name) return false;
-    // A cluster that release 0.1.0 began has no identity, and its successor has a floor.
+    // A cluster created by release 0.1.0 has no identity. Its successor is recognized by `floor`, the revision at which
+    // it continued after a restore or recovery.
     if (this.#identity === undefined) return floor === 0 || this.#lastSeenAt === -Infinity;
     return identity === undefined || identity === this.#identity;
   }
@@ -94,8 +95,8 @@ export class ClusterIdentity {
     this.#identity = identity ?? this.#identity;
     this.#floor = Math.max(this.#floor, floor);
     if (!this.isUndecided(welcome)) this.markSeen(now);
-    // Only a server with a leader confirms the cluster. What is left of a cluster that lost its majority must not keep
-    // the client from switching to the recovered one.
+    // Only a server that knows a leader confirms the client's cluster. The surviving nodes of a cluster that lost its
+    // majority must not keep the client from switching to the recovered cluster.
     if (leader !== null) this.#confirm();
   }
 

@@ -40,7 +40,7 @@ it('the queue expires each item at its deadline, with one timer per distinct tim
   expect([clock.timers, open.size]).toEqual([0, 0]);
 });
 
-it('the queue expires no item that was removed, and none early', async () => {
+it('the queue does not expire a removed item, and expires no item early', async () => {
   const first = add('a');
   await clock.advance(60);
   add('b');

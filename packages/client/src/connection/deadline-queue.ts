@@ -2,7 +2,7 @@ import type { Cancel, ClientClock } from '../system/ports.ts';
 
 /** An item with a timeout. */
 export interface Expiring {
-  /** How long it may take, in milliseconds; Infinity for no limit. */
+  /** The timeout in milliseconds; Infinity for no limit. */
   readonly timeoutMs: number;
   /** Called at the deadline. */
   expire(): void;
@@ -17,10 +17,7 @@ export interface DeadlineEntry<Item> {
   next: DeadlineEntry<Item> | undefined;
 }
 
-/**
- * A doubly linked list of the items with one timeout, in insertion order and therefore in deadline
- * order.
- */
+/** A doubly linked list of the items that have the same timeout, in insertion order and therefore in deadline order. */
 interface TimeoutList<Item> {
   readonly timeoutMs: number;
   first: DeadlineEntry<Item> | undefined;
@@ -28,7 +25,7 @@ interface TimeoutList<Item> {
   timer: Cancel | undefined;
 }
 
-/** Failing calls takes time; yielding between batches lets replies to the remaining ones arrive. */
+/** Failing many calls takes time. Yielding between batches lets replies to the remaining calls arrive. */
 const EXPIRED_PER_TICK = 1_000;
 
 /**
@@ -74,7 +71,7 @@ export class DeadlineQueue<Item extends Expiring> {
     else previous.next = next;
     if (next === undefined) list.last = previous;
     else next.previous = previous;
-    // Otherwise an entry in the old generation would keep all later entries alive.
+    // Without this unlinking, an entry in the garbage collector's old generation would keep all later entries alive.
     entry.list = undefined;
     entry.previous = undefined;
     entry.next = undefined;
@@ -114,7 +111,7 @@ export class DeadlineQueue<Item extends Expiring> {
   }
 
   /**
-   * Defers expiry by a tick: after a busy period, replies may be waiting unread, and they beat a
+   * Defers expiry by a tick. After a busy period, replies may be waiting unread, and they take precedence over a
    * timeout.
    */
   #expireSoon(list: TimeoutList<Item>): void {

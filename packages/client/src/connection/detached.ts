@@ -10,7 +10,7 @@ const results = new Slab(4_096);
  */
 export function detached(answer: Answer): Answer {
   const { result } = answer;
-  // A result that fills most of its frame retains little else.
+  // A result that fills most of its frame wastes little memory, so it is not copied.
   if (result === undefined || 2 * result.length > result.buffer.byteLength) return answer;
   const { succeeded, revision, current, session } = answer;
   const copy = results.take(result.length);

@@ -1,15 +1,21 @@
-/** A call that has stalled doubles the timeout at most this often. */
+/** The maximum number of times that the timeout is doubled for a call that keeps stalling. */
 const MAX_DOUBLINGS = 5;
-/** TCP needs a few round trips to repair a loss. */
+/** TCP needs a few round trips to retransmit a lost packet. */
 const ROUND_TRIPS = 3;
-/** A round trip or a message that takes this long marks a slow link. Shorter ones change no timeout. */
+/**
+ * A link counts as slow if a round trip or a message takes at least this long. Shorter delays do not affect any
+ * timeout.
+ */
 const SLOW_MS = 100;
 /**
  * A slow transfer counts as in progress for this long after its last bytes, since the answers queued behind it are
  * still to come.
  */
 const TRANSFER_GAP_MS = 2500;
-/** A call of this size whose answer took this long has waited in a backlog. Smaller calls cannot fill a link for long. */
+/**
+ * A call of at least this size whose answer took at least `BACKLOG_MS` is assumed to have waited in a backlog. Smaller
+ * calls cannot saturate a link for long.
+ */
 const BACKLOG_CALL_BYTES = 512;
 const BACKLOG_MS = 1000;
 
@@ -19,7 +25,7 @@ export class FailureDetector {
   #progressAt: number;
   /** The shortest time that an answer took, the welcome included. */
   #roundTripMs = Infinity;
-  /** When the first bytes of an incomplete message moved, in either direction. */
+  /** When the first bytes of an incomplete message were transferred, in either direction. */
   #partialSince: number | undefined;
   #slowTransferAt = -Infinity;
 
@@ -28,14 +34,14 @@ export class FailureDetector {
     this.#progressAt = now;
   }
 
-  /** When the link last answered, or moved a part of a message. */
+  /** When the link last delivered an answer, or transferred part of a message. */
   get progressAt(): number {
     return this.#progressAt;
   }
 
   /**
-   * `bytes` is the size of the request and its answer. Many calls can fill the link although each of them crosses it
-   * quickly.
+   * Records an answer. `bytes` is the combined size of the request and its answer. It is used to detect a backlog: many
+   * calls can saturate the link even if each of them is transferred quickly.
    */
   noteAnswer(sentAt: number, now: number, bytes = 0): void {
     if (bytes >= BACKLOG_CALL_BYTES && now - sentAt >= BACKLOG_MS) this.#slowTransferAt = now;
@@ -49,14 +55,18 @@ export class FailureDetector {
     if (now - (this.#partialSince ??= now) >= SLOW_MS) this.#slowTransferAt = now;
   }
 
-  /** Whether the link is busy with a message that is long for its bandwidth, or with a backlog of shorter ones. */
+  /**
+   * Whether the link is busy with a message that is large relative to its bandwidth, or with a backlog of smaller
+   * messages.
+   */
   isTransferring(now: number): boolean {
     return now - this.#slowTransferAt < TRANSFER_GAP_MS;
   }
 
   /**
-   * `stalls` is how often this server was abandoned during one of the open calls. Older servers and custom sockets
-   * report no progress, so a long message gets through to them only because each attempt lasts longer.
+   * How long the server may be silent. `stalls` is the number of times that one of the open calls has already given up
+   * on this server. Each stall doubles the timeout. Older servers and custom sockets report no progress, so with them a
+   * long message gets through only because each attempt lasts longer than the last.
    */
   timeoutMs(stalls: number): number {
     const delayMs = this.#roundTripMs < SLOW_MS ? 0 : Math.min(this.#roundTripMs, this.#attemptTimeoutMs);

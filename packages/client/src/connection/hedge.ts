@@ -5,8 +5,9 @@ import type { Channel } from './channel.ts';
 const MAX_DELAY_MS = 500;
 
 /**
- * A hedged request, against head-of-line blocking: while `channel` works on other messages and `call` stays unanswered,
- * `repeat` sends the same request on another connection. The first answer counts, so the request must be idempotent.
+ * A hedged request, which avoids head-of-line blocking. If `call` stays unanswered while `channel` is busy with other
+ * messages, `repeat` sends the same request on another connection. The first answer wins, so the request must be
+ * idempotent.
  */
 export async function hedge(
   clock: ClientClock,

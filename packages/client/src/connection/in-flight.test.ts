@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import type { Call } from './call.ts';
 import { InFlight } from './in-flight.ts';
 
-/** Stands for a call; nothing looks into it. */
+/** A stand-in for a call. The code under test does not read its fields. */
 function callOf(number: number): Call {
   return { order: number } as Call;
 }
 
 describe('the calls in flight', () => {
-  it('are found by their ids, whichever of them stay open for long', () => {
+  it('are found by their ids, no matter which calls stay open for a long time', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(3), { maxLength: 600 }), (choices) => {
         const inFlight = new InFlight();
@@ -45,7 +45,7 @@ describe('the calls in flight', () => {
     expect([inFlight.size, inFlight.oldestSentAt]).toEqual([1, 0]);
   });
 
-  it('are not mistaken for others of the same slot', () => {
+  it('are not found by another id that maps to the same slot', () => {
     const inFlight = new InFlight();
     const id = inFlight.add(callOf(0), 0);
     expect(inFlight.get(id + 64)).toBeUndefined();

@@ -14,7 +14,7 @@ const FIRST_SLOTS = 64;
  * free.
  */
 export class InFlight {
-  /** A power of two, and never more than half full. */
+  /** The length is a power of two, and the array is never more than half full. */
   #slots: (Sent | undefined)[] = emptySlots(FIRST_SLOTS);
   #size = 0;
   #nextId = 0;
@@ -29,7 +29,7 @@ export class InFlight {
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
-  /** Gives a call an id that no other has. */
+  /** Adds a call, and returns its new, unique id. */
   add(call: Call, sentAt: number): number {
     const id = this.newId();
     this.#slots[this.#slotOf(id)] = { id, call, sentAt };
@@ -50,7 +50,7 @@ export class InFlight {
     return sent?.id === id ? sent.call : undefined;
   }
 
-  /** `id` is one that {@link InFlight.get} finds. */
+  /** `id` must belong to a call in flight; see {@link InFlight.get}. */
   sentAt(id: number): number {
     return (this.#slots[this.#slotOf(id)] as Sent).sentAt;
   }
@@ -59,17 +59,17 @@ export class InFlight {
     return this.#sent().map(({ call }) => call);
   }
 
-  /** Whether a call that was sent before `time` is unanswered and `matches`. */
+  /** Whether any unanswered call that was sent before `time` satisfies `matches`. */
   hasSentBefore(time: number, matches: (call: Call) => boolean): boolean {
     return this.#slots.some((sent) => sent !== undefined && sent.sentAt < time && matches(sent.call));
   }
 
-  /** The id that a call has; undefined if it was not sent, or has its answer. */
+  /** The id of a call; undefined if the call was not sent, or has been answered. */
   idOf(call: Call): number | undefined {
     return this.#sent().find((sent) => sent.call === call)?.id;
   }
 
-  /** `id` is one that {@link InFlight.get} finds. */
+  /** `id` must belong to a call in flight; see {@link InFlight.get}. */
   delete(id: number): void {
     this.#slots[this.#slotOf(id)] = undefined;
     this.#size--;

@@ -4,7 +4,7 @@ import { World } from '../testing/world.test.support.ts';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
 
 describe('the search for the leader', () => {
-  it('follows a follower’s welcome, and tries other endpoints while the leader’s address is unknown', async () => {
+  it('follows the leader hint in a follower’s welcome, and tries other endpoints while the leader’s address is unknown', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = 'n3';
     await world.until(world.client().put('k', 'v'));
@@ -25,7 +25,7 @@ describe('the search for the leader', () => {
     expect(world.network.dialled).toEqual(['n1:1', 'n2:1', 'n3:1', 'n4:1', 'n2:1']);
   });
 
-  it('finds the leader’s address in a refusal when only a follower’s is given', async () => {
+  it('learns the leader’s address from a refusal if the client was given only a follower’s address', async () => {
     const world = new World(2);
     for (const server of world.servers) server.leader = 'n2';
     world.server(1).onRequest = ({ reply }) => {
@@ -36,7 +36,7 @@ describe('the search for the leader', () => {
     expect(world.store.text('k')).toBe('v');
   });
 
-  it('uses no address that it was not given, with discover off', async () => {
+  it('uses only the configured endpoints if discover is off', async () => {
     const world = new World(2);
     for (const server of world.servers) server.leader = 'n2';
     world.server(1).onRequest = ({ reply }) => {
@@ -76,7 +76,7 @@ describe('the search for the leader', () => {
     expect(world.network.dialled.length).toBeLessThan(60);
   });
 
-  it('finds a leader within the longest wait after its election', async () => {
+  it('finds a newly elected leader within the maximum backoff delay', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = null;
     world.clock.schedule(1500, () => {
@@ -94,7 +94,7 @@ describe('the search for the leader', () => {
     expect(world.network.dialled.length).toBeLessThan(300);
   });
 
-  it('does not go in circles when a server that says it leads refuses', async () => {
+  it('does not go in circles when a server refuses requests but names itself as the leader', async () => {
     const world = new World(1);
     world.server(1).onRequest = ({ reply }) => {
       reply(refusal('not_leader', 'n1', 'http://n1:1'));
@@ -158,7 +158,7 @@ describe('the search for the leader', () => {
     expect(mismatch.connections).toBeGreaterThan(0);
   });
 
-  it('avoids an unrelated cluster of the same name, unless its own cluster has been gone for long', async () => {
+  it("avoids an unrelated cluster of the same name, unless the client's own cluster has been gone for a long time", async () => {
     const world = new World(1);
     const [first, mismatch] = [new FakeServer('n1'), new FakeServer('n1')];
     first.identity = 'a';

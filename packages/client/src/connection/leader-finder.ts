@@ -8,13 +8,13 @@ import { Link, type LinkOwner } from './link.ts';
 
 export interface LeaderFinderOptions {
   readonly endpoints: readonly Endpoint[];
-  /** Look for the leader; otherwise the first server that answers will do. */
+  /** Whether to look for the leader. If false, the first server that answers is used. */
   readonly leader: boolean;
   /** Whether addresses advertised by servers may be used, besides `endpoints`. */
   readonly discover: boolean;
   /**
-   * `endpoints` stand for the cluster, not for one chosen server. If none of them is usable, the
-   * other members are tried too; if they belong to another cluster, the client may switch to it.
+   * Whether `endpoints` represent the whole cluster, as opposed to one chosen server. If so, the other members are
+   * tried when no endpoint is usable, and the client may switch to another cluster that answers at the endpoints.
    */
   readonly anyMember: boolean;
   readonly attemptTimeoutMs: number;
@@ -38,7 +38,10 @@ export interface LeaderHint {
   readonly leaderUrl: string | null;
 }
 
-/** The endpoint at an address that a server named, if it may be used; undefined otherwise. */
+/**
+ * Converts an address that a server advertised to an endpoint. Returns undefined if the client may not use that
+ * address.
+ */
 export function namedEndpoint(
   url: string | null | undefined,
   { discover, endpoints }: Pick<LeaderFinderOptions, 'discover' | 'endpoints'>,
@@ -66,8 +69,8 @@ export class LeaderFinder implements LinkOwner {
   readonly #hooks: LeaderFinderHooks;
   readonly #attempts = new Map<Endpoint, Link>();
   /**
-   * For each endpoint, one attempt that has timed out but is kept open. A slow handshake can still finish on it, while
-   * new attempts quickly find a server that has just come back.
+   * For each endpoint, one connection attempt that has timed out but is kept open. This lets a slow handshake finish,
+   * while new attempts quickly find a server that has just come back.
    */
   readonly #overdue = new Map<Endpoint, Link>();
   /** The endpoints tried in this search, with the time of the first attempt. */
@@ -128,7 +131,8 @@ export class LeaderFinder implements LinkOwner {
       this.#drop(link, error);
       return;
     }
-    // A server names its cluster only once, so a link to an undecided one could carry a watch into another cluster unnoticed.
+    // A server names its cluster only once per connection. A link to a server that does not know its cluster yet could
+    // therefore carry a watch into another cluster unnoticed.
     const isSuitable = this.#options.leader
       ? welcome.leader === welcome.node
       : !book.cluster.isUndecided(welcome);
@@ -170,8 +174,8 @@ export class LeaderFinder implements LinkOwner {
   }
 
   /**
-   * `link` leads to a follower: connects to the leader if its address is known, and otherwise uses
-   * the follower.
+   * Handles a `link` that reached a follower. Connects to the leader if the leader's address is known, and otherwise
+   * uses the follower.
    */
   #redirect(link: Link, { node, leaderUrl }: Welcome, leader: string): void {
     const known = this.#options.book.endpointOf(leader);
@@ -192,7 +196,7 @@ export class LeaderFinder implements LinkOwner {
     }
   }
 
-  /** Whether the leader, which is most likely at `target`, had its chance to answer in this search. */
+  /** Whether the leader, which is most likely at `target`, has had enough time to answer during this search. */
   #isUnreachable(leader: string, target: Endpoint): boolean {
     const { attemptTimeoutMs, book, endpoints, ports } = this.#options;
     const triedAt = this.#firstTriedAt.get(target);
@@ -294,7 +298,10 @@ export class LeaderFinder implements LinkOwner {
     return known ?? namedEndpoint(leaderUrl, this.#options);
   }
 
-  /** Hints are followed at once, but not to an endpoint that has just failed, and not in a loop. */
+  /**
+   * Whether a leader hint may be followed at once. It may not if `target` has just failed, or if the hints lead in a
+   * loop.
+   */
   #mayHop(target: Endpoint): boolean {
     if (this.#isSuspect(target) || this.#hops > this.#options.endpoints.length + 2) return false;
     this.#hops++;

@@ -68,7 +68,10 @@ export class LeaderProbe implements LinkOwner {
     if (welcome.leader !== null) this.#lastHint = welcome;
   }
 
-  /** The first probes are quick, so that a dead address does not delay the next candidate. */
+  /**
+   * Whether to keep waiting for a slow handshake. The first probes give up quickly, so that a dead address does not
+   * delay the next candidate.
+   */
   onOverdue(): boolean {
     return this.#waitMs > MAX_WAIT_MS / 4;
   }

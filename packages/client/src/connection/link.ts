@@ -39,11 +39,14 @@ export interface LinkOwner {
   onClose(link: Link, error: SeaworthyError, lost: readonly Call[]): void;
 }
 
-/** Backpressure: the link sends nothing more while its socket holds this many unsent bytes. */
+/** Backpressure: the link sends nothing more while its socket holds at least this many unsent bytes. */
 const MAX_UNSENT_BYTES = 8_388_608;
 /** A timer this late means that the process was paused; replies may be waiting unread. */
 const LATE_MS = 100;
-/** An overdue handshake may take this many further attempt timeouts. After failures, Chromium delays one by up to 5 s. */
+/**
+ * An overdue handshake may take this many further attempt timeouts. After failed connections, Chromium delays the next
+ * handshake by up to 5 s.
+ */
 const OVERDUE_TIMEOUTS = 9;
 const NOTHING = new Uint8Array(0);
 
@@ -118,7 +121,7 @@ export class Link {
     return this.#timed === undefined ? latest : Math.max(latest, now - this.#timed.since);
   }
 
-  /** The time since the link last answered, or moved a part of a message. */
+  /** The time since the link last delivered an answer, or transferred part of a message. */
   get quietMs(): number {
     return this.#ports.clock.monotonicNow() - this.#detector.progressAt;
   }
@@ -281,7 +284,7 @@ export class Link {
       Math.max(...calls.map(({ stalls }) => stalls?.get(node) ?? 0)),
     );
     const leftMs = timeoutMs - Math.min(this.#ports.clock.monotonicNow() - since, this.quietMs);
-    // The timeout shrinks again once the calls that have stalled are answered.
+    // Checks again within one attempt timeout, because the timeout shrinks once the stalled calls are answered.
     if (leftMs > 0) return this.#armTimer(Math.min(leftMs, this.#attemptTimeoutMs));
     for (const call of calls) (call.stalls ??= new Map()).set(node, (call.stalls.get(node) ?? 0) + 1);
     this.#fail(this.#silence(timeoutMs), true);

@@ -5,7 +5,7 @@ import type { Expiring, DeadlineQueue, DeadlineEntry } from './deadline-queue.ts
 export interface PendingOptions {
   /** The queue that holds the call until it is settled. */
   readonly open: DeadlineQueue<Pending>;
-  /** From now; Infinity for none. */
+  /** The timeout, counted from now; Infinity for none. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -17,7 +17,7 @@ export interface PendingOptions {
 export abstract class Pending implements Expiring {
   readonly promise: Promise<unknown>;
   readonly timeoutMs: number;
-  /** The key that its error names. */
+  /** The key to report in the call's error. */
   key: string | Uint8Array | undefined;
   readonly #open: DeadlineQueue<Pending>;
   #entry: DeadlineEntry<Pending>;
@@ -51,7 +51,10 @@ export abstract class Pending implements Expiring {
     this.#resolve(this.#rejection(error));
   }
 
-  /** A second promise for the end of the call. V8 finds the caller only through a promise that has one reaction. */
+  /**
+   * Returns a second promise that settles when the call ends, for tracing. The caller's promise cannot be shared,
+   * because V8's async stack traces follow only a promise that has exactly one handler.
+   */
   observe(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#observer = { resolve, reject };
@@ -64,7 +67,7 @@ export abstract class Pending implements Expiring {
   /** Whether the request may have taken effect by now. */
   protected abstract get mayHaveHappened(): boolean;
 
-  /** Ends the wait for a reason that has nothing to do with servers. */
+  /** Fails the call because it was aborted or the client was closed. */
   abandon(code: 'aborted' | 'closed', message: string, cause?: unknown): void {
     const outcome = this.mayHaveHappened ? 'unknown' : 'none';
     const full = outcome === 'unknown' ? `${message}; it may or may not have happened` : message;
@@ -88,8 +91,9 @@ export abstract class Pending implements Expiring {
   }
 
   /**
-   * Rejects with the caller's stack, at no cost to calls that succeed: an error made in an async function lists the
-   * functions that await it (V8's async stack traces). {@link promise} adopts this one a microtask later.
+   * Rejects with the caller's stack trace, at no cost to calls that succeed. An error created in an async function
+   * lists the functions that await it (V8's async stack traces). {@link promise} adopts the promise of this method a
+   * microtask later.
    */
   async #rejection(error: SeaworthyError): Promise<never> {
     await Promise.resolve();

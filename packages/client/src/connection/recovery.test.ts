@@ -53,7 +53,7 @@ describe('a lost connection', () => {
 });
 
 describe('calls that wait behind others', () => {
-  it('go to the leader when a former one refuses them one by one, the first after it was cancelled', async () => {
+  it('reach the new leader when the old leader refuses them one by one, even if the first call was cancelled', async () => {
     const world = new World(2);
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -107,7 +107,7 @@ describe('a server that falls silent', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('is not retried just because others still name it, but is used once it answers again', async () => {
+  it('is not retried just because other servers still name it as the leader, but is used once it answers again', async () => {
     const world = new World(2);
     const client = world.client({ attemptTimeoutMs: 400 });
     await world.until(client.put('k', '1'));
@@ -158,7 +158,7 @@ describe('a server that falls silent', () => {
 });
 
 describe('a refusal', () => {
-  it('from a former leader is followed at once by an attempt at its successor', async () => {
+  it('from a former leader makes the client try the new leader at once', async () => {
     const world = new World(2);
     const client = world.client();
     await world.until(client.put('k', '1'));
@@ -173,7 +173,7 @@ describe('a refusal', () => {
     expect(world.network.dialled).toEqual(['n1:1', 'n2:1', 'n2:1']);
   });
 
-  it('of one request does not disturb those that still wait for their answers', async () => {
+  it('of one request does not disturb the requests that still await their answers', async () => {
     const world = new World(2);
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -239,7 +239,7 @@ describe('a refusal', () => {
   });
 });
 
-describe('a server that does not keep to the protocol', () => {
+describe('a server that violates the protocol', () => {
   const bad: [string, (world: World) => void][] = [
     ['greets with garbage', (world) => (world.server(1).greet = () => new Uint8Array([1, 2, 3]))],
     ['greets with text', (world) => (world.server(1).greet = () => 'hello')],
@@ -264,7 +264,7 @@ describe('a server that does not keep to the protocol', () => {
     ],
   ];
 
-  it.each(bad)('and %s is abandoned for another server', async (_, spoil) => {
+  it.each(bad)('is abandoned for another server if it %s', async (_, spoil) => {
     const world = new World(2);
     spoil(world);
     world.server(2).leader = 'n2';
@@ -272,7 +272,7 @@ describe('a server that does not keep to the protocol', () => {
     expect(world.store.text('k')).toBe('v');
   });
 
-  it.each(bad)('and %s is named in the error if there is no other server', async (name, spoil) => {
+  it.each(bad)('is named in the error if it %s and there is no other server', async (name, spoil) => {
     const world = new World(1);
     spoil(world);
     const error = await world.failure(world.client().append('k', 'v'));
@@ -282,12 +282,12 @@ describe('a server that does not keep to the protocol', () => {
     expect(cause.message).toContain('http://n1:1');
   });
 
-  it('and answers a different request is abandoned', async () => {
+  it('is abandoned if its answer does not match the request', async () => {
     const world = new World(1);
     world.server(1).onRequest = ({ reply }) => {
       reply({ ok: true, answer: { succeeded: true, revision: 1, current: null, session: 0 } });
     };
-    // An opened session without a number, and a key that exists without a value.
+    // This answer is invalid for both requests: it opens a session without an id, and finds a key without a value.
     expect(await world.failure(world.client().put('k', 'v'))).toMatchObject({
       code: 'unavailable',
       outcome: 'none',

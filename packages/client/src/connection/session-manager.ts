@@ -26,8 +26,8 @@ export class SessionManager {
   #opening = false;
   #retry: Cancel | undefined;
   /**
-   * Sessions that expired in a row, all but the first without completing a write; drives the
-   * backoff.
+   * The number of sessions that have expired in a row. A session that has completed a write starts the count again at
+   * 1. The count determines the backoff.
    */
   #expiredInARow = 0;
   #closed = false;
@@ -49,7 +49,7 @@ export class SessionManager {
     }
   }
 
-  /** The server does not know the session of `call`, which had no effect. */
+  /** Handles a call that had no effect because the server does not know its session. */
   expired(call: Call): void {
     const session = this.#session;
     if (session !== undefined && session.id === call.idempotencyKey?.session) {
@@ -60,8 +60,8 @@ export class SessionManager {
   }
 
   /**
-   * Drops the session after a cluster switch, because its id may belong to another client there.
-   * Returns the calls that wait for a session.
+   * Drops the session after a cluster switch, because its id may belong to another client in the new cluster. Returns
+   * the calls that wait for a session.
    */
   forget(): readonly Call[] {
     this.#session = undefined;

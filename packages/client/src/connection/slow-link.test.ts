@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { ConnectSocket, SocketHandlers } from '../system/ports.ts';
 import { World } from '../testing/world.test.support.ts';
 
-/** A server whose answers take `answerMs`, of which the first `progressMs` show moving bytes. */
+/** A server that takes `answerMs` to answer. The socket reports progress during the first `progressMs` of that time. */
 function slowWorld(answerMs: number, progressMs: number) {
   const world = new World(1);
   let latest: SocketHandlers | undefined;
@@ -17,14 +17,14 @@ function slowWorld(answerMs: number, progressMs: number) {
   return { world, connectSocket };
 }
 
-describe('an answer that takes long', () => {
+describe('a slow answer', () => {
   it('arrives on the first connection, even after the default timeout, as long as its bytes keep coming', async () => {
     const { world, connectSocket } = slowWorld(12_000, 12_000);
     expect(await world.until(world.client({ connectSocket }).get('k'))).toBeNull();
     expect(world.network.dialled).toHaveLength(1);
   });
 
-  it('opens a session, although every request for one takes longer than five seconds', async () => {
+  it('still opens a session, although every request to open one takes longer than five seconds', async () => {
     const { world, connectSocket } = slowWorld(8000, 8000);
     const write = world.client({ connectSocket }).put('k', 'v', { timeoutMs: 20_000 });
     await expect(world.until(write)).resolves.toHaveProperty('revision');
@@ -34,14 +34,14 @@ describe('an answer that takes long', () => {
     ['the call', {}, { timeoutMs: 5000 }, 5000],
     ['the client', { timeoutMs: 5000 }, {}, 5000],
     ['a default client', {}, {}, 120_000],
-  ])('ends at the limit of %s', async (_, ofClient, ofCall, limitMs) => {
+  ])('times out at the limit of %s', async (_, ofClient, ofCall, limitMs) => {
     const { world, connectSocket } = slowWorld(130_000, 130_000);
     const call = world.client({ connectSocket, ...ofClient }).get('k', ofCall);
     await expect(world.clock.until(call, 200_000)).rejects.toMatchObject({ code: 'timeout' });
     expect(world.clock.monotonicNow()).toBe(limitMs);
   });
 
-  it('is given up one attempt timeout after its last bytes', async () => {
+  it('is abandoned one attempt timeout after its last bytes arrived', async () => {
     const { world, connectSocket } = slowWorld(60_000, 2000);
     void world.client({ connectSocket }).get('k');
     await world.clock.advance(2990);
@@ -61,7 +61,7 @@ describe('an answer that takes long', () => {
   });
 });
 
-it.each([1, 3])('a handshake of 4 s succeeds with %i servers, and leaves one connection', async (size) => {
+it.each([1, 3])('a client with a handshake of 4 s connects to a cluster of %i servers, and keeps only one connection', async (size) => {
   const world = new World(size);
   const connectSocket: ConnectSocket = (url, handlers) =>
     world.network.connectSocket(url, {
@@ -72,7 +72,7 @@ it.each([1, 3])('a handshake of 4 s succeeds with %i servers, and leaves one con
   expect(world.network.open).toBe(1);
 });
 
-it('the members are listed by a server that needs three seconds for it', async () => {
+it('a client lists the members even if the server takes three seconds to answer', async () => {
   const world = new World(1);
   const answer = { status: 200, body: { cluster: 'c', identity: 'i', members: [], leader: 'n1' } };
   const client = world.client({
@@ -81,7 +81,7 @@ it('the members are listed by a server that needs three seconds for it', async (
   expect(await world.until(client.members.list({ timeoutMs: 10_000 }))).toMatchObject({ members: [] });
 });
 
-it('a long answer arrives on a connection that the client has left meanwhile', async () => {
+it('a slow answer still arrives on a connection that the client no longer uses for new calls', async () => {
   const { world, connectSocket } = slowWorld(12_000, 12_000);
   const client = world.client({ connectSocket });
   const long = client.get('long');
@@ -92,7 +92,7 @@ it('a long answer arrives on a connection that the client has left meanwhile', a
   expect(await world.until(long)).toBeNull();
 });
 
-describe('beside reads that are answered slowly, one after another', () => {
+describe('while the link is busy with a series of slow reads', () => {
   /** Each read takes 600 ms, during which the link shows progress. `putMs` is how long a put takes. */
   async function busyClient(putMs: number) {
     const world = new World(1);

@@ -4,18 +4,24 @@ import type { InFlight } from './in-flight.ts';
 const STUCK_MS = 1_000;
 
 /**
- * Tells whether the writes of a link wait for the cluster, and not for a slow transfer. Requests arrive in the order in
- * which they were sent, and a write's reply waits only for bytes that were queued before it. So one reply shows that the
- * server has received the earlier writes, and the reply to a call that was sent well after that shows that it still owes
- * their answers.
+ * Detects whether the writes of a link are waiting for the cluster rather than for a slow transfer. Requests arrive in
+ * the order in which they were sent, and the reply to a write waits only for bytes that were queued before it. So any
+ * reply shows that the server has received all earlier writes. If a call that was sent well after that reply is
+ * answered too, then the server has not answered those of the earlier writes that are still open.
  */
 export class StuckWrites {
   readonly #inFlight: InFlight;
-  /** The server had received the calls sent before `sentAt` when the client got a reply at `repliedAt`. */
+  /**
+   * By the time `repliedAt`, when the client got a reply, the server had received all calls that were sent before
+   * `sentAt`.
+   */
   #received = { sentAt: -Infinity, repliedAt: -Infinity };
-  /** The calls sent before this time are stuck if they are unanswered writes. */
+  /** Unanswered writes that were sent before this time are stuck. */
   #stuckBefore = -Infinity;
-  /** Undefined if it must be looked up. Thousands of calls may expire in a row. */
+  /**
+   * The cached value of `exist`; undefined if it must be recomputed. It is cached because thousands of calls may expire
+   * in a row.
+   */
   #exist: boolean | undefined;
 
   constructor(inFlight: InFlight) {

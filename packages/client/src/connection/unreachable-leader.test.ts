@@ -14,7 +14,7 @@ function setUp() {
 }
 
 describe('an unreachable leader', () => {
-  it('is reached by way of a follower, after one attempt at its advertised address', async () => {
+  it("is reached through a follower, after one attempt at the leader's advertised address", async () => {
     const { world, follower } = setUp();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -34,7 +34,7 @@ describe('an unreachable leader', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('is not looked for at addresses that are not to be used', async () => {
+  it('is not dialled at its advertised address if discover is off', async () => {
     const { world, follower } = setUp();
     await world.until(world.client({ discover: false }).put('k', 'v'));
     expect([world.network.dialled, follower.asked]).toEqual([['n1:1'], 1]);
@@ -78,7 +78,7 @@ describe('an unreachable leader', () => {
     expect(looks()).toBe(before);
   });
 
-  it('is replaced by a new leader, which the client looks for again', async () => {
+  it('does not keep the client from connecting directly to the next leader', async () => {
     const { world, follower } = setUp();
     const client = world.client();
     await world.until(client.put('k', '1'));
@@ -90,7 +90,7 @@ describe('an unreachable leader', () => {
     expect(next.calls).toHaveLength(1);
   });
 
-  it('that was reachable before may have died, so the client waits before it uses a follower', async () => {
+  it('may have died if it was reachable before, so the client waits before it uses a follower', async () => {
     const world = new World(3);
     const followers = [1, 2].map((place) => {
       const follower = new Follower(`n${place}`, world.store, 'n3', 'http://n3:1');

@@ -4,7 +4,7 @@ import type { Channel } from './channel.ts';
 import type { WatchCall } from './watch-call.ts';
 import { WatchChannels } from './watch-channels.ts';
 
-it('a watch channel has only one heartbeat open, however many watches follow each other', async () => {
+it('a watch channel has only one heartbeat open, however many watches are started one after another', async () => {
   const heartbeat = vi.fn(() => new Promise(() => undefined));
   const channel = { submit: vi.fn(), endWatch: vi.fn() } as unknown as Channel;
   const channels = new WatchChannels({ create: () => channel, heartbeat });

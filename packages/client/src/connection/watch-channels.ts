@@ -2,7 +2,7 @@ import type { Channel } from './channel.ts';
 import type { WatchCall } from './watch-call.ts';
 
 /**
- * A server allows about a thousand open requests per connection; watches must leave some for other
+ * A server allows about a thousand open requests per connection. Watches must leave part of that limit for other
  * requests.
  */
 const WATCHES_PER_CHANNEL = 512;
@@ -32,7 +32,7 @@ export class WatchChannels {
     this.#options = options;
   }
 
-  /** Begins a watch, which `create` makes for a channel. It lasts until it is settled. */
+  /** Starts the watch that `create` returns for the chosen channel. The watch lasts until its call is settled. */
   begin(create: (channel: Channel) => WatchCall): WatchCall {
     let pooled = this.#pool.find(({ open }) => open < WATCHES_PER_CHANNEL);
     if (pooled === undefined) {

@@ -5,7 +5,10 @@ import { keysIn, type RangeOptions } from '../keys/list.ts';
 import { pairsOf, type Entries } from '../keys/many.ts';
 import { toRange, toTransaction, type Encoding } from '../wire/index.ts';
 
-/** Finds the whole keys in the first argument of a call. May throw if that argument is invalid. */
+/**
+ * Finds the full keys, including the scope's prefix, in the first argument of a call. May throw if that argument is
+ * invalid.
+ */
 export type KeysOf = (first: unknown, encoding: Encoding<Bytes>) => readonly Uint8Array[];
 
 /** An invalid argument has no keys. The method itself then reports what is wrong with it. */
@@ -30,6 +33,6 @@ export const startOfRange: KeysOf = (range = {}, encoding) => [
   toRange(keysIn(range as RangeOptions), encoding).key,
 ];
 
-/** A function has no keys before it runs. */
+/** If the transaction is a function, its keys are unknown until it runs. */
 export const keysOfPlan: KeysOf = (plan, encoding) =>
   typeof plan === 'function' ? [] : keysOfTransaction(toTransaction(plan as TransactionPlan, encoding));

@@ -1,6 +1,6 @@
 /*
  * Puts the interceptors in front of the public methods of a client, of its scopes and of the objects that they return.
- * The methods are replaced on those objects only, so a client without interceptors runs none of this.
+ * The methods are replaced only on those instances, so a client without interceptors runs none of this code.
  */
 import { encodingOf } from '../keys/backend.ts';
 import type { Bytes } from '../keys/bytes.ts';
@@ -21,10 +21,13 @@ import { listed, ownCopyOf } from './own-arguments.ts';
 
 type Method = (...args: unknown[]) => unknown;
 
-/** By method: where its keys are, the position of its options, and the methods of its result that are calls too. */
+/**
+ * For each method: how to find its keys, the position of its options argument, and which methods of its result are
+ * intercepted too.
+ */
 type Calls = Readonly<Record<string, readonly [keysOf: KeysOf, optionsAt: number, ofResult?: Recipe]>>;
 
-/** An object whose calls all concern the key or name with which it was made. */
+/** An object whose methods all act on the key or name with which it was created. */
 interface Recipe {
   readonly name: string;
   readonly calls: Calls;
@@ -55,7 +58,7 @@ const OF_KEYSPACE: Calls = {
   holderOf: [oneKey, 1],
 };
 
-/** A scope passes its single-key calls on to the client, so they are intercepted only there. */
+/** A scope delegates its single-key calls to the client, so these calls are intercepted only on the client. */
 const OF_CLIENT: Calls = {
   get: [oneKey, 1],
   put: [oneKey, 2],
@@ -110,7 +113,7 @@ export function interceptClient(
   return interception;
 }
 
-/** Replaces methods, whose keys are those of one scope. */
+/** Replaces the methods of one scope with intercepted versions. */
 export class MethodInterceptor {
   readonly #interception: Interception;
   readonly #encoding: Encoding<Bytes>;
@@ -120,7 +123,10 @@ export class MethodInterceptor {
     this.#encoding = encoding;
   }
 
-  /** Intercepts the methods that a client and a scope have in common, except `watch`, which does that itself. */
+  /**
+   * Intercepts the methods that a client and a scope have in common, except `watch`, which runs the interceptors
+   * itself.
+   */
   keyspace(keyspace: object): void {
     this.#wrap(keyspace, '', OF_KEYSPACE);
     replace(keyspace, 'list', (list) => (options) => this.#list(list, ownCopyOf(options)));

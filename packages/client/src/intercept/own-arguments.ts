@@ -1,12 +1,12 @@
 /**
- * Copies the buffers, arrays and plain objects in an argument. A call begins only after its interceptors, and by then
- * the caller may have reused them.
+ * Copies the buffers, arrays and plain objects in an argument. A call begins only after its interceptors have run, and
+ * by then the caller may have reused the originals.
  */
 export function ownCopyOf(value: unknown, copies = new Map<unknown, unknown>()): unknown {
   if (value instanceof Uint8Array) return new Uint8Array(value);
   if (!Array.isArray(value) && !isPlain(value)) return value;
   if (copies.has(value)) return copies.get(value);
-  // A spread keeps the symbol under which a lock's condition names its whole key.
+  // A spread also copies the symbol property in which a lock's condition stores its full key.
   const copy = (Array.isArray(value) ? [...(value as unknown[])] : { ...value }) as Record<string, unknown>;
   copies.set(value, copy);
   for (const name of Object.keys(copy)) copy[name] = ownCopyOf(copy[name], copies);

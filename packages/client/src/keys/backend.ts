@@ -13,9 +13,9 @@ import { checkPlan } from './validate.ts';
 
 /** A running watch. */
 export interface WatchHandle {
-  /** Resolves when it was stopped. */
+  /** Resolves when the watch has been stopped. */
   readonly promise: Promise<unknown>;
-  /** Whether its connection is busy with a long message, which may be its next page. */
+  /** Whether the watch's connection is busy with a long message, which may be the watch's next page. */
   readonly isTransferring?: boolean;
   stop(): void;
 }
@@ -23,7 +23,10 @@ export interface WatchHandle {
 /** The client's primitives on which ranges, transactions, watches, leases and locks are built. */
 export interface Backend {
   readonly transact: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
-  /** For a lease's renewal: as `transact`, but it does not wait behind long messages, and may take effect twice. */
+  /**
+   * Like `transact`, but for renewing a lease. The request does not wait behind long messages, and may take effect
+   * twice.
+   */
   readonly renew: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
   readonly query: (body: Uint8Array, options: GetOptions) => Promise<Answer>;
   /**
@@ -39,9 +42,9 @@ export interface Backend {
   /** Absent if the client has no interceptors. */
   readonly interception?: Interception | undefined;
   readonly timeoutMs: number;
-  /** How often `timeoutMs` starts again if it expires while the client is transferring. */
+  /** How many times `timeoutMs` restarts if it expires while the client is transferring. */
   readonly extensions: number;
-  /** Whether a connection of the client is busy with a message that is long for its bandwidth. */
+  /** Whether a connection of the client is busy with a message that is large relative to its bandwidth. */
   readonly isTransferring: () => boolean;
   readonly clock: ClientClock;
   readonly random: ClientRandom;

@@ -4,7 +4,10 @@ import { invalidArgument } from '../errors.ts';
 export type Bytes = string | Uint8Array;
 
 const encoder = new TextEncoder();
-/** V8 keeps an array of up to this many bytes on its heap; `TextEncoder` always allocates outside, at many times the cost. */
+/**
+ * V8 keeps an array of up to this many bytes on its heap. `TextEncoder` always allocates outside the heap, which costs
+ * many times as much.
+ */
 const SHORT_TEXT = 64;
 
 /** A key's bytes. */

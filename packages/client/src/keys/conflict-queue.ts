@@ -2,10 +2,10 @@ import { onAbort } from '../util/abort.ts';
 import type { Backend } from './backend.ts';
 import type { TransactionDeadline } from './transaction-deadline.ts';
 
-/** A transaction's place in the queues of the keys that it contests. */
+/** A transaction's place in the queues of the keys on which it conflicts. */
 export interface Ticket {
   readonly names: readonly string[];
-  /** When its function began to run; null while it does not. */
+  /** When the transaction's function began to run; null while the function is not running. */
   runningSince: number | null;
   /** Ends the current wait. */
   wake: () => void;
@@ -14,9 +14,9 @@ export interface Ticket {
 const queuesOfClients = new WeakMap<Backend, ConflictQueue>();
 
 /**
- * Lets the transactions of one client that conflict on a key run one after another, in FIFO order.
- * A transaction joins the queues of all its keys at once, so waiting has no cycles. This only saves
- * attempts: isolation rests on the conditions of the commit.
+ * Lets the transactions of one client that conflict on a key run one after another, in FIFO order. A transaction joins
+ * the queues of all its keys at once, so there can be no deadlock. The queue only saves retries. Isolation is
+ * guaranteed by the conditions of the commit.
  */
 export class ConflictQueue {
   readonly #backend: Backend;
@@ -62,8 +62,9 @@ export class ConflictQueue {
   }
 
   /**
-   * Waits until the ticket is first; throws at the deadline. Evicts a first ticket whose function has
-   * run for `patienceMs`: it is slow, or awaits the very transaction that waits here.
+   * Waits until the ticket is first in its queues, and throws at the deadline. Evicts the ticket at the head of a queue
+   * once its function has run for `patienceMs`. Such a function is either slow, or is awaiting the very transaction
+   * that waits here.
    */
   async untilFirst(ticket: Ticket, patienceMs: number, deadline: TransactionDeadline): Promise<void> {
     const { clock, end } = this.#backend;
@@ -82,7 +83,7 @@ export class ConflictQueue {
     }
   }
 
-  /** The first tickets of the ticket's queues, other than itself. */
+  /** The tickets at the head of each queue that `ticket` is in, excluding `ticket` itself. */
   #ahead(ticket: Ticket): Ticket[] {
     return ticket.names.flatMap((name) => {
       const [first = ticket] = this.#queues.get(name) ?? [];

@@ -12,7 +12,7 @@ export interface DeleteRangeResult extends WriteResult {
 /** The batch size for a range that is too large for one transaction. */
 const DELETED_AT_ONCE = 5_000;
 
-/** Deletes a range, at one revision if the store can do that. */
+/** Deletes a range, at a single revision if the range is small enough for the store to do so. */
 export async function deleteRange(
   backend: Backend,
   range: KeyRange,
@@ -27,7 +27,7 @@ export async function deleteRange(
   try {
     for (let rest = range; ;) {
       const page = { do: 'get', range: rest, limit: DELETED_AT_ONCE, revision: 0, reverse: false } as const;
-      // A page of keys also ends by its bytes, so long keys make smaller batches.
+      // A page is limited by its size in bytes too, so long keys give smaller batches.
       const found = await backend.query(bodyOf({ ...page, want: 'keys' }), options);
       const { next } = onlyOutcome(found, 'get');
       const part = next === null ? rest : { key: rest.key, end: next };

@@ -5,7 +5,7 @@ import { transactOptimistically } from './optimistic.ts';
 import { found, PLAIN, scripted } from './scripted-backend.test.support.ts';
 import { TransactionDeadline } from './transaction-deadline.ts';
 
-it('reads at one revision, also where reads begin together', async () => {
+it('a transaction makes all its reads at one revision, even if they start concurrently', async () => {
   const asked: number[] = [];
   const backend = scripted((action) => {
     if (action.do === 'get') asked.push(action.revision);
@@ -20,7 +20,7 @@ it('reads at one revision, also where reads begin together', async () => {
   expect(asked).toEqual([0, 7, 7]);
 });
 
-it('writes what a buffer held when it was put, and reads it back as JSON', async () => {
+it('a transaction copies a buffer when it is put, and reads the copy back as JSON', async () => {
   const backend = scripted(() => expect.unreachable());
   const draft = new Draft(backend, PLAIN, new TransactionDeadline(backend, {}));
   const buffer = Buffer.from('[1]');

@@ -14,12 +14,12 @@ import type { TransactionDeadline } from './transaction-deadline.ts';
 import { onlyOutcome } from './transaction-results.ts';
 import { checkDraftList, checkExpiry, checkPlan } from './validate.ts';
 
-/** A key as a transaction reads it. One that the transaction has written has no revisions yet. */
+/** A key as a transaction reads it. A key that the transaction itself has written has no revisions yet. */
 export type DraftItem = WrittenValue & Partial<KeyValue>;
 
 export type DraftListOptions = Pick<ListOptions, 'prefix' | 'from' | 'to' | 'limit' | 'reverse' | 'keysOnly'>;
 
-/** A buffered put, or with `value` null a deletion. `key` includes the scope. */
+/** A buffered put, or a deletion if `value` is null. `key` includes the scope. */
 interface Write {
   readonly key: Uint8Array;
   readonly value: Uint8Array | null;
@@ -49,9 +49,9 @@ export class Draft {
   /** The results of `get`. Both maps are keyed by the `binaryString` of the whole key. */
   readonly #found = new Map<string, KeyValue | null>();
   readonly #writes = new Map<string, Write>();
-  /** The leases that the commit grants, by their TTLs. */
+  /** The leases that the commit will grant, keyed by their TTLs. */
   readonly #grants = new Map<number, number>();
-  /** The leases of the keys that were read and have one, also by `list`. */
+  /** The lease of each key that was read with `get` or `list`, if the key has a lease. */
   readonly #leases = new Map<string, number>();
   readonly #checks: Comparison[] = [];
   /** The revision of the first read; null before it. */
@@ -67,7 +67,7 @@ export class Draft {
     this.#deadline = deadline;
   }
 
-  /** The value of a key, as text and as bytes; null where it does not exist. */
+  /** The value of a key, as text and as bytes; null if the key does not exist. */
   get(key: Bytes): Promise<DraftItem | null>;
   async get(key: Bytes, options?: unknown): Promise<DraftItem | null> {
     this.#checkOpen('get');
@@ -119,8 +119,9 @@ export class Draft {
   }
 
   /**
-   * Commits only if a condition, such as `lock.held`, holds in the store, before the transaction's
-   * own writes. Otherwise the call fails with `condition_failed`, and the function does not run again.
+   * Makes the commit depend on a condition, such as `lock.held`. The condition is evaluated in the store, before the
+   * transaction's own writes. If it does not hold, the call fails with `condition_failed`, and the function does not
+   * run again.
    */
   check(condition: Condition<Bytes>): void {
     this.#checkOpen('check');
@@ -137,9 +138,9 @@ export class Draft {
   }
 
   /**
-   * @internal The writes, on the condition that nothing that was read has changed; null if there is
-   *   nothing to commit. The conditions of `check` are those of a nested transaction, the first action.
-   *   With `keepsLeases`, a key that is put on the lease that it has is not attached anew.
+   * @internal Builds the commit: the writes, on the condition that nothing that was read has changed. Returns null if
+   * there is nothing to commit. The conditions from `check` go into a nested transaction, which is the first action.
+   * With `keepsLeases`, a key that is put with its current lease keeps that lease instead of being attached again.
    */
   toCommit(keepsLeases = false): Transaction | null {
     if (this.#writes.size + this.#checks.length === 0) return null;
@@ -148,8 +149,8 @@ export class Draft {
     const writes = this.#actions(keepsLeases);
     const nested: Action[] =
       this.#checks.length === 0 ? [] : [{ do: 'choose', if: this.#checks, then: writes, else: [] }];
-    // A restore may bring back a deleted key with its old revision, which passes a range's condition.
-    // This read then fails with `compacted`.
+    // A restore may bring back a deleted key with its old revision, which a range's condition would not detect. After a
+    // restore, this extra read fails with `compacted`.
     const probes = [...this.#reads.ranges.values()]
       .slice(0, 1)
       .map((range): Action => ({ do: 'get', range, limit: 1, revision, reverse: false, want: 'count' }));
@@ -163,7 +164,10 @@ export class Draft {
     return { if: conditions, then: [...(nested.length === 0 ? writes : nested), ...probes], else: [] };
   }
 
-  /** @internal A released name. The commit as a plan, without the conditions of `list` and `check`. */
+  /**
+   * @internal Kept because this name was published in a release. The commit as a plan, without the conditions of `list`
+   * and `check`.
+   */
   get plan(): TransactionPlan {
     const local = (key: Uint8Array): Uint8Array => key.subarray(this.#encoding.scope.length);
     return {
@@ -177,12 +181,12 @@ export class Draft {
     };
   }
 
-  /** @internal A released name. The revision of all reads; 0 if there were none. */
+  /** @internal Kept because this name was published in a release. The revision of all reads; 0 if there were none. */
   get revision(): number {
     return this.#revision ?? 0;
   }
 
-  /** @internal Whether a key is put on the lease that it was read with. */
+  /** @internal Whether any key is put with the same lease that it had when it was read. */
   get hasKeptLeases(): boolean {
     return [...this.#writes].some(([name, { lease }]) => this.#leases.get(name) === lease);
   }
@@ -206,7 +210,10 @@ export class Draft {
     return this.#checks.length > 0;
   }
 
-  /** @internal What it both reads and writes. Two overlapping attempts that share one of these names conflict. */
+  /**
+   * @internal The names of the keys and ranges that the transaction both reads and writes. Two overlapping attempts
+   * conflict if they share one of these names.
+   */
   get contested(): readonly string[] {
     return this.#reads.changedBy(this.#writes);
   }
@@ -240,7 +247,8 @@ export class Draft {
     const scan = this.#reads.beginScan();
     let left = read.limit;
     for await (const [key, item] of this.#merge(range, read)) {
-      // The last key needs no range: it has a condition of its own, or is the transaction's own write.
+      // The range need not include the last key, which either has a condition of its own or was written by this
+      // transaction.
       scan.covered = read.reverse ? { key, end: range.end } : { key: range.key, end: key };
       if (item.modRevision !== undefined) this.#reads.addKey(key, item.modRevision);
       this.#noteLease(key, item.lease);
@@ -251,13 +259,15 @@ export class Draft {
     scan.covered = range;
   }
 
-  /** Merges the store's keys with the transaction's writes, which hide them. Yields each with its whole key. */
+  /**
+   * Merges the store's keys with the transaction's writes, which take precedence. Yields each item with its full key.
+   */
   async *#merge(
     range: Interval,
     { limit, reverse, want }: Omit<Read, 'range'>,
   ): AsyncGenerator<readonly [Uint8Array, DraftItem], void, undefined> {
     const order = (a: Uint8Array, b: Uint8Array): number => (reverse ? -1 : 1) * compareBytes(a, b);
-    // The next write is the last.
+    // Sorted in reverse, so that the next write is at the end of the array.
     const writes = [...this.#writes.values()]
       .filter(({ key }) => contains(range, key))
       .sort((a, b) => order(b.key, a.key));
@@ -317,7 +327,7 @@ export class Draft {
     return new Uint8Array(this.#encoding.key(key));
   }
 
-  /** @internal For the methods that take no options, which JavaScript may pass anyway. */
+  /** @internal Warns if options are passed to a method that takes none, which is possible in plain JavaScript. */
   warnOfOptions(method: string, options: unknown): void {
     if (typeof options === 'object' && options !== null)
       warnOfIgnored(this.#backend, `tx.${method} takes no options, and ignores those that it was given`);

@@ -18,7 +18,7 @@ const storeWith = (...items: KeyItem[]) =>
   });
 
 describe('a lock', () => {
-  it('does not wait for other locks and keys whose names begin like its own', async () => {
+  it('does not wait for other locks and keys whose names start with its name', async () => {
     const own = item('jobs/00000000000007', 9, 7);
     const backend = storeWith(item('jobs/00000000000003', 2), item('jobs/1/00000000000005', 3, 5), own);
     const lock = await backend.clock.until(Lock.acquire({ backend, encoding: PLAIN, name: 'jobs' }, {}));
@@ -27,7 +27,7 @@ describe('a lock', () => {
     await lock.release();
   });
 
-  it('is still waited for if the history is compacted meanwhile', async () => {
+  it('keeps waiting for its turn if the history is compacted during the wait', async () => {
     const own = item('jobs/00000000000007', 9, 7);
     let line = [item('jobs/00000000000003', 2, 3), own];
     const backend = scripted(
@@ -54,12 +54,12 @@ describe('a lock', () => {
     ['an id of 63 bits', 'jobs/694d7a2b3c4d5e6f', numberOfLease(0x694d7a2b3c4d5e6fn)],
     ['such an id in decimal', 'jobs/7587869753155676431', numberOfLease(7587869753155676431n)],
     ['a negative id', 'jobs/-1f', numberOfLease(-31)],
-  ])('is held by a client of etcd: %s', async (_, key, lease) => {
+  ])('recognizes an etcd client as its holder: %s', async (_, key, lease) => {
     const backend = storeWith(item('jobs/7', 1, 12), item(key, 2, lease), item('jobs/00000000000007', 9, 7));
     expect((await holderOf({ backend, encoding: PLAIN, name: 'jobs' }, {}))?.key).toBe(key);
   });
 
-  it('is lost if its key was deleted in history that has been compacted', async () => {
+  it('is lost if its key was deleted, even if the deletion has been compacted away', async () => {
     let line = [item('jobs/00000000000007', 9, 7)];
     const backend = scripted(
       (action) => {
@@ -88,14 +88,14 @@ describe('a lock', () => {
 });
 
 describe('a lease', () => {
-  it('is lost when its time is over, however soon a renewal failed', async () => {
+  it('is lost only when its TTL has run out, however early a renewal failed', async () => {
     const backend = scripted(({ do: what }) => {
       if (what === 'renew') throw new Error('no');
       return { revision: 1, outcome: leaseOf(7, 1_000) };
     });
     const { clock } = backend;
     const begun = Lease.begin(backend, PLAIN, { ttlMs: 1_000 });
-    // The answer was long on its way.
+    // The answer takes a long time to arrive.
     clock.freeze(500);
     const lease = await begun;
     await clock.advance(499);

@@ -14,7 +14,7 @@ interface OpenWatch {
 /** A backend over a model store, whose watches get a page only when the test says so. */
 export class FollowedStore {
   model = new KeysModel();
-  /** Runs before each read; what it throws is the read's error. */
+  /** Runs before each read. If it throws, the read fails with that error. */
   onQuery: () => void = () => undefined;
   readonly watches = new Set<OpenWatch>();
   readonly end = new AbortController();
@@ -43,12 +43,12 @@ export class FollowedStore {
   };
   readonly clock = this.backend.clock;
 
-  /** Does the actions at one revision, and returns it. */
+  /** Applies the actions at one revision, and returns that revision. */
   write(...then: NonNullable<TransactionPlan['then']>): number {
     return this.#apply(bodyOf({ then }, PLAIN)).revision;
   }
 
-  /** Sends each watch all that it lacks, in one page. */
+  /** Sends each watch all the changes that it has not received yet, in one page. */
   async deliver(): Promise<void> {
     await this.clock.settle();
     const { revision, changes } = this.model;

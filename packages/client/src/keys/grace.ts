@@ -2,10 +2,13 @@ import { onAbort } from '../util/abort.ts';
 import type { Cancel } from '../system/ports.ts';
 import type { Backend } from './backend.ts';
 
-/** Long enough to send a request, and on most networks for its answer; the caller may close the client next. */
+/**
+ * Long enough to send a request and, on most networks, to receive its answer. The caller may close the client right
+ * afterwards.
+ */
 const GRACE_MS = 250;
 
-/** Runs the last requests of a call with a signal that is aborted a grace period after the caller's. */
+/** Runs the final requests of a call. Their signal is aborted only a grace period after the caller's signal. */
 export async function withGrace<Result>(
   { clock }: Backend,
   signal: AbortSignal | undefined,

@@ -6,10 +6,12 @@ import { onAbort } from '../util/abort.ts';
 import { InterceptorChain } from '../util/interceptor-chain.ts';
 import type { Action, Transaction } from '../wire/index.ts';
 
-/** Keeps a byte order mark, as the keys of results do. */
+/** Preserves a byte order mark, as the decoder for the keys in results does. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Runs the calls of one client through its interceptors. A client without interceptors has none of these. */
+/**
+ * Runs the calls of one client through its interceptors. A client without interceptors has no instance of this class.
+ */
 export class Interception {
   readonly #settings: Settings;
   readonly #end: AbortSignal;
@@ -21,7 +23,10 @@ export class Interception {
     this.#end = end;
   }
 
-  /** Calls `begin` if the interceptors agree, with the milliseconds that they took, and returns its outcome. */
+  /**
+   * Runs the interceptors and, if they let the call proceed, calls `begin` and returns its outcome. `begin` receives
+   * the milliseconds that the interceptors took.
+   */
   async run<Result>(
     name: string,
     keys: readonly Uint8Array[],

@@ -9,7 +9,7 @@ export interface KeyValue extends ReadValue {
   readonly lease: number;
 }
 
-/** Decodes the next item, which was read at `revision`. `scopeBytes` of its key are left out. */
+/** Decodes the next item, which was read at `revision`. The first `scopeBytes` bytes of its key are left out. */
 export type ReadKeyValue = (reader: ByteReader, scopeBytes: number, revision: number) => KeyValue;
 
 export const readPlain: ReadKeyValue = (reader, scopeBytes, revision) =>
@@ -20,7 +20,8 @@ export const readRaw: ReadKeyValue = (reader, scopeBytes, revision) =>
 
 function toPlain(item: ItemInPlace, revision: number): KeyValue {
   const { keyBytes } = item;
-  // The original is decoded: reading the buffer of a small copy would move it off the heap.
+  // Decodes the original rather than the copy. Decoding would access the copy's `buffer`, which makes V8 move a small
+  // array off its heap.
   return plainItem(new Uint8Array(keyBytes), item, revision, textOf(keyBytes));
 }
 

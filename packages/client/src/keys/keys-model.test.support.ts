@@ -22,12 +22,15 @@ import {
 
 const NOTHING = new Uint8Array(0);
 
-/** A store with ranges, history, transactions, leases and watches. Time does not end its leases; tests do. */
+/**
+ * A store with ranges, history, transactions, leases and watches. Its leases never expire by themselves; tests end them
+ * explicitly.
+ */
 export class KeysModel extends ModelStore {
   readonly changes: KeyChange[] = [];
-  /** Times by ids. */
+  /** The TTL of each lease, by id. */
   readonly leases = new Map<number, number>();
-  /** History begins here. */
+  /** The first revision of the history. */
   since = 1;
   /** The number of keys per page. */
   pageKeys = Infinity;
@@ -99,7 +102,7 @@ export class KeysModel extends ModelStore {
     this.#waiting.delete(waiter);
   }
 
-  /** A second request of the same id ends a watch. */
+  /** A second request with the same id ends a watch. */
   #end({ id, peer, reply }: Received): void {
     for (const waiter of this.#waiting)
       if (waiter.received.id === id && waiter.received.peer === peer) this.#waiting.delete(waiter);
@@ -110,7 +113,7 @@ export class KeysModel extends ModelStore {
     return { ok: true, answer: { succeeded, revision: this.revision, current: null, session: 0, result } };
   }
 
-  /** Takes over what a command on a single key did. */
+  /** Records in the history the change that a single-key command has made. */
   #note(key: Uint8Array): void {
     const state = this.keys.get(nameOf(key));
     const before = this.#item(key);

@@ -58,7 +58,7 @@ export abstract class Keyspace {
     this.#encoding = encodingOf(scope);
   }
 
-  /** Reads a key; null where it does not exist. Linearizable by default. */
+  /** Reads a key, and returns null if it does not exist. Linearizable by default. */
   abstract get(key: Bytes, options?: GetOptions): Promise<ReadValue | null>;
 
   /** Sets a key. */
@@ -70,7 +70,10 @@ export abstract class Keyspace {
   /** Deletes a key; it need not exist. */
   abstract delete(key: Bytes, options?: CallOptions): Promise<DeleteResult>;
 
-  /** Compare and set: sets a key if its value is `expected`, with null if it does not exist, or if it is as {@link Expected} says. */
+  /**
+   * Compare and set: sets a key if its value equals `expected`. If `expected` is null, the key must not exist.
+   * `expected` may also be conditions that the key must meet; see {@link Expected}.
+   */
   abstract cas(
     key: Bytes,
     expected: Bytes | Expected | null,
@@ -78,7 +81,10 @@ export abstract class Keyspace {
     options?: ExpiryOptions,
   ): Promise<CasResult>;
 
-  /** Reads any number of keys at one revision: an item for each key in order, null where it does not exist. */
+  /**
+   * Reads any number of keys at one revision. Returns an item for each key, in order, or null for a key that does not
+   * exist.
+   */
   async getMany(keys: Iterable<Bytes>, options: GetOptions = {}): Promise<(KeyValue | null)[]> {
     return await getMany(this.#backend(), this.#encoding, keys, options);
   }
@@ -93,7 +99,10 @@ export abstract class Keyspace {
     return await deleteMany(this.#backend(), this.#encoding, keys, options);
   }
 
-  /** The keys of a range in order, however many: they are read page by page, all as they were at one revision. */
+  /**
+   * Iterates over the keys of a range in order. The range may have any size: it is read page by page, and all pages are
+   * read at the same revision.
+   */
   list(options: ListOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
     return list(this.#backend(), this.#encoding, options);
   }
@@ -101,12 +110,12 @@ export abstract class Keyspace {
   /** The number of keys in a range. */
   async count(options: RangeOptions & GetOptions = {}): Promise<number> {
     const keys = await count(this.#backend(), this.#encoding, options);
-    // It accepts the options of `list`, of which some have no effect here.
+    // `count` accepts the options of `list`, but some of them have no effect here.
     warnOfUnknownOptions(this.#backend(), 'count', options, COUNT_OPTIONS);
     return keys;
   }
 
-  /** Changes as they happen, of a key or a range. */
+  /** Streams the changes of a key or a range as they happen. */
   watch(options: WatchOptions = {}): Watch {
     const backend = this.#backend();
     return new Watch(backend, this.#encoding, options, undefined, backend.interception);
@@ -118,8 +127,8 @@ export abstract class Keyspace {
   }
 
   /**
-   * Adds to a whole number, which is kept in decimal; a key that does not exist counts as 0. `ttlMs` and
-   * `lease` apply to a key that has no expiry yet.
+   * Adds to a whole number, which is stored as decimal text. A key that does not exist counts as 0. `ttlMs` and `lease`
+   * apply only if the key has no expiry yet.
    */
   async increment(key: Bytes, by = 1, options: ExpiryOptions = {}): Promise<IncrementResult> {
     const backend = this.#backend();
@@ -135,7 +144,8 @@ export abstract class Keyspace {
   }
 
   /**
-   * Deletes all keys of a range: at one revision if there are no more than the cluster allows (50,000), otherwise in parts.
+   * Deletes all keys of a range. They are deleted at one revision if their number is within the cluster's limit
+   * (50,000), and otherwise in batches.
    */
   async deleteRange(range: RangeOptions, options: CallOptions = {}): Promise<DeleteRangeResult> {
     warnOfUnknownOptions(this.#backend(), 'deleteRange', options, CALL_OPTIONS);
@@ -144,9 +154,9 @@ export abstract class Keyspace {
   }
 
   /**
-   * Runs an optimistic, serializable transaction. The function runs again whenever another client
-   * has changed a key that it read. With a plan instead of a function: does all of `then` if every
-   * condition holds, else all of `else`.
+   * Runs an optimistic, serializable transaction. The function runs again whenever another client has changed a key
+   * that it read. If given a plan instead of a function, it performs the actions in `then` if every condition holds,
+   * and otherwise the actions in `else`.
    */
   transaction(plan: TransactionPlan, options?: CallOptions): Promise<TransactionResult>;
   transaction<Result>(
@@ -178,13 +188,16 @@ export abstract class Keyspace {
     return toTransactionResult(answer, this.#encoding.scope.length);
   }
 
-  /** Begins a lease, which is renewed until it is released. Keys that are put with its `id` end with it. */
+  /**
+   * Creates a lease, which is renewed until it is released. Keys that are put with the lease's `id` are deleted when
+   * the lease ends.
+   */
   async lease(options: LeaseOptions = {}): Promise<Lease> {
     checkLease(options);
     return await Lease.begin(this.#backend(), this.#encoding, options);
   }
 
-  /** The ids of all leases, of other scopes too. */
+  /** The ids of all leases, including those of other scopes. */
   async leases(options: CallOptions = {}): Promise<readonly number[]> {
     warnOfUnknownOptions(this.#backend(), 'leases', options, READ_OPTIONS);
     const body = encodeTransaction({ if: [], then: [{ do: 'leases' }], else: [] });
@@ -197,15 +210,15 @@ export abstract class Keyspace {
     return await Lock.acquire(this.#queue(name), options);
   }
 
-  /** Takes a lock if it is free now; null if it is taken. */
+  /** Acquires a lock if it is free now. Returns null if it is already held. */
   async tryLock(name: string, options: LockOptions = {}): Promise<Lock | null> {
     checkLock(name, options);
     return await Lock.tryAcquire(this.#queue(name), options);
   }
 
   /**
-   * Runs a function under a lock, and releases the lock however the function ends. Rejects with
-   * `lease_not_found` if the lock was lost before the function had ended, or may have been.
+   * Runs a function under a lock, and releases the lock whether the function returns or throws. Rejects with
+   * `lease_not_found` if the lock was lost, or may have been lost, before the function ended.
    */
   async withLock<Result>(
     name: string,
@@ -226,7 +239,10 @@ export abstract class Keyspace {
     return new Election(this.#queue(name), options);
   }
 
-  /** Puts a key that ends with this process, and puts it again whenever it is lost, until it is closed. */
+  /**
+   * Puts a key that expires when this process ends. Whenever the key is lost, it is put again, until the registration
+   * is closed.
+   */
   async register(key: Bytes, value: Bytes, options: LeaseOptions = {}): Promise<Registration> {
     return await Registration.begin(this.#backend(), this.#encoding, { key, value }, options);
   }
@@ -251,7 +267,7 @@ export abstract class Keyspace {
   ): Keyspace | TypedScope<Input, Output> {
     const scope: Keyspace = new Scope(this, this.#backend, this.#encoding, prefix);
     if (typeof options !== 'object' || options === null) return scope;
-    // A schema in the place of the options is refused by the codec.
+    // If a schema is passed instead of the options, the codec refuses it.
     const codec = 'schema' in options || '~standard' in options ? new JsonCodec(options) : undefined;
     warnOfUnknownOptions(this.#backend(), 'scope', options, SCOPE_OPTIONS);
     return codec === undefined ? scope : scope.#typed(codec);

@@ -17,12 +17,12 @@ const GRANTED: Answer = {
 };
 
 describe('a lease', () => {
-  it('is lost once its time is over, however quickly its renewals fail', async () => {
+  it('is lost only when its TTL has run out, however quickly its renewals fail', async () => {
     const clock = new VirtualClock();
     let lostAt = 0;
     let isReachable = true;
     const transact = async (): Promise<Answer> => {
-      // Half of the time until the next renewal passes before it fails.
+      // Once the server is unreachable, each renewal takes 500 ms and then fails.
       if (isReachable) return GRANTED;
       clock.freeze(500);
       throw new SeaworthyError('quota_exceeded', 'for the test');
@@ -47,7 +47,7 @@ describe('a lease', () => {
     expect(lostAt).toBe(9_000);
   });
 
-  it('is lost when its client is closed, as renewals stop then', async () => {
+  it('is lost when its client is closed, because it is no longer renewed', async () => {
     const end = new AbortController();
     const backend = { ...scripted(() => ({ revision: 1, outcome: leaseOf(7, 9_000) })), end: end.signal };
     const lease = await Lease.begin(backend, PLAIN, { ttlMs: 9_000 });
@@ -56,7 +56,7 @@ describe('a lease', () => {
     expect(lease.signal.reason).toMatchObject({ code: 'closed' });
   });
 
-  it('that lasts a year is renewed within the longest delay of a timer', async () => {
+  it('with a TTL of a year is renewed within the longest delay that a timer supports', async () => {
     const ttlMs = 365 * 86_400_000;
     const backend = scripted(() => ({ revision: 1, outcome: leaseOf(7, ttlMs) }));
     const transact = vi.fn(backend.transact);

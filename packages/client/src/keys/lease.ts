@@ -23,13 +23,16 @@ export interface ReleaseOptions extends CallOptions {
 /** Renewals per TTL. */
 const RENEWALS = 3;
 const DEFAULT_TTL_MS = 10_000;
-/** Bounds the requests for a lease whose TTL is too short for the link. */
+/** Limits the number of requests for a lease whose TTL is too short for the link's latency. */
 const MAX_LATE_ANSWERS = 4;
-/** How long the client awaits the answer to an aborted grant, to revoke that lease. */
+/** How long the client waits for the answer to an aborted grant, so that it can revoke the granted lease. */
 const ABORTED_GRANT_MS = 10_000;
-/** The renewals of more waiters than this would fill the connection that keeps the client's other leases alive. */
+/**
+ * The renewals of waiters use the urgent connection only while there are at most this many waiters. More would congest
+ * that connection, which keeps the client's other leases alive.
+ */
 const MAX_URGENT_WAITERS = 256;
-/** By client: the leases that only keep a place in a queue. */
+/** For each client, the leases that only hold a waiter's place in a queue. */
 const waiting = new WeakMap<Backend, Set<Lease>>();
 const RELEASE_OPTIONS = [...CALL_OPTIONS, 'onError'];
 
@@ -47,12 +50,14 @@ export class Lease implements AsyncDisposable {
   readonly #released = new AbortController();
   /** Aborted when the cluster that granted the lease was replaced, since the id may now belong to another lease. */
   readonly #replaced: AbortSignal;
-  /** A conservative local expiry time: the TTL began no earlier than the last renewal was sent. */
+  /**
+   * A conservative local estimate of the expiry time. The TTL cannot have restarted before the last renewal was sent.
+   */
   #endsAt: number;
   /** Whether the cluster has said that the lease does not exist any more. */
   #isGone = false;
   #isRevoking = false;
-  /** Whether the caller chose a TTL that the round trips used up from the start. */
+  /** Whether the caller chose a TTL so short that the round trips had used up most of it when the lease began. */
   #isTooShort = false;
 
   private constructor(
@@ -70,7 +75,10 @@ export class Lease implements AsyncDisposable {
     this.#replaced = backend.cluster();
   }
 
-  /** @internal A grant whose answer took much of the TTL is renewed first, or replaced if it has expired. */
+  /**
+   * @internal Grants a lease. If the answer took much of the TTL to arrive, the lease is renewed first, or replaced if
+   * it has already expired.
+   */
   static async begin(backend: Backend, encoding: Encoding<Bytes>, options: LeaseOptions): Promise<Lease> {
     const { ttlMs = DEFAULT_TTL_MS } = options;
     const rest = remainderOf(backend, options);
@@ -90,7 +98,10 @@ export class Lease implements AsyncDisposable {
     return lease;
   }
 
-  /** The request outlives the caller's signal, because only its answer names the lease that must then be revoked. */
+  /**
+   * The request continues after the caller's signal is aborted, because the lease must then be revoked, and only the
+   * answer contains its id.
+   */
   static async #grant(
     backend: Backend,
     encoding: Encoding<Bytes>,
@@ -128,19 +139,24 @@ export class Lease implements AsyncDisposable {
     }
   }
 
-  /** @internal Marks the lease as a waiter's, until the returned function is called. */
+  /** @internal Marks the lease as belonging to a waiter, until the returned function is called. */
   static markWaiting(lease: Lease): () => void {
     const leases = waiting.get(lease.#backend) ?? new Set();
     waiting.set(lease.#backend, leases.add(lease));
     return () => void leases.delete(lease);
   }
 
-  /** @internal Whether its time ran out for lack of answers, so that a new lease may fare better. */
+  /**
+   * @internal Whether the lease ran out because its renewals went unanswered, in which case a new lease may succeed.
+   */
   static hasLapsed(lease: Lease): boolean {
     return lease.#leftMs <= 0 && !lease.#isTooShort;
   }
 
-  /** @internal Throws if the lease may have ended. The signal alone is late after a pause of the process. */
+  /**
+   * @internal Throws if the lease may have ended. Checking the signal is not enough, because it is aborted late if the
+   * process was paused.
+   */
   static check(lease: Lease): void {
     if (lease.#leftMs <= 0) lease.#lose();
     lease.signal.throwIfAborted();
@@ -153,9 +169,9 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Revokes the lease and deletes its keys. It does not reject if the cluster is unreachable, because
-   * in a `finally` that would hide the original error: `onError` is called, and the client revokes the
-   * lease as soon as it can. Repeated and concurrent calls each wait and report for themselves.
+   * Revokes the lease and deletes its keys. If the cluster is unreachable, this method does not reject, because in a
+   * `finally` block that would hide the original error. Instead it calls `onError`, and the client revokes the lease as
+   * soon as it can. If it is called repeatedly or concurrently, each call waits and reports errors separately.
    */
   async release(options: ReleaseOptions = {}): Promise<void> {
     warnOfUnknownOptions(this.#backend, 'release', options, RELEASE_OPTIONS);
@@ -196,7 +212,7 @@ export class Lease implements AsyncDisposable {
         );
       if (leftMs <= 0) return this.#lose();
       sentAt = clock.monotonicNow();
-      // After a failure, the time that is left decides.
+      // A failed renewal is ignored. The lease is lost only if its time has run out.
       await this.#renew({ timeoutMs: Math.min(leftMs, MAX_TIMER_MS), signal: released }).catch(
         () => undefined,
       );
@@ -228,7 +244,7 @@ export class Lease implements AsyncDisposable {
     this.#isGone = true;
   }
 
-  /** Tries until the cluster answers, is replaced, or the client is closed. */
+  /** Keeps trying until the cluster answers, the cluster is replaced, or the client is closed. */
   async #revokeInBackground(): Promise<void> {
     if (this.#isRevoking) return;
     this.#isRevoking = true;

@@ -20,15 +20,15 @@ export interface RangeOptions {
 export interface ListOptions extends RangeOptions, GetOptions {
   /** The maximum number of keys. */
   readonly limit?: number | undefined;
-  /** The last key first. */
+  /** Lists the keys in descending order. */
   readonly reverse?: boolean | undefined;
-  /** Without values. */
+  /** Leaves out the values. */
   readonly keysOnly?: boolean | undefined;
   /** Reads the keys as they were at this revision. Default: the current one. */
   readonly revision?: number | undefined;
   /**
-   * Faster, for large scans: an item's key and value are accessors over its page. Such an item keeps
-   * the page in memory, and cannot be spread, cloned or compared.
+   * Speeds up large scans: an item's key and value are getters that read from the page that contains the item. Such an
+   * item keeps the page in memory, and cannot be spread, cloned or compared.
    */
   readonly raw?: boolean | undefined;
 }
@@ -37,7 +37,7 @@ export function keysIn({ prefix, from, to }: RangeOptions): Keys<Bytes> {
   return prefix === undefined ? { from, to } : { prefix };
 }
 
-/** Reads a range page by page, all at the revision of the first. */
+/** Reads a range page by page. All pages are read at the revision of the first page. */
 export async function* list(
   backend: Backend,
   encoding: Encoding<Bytes>,

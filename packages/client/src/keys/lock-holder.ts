@@ -44,7 +44,7 @@ export async function holderOf(whole: LockQueue, options: CallOptions): Promise<
   return oldest ?? null;
 }
 
-/** An entry as it is now, if it still exists and no key of the queue is older. */
+/** Returns the current state of an entry, if it still exists and no key of the queue is older. */
 async function readIfOldest(queue: LockQueue, entry: KeyValue): Promise<KeyValue | undefined> {
   const { keyBytes, createRevision, lease } = entry;
   const { results } = await query(queue, {
@@ -57,7 +57,7 @@ async function readIfOldest(queue: LockQueue, entry: KeyValue): Promise<KeyValue
   return pageOf(results[0]).items[0];
 }
 
-/** The part of `span` from its first to its last key at `revision`; null if it was empty. */
+/** The part of `span` between its first and last key as of `revision`; null if the span was empty at that revision. */
 async function occupiedAt(
   { backend, encoding }: LockQueue,
   span: Span,

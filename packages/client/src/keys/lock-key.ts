@@ -14,7 +14,7 @@ export interface Holder {
 }
 
 /**
- * Resolves with an error when the holder has, or may have, lost its key; with null if `signal` is
+ * Resolves with an error when the holder has lost its key, or may have lost it. Resolves with null if `signal` is
  * aborted or the client is closed first.
  */
 export async function untilLost(
@@ -44,7 +44,7 @@ async function untilChanged(
 ): Promise<void> {
   for (let since = token + 1; ;) {
     try {
-      // Without a server the lease ends, which aborts the signal.
+      // The watch needs no silence limit. If no server answers, the lease ends, which aborts the signal.
       const watch = new Watch(backend, encoding, { key, since, maxSilenceMs: Infinity, signal });
       for await (const event of watch) if (event.type === 'delete' || event.lease !== lease) return;
       return;

@@ -43,7 +43,7 @@ function delayAnswers(delayMs: number, count: number): void {
 }
 
 describe('after an outage', () => {
-  it('nothing is left of a failed wait, a failed release and a lost lock', async () => {
+  it('no lease or key is left from a failed wait, a failed release or a lost lock', async () => {
     const lock = await world.until(kv.lock('job', HOUR));
     await world.until(kv.lock('lost'));
     const wait = kv.lock('job', { ...HOUR, timeoutMs: 2_000 });
@@ -60,7 +60,7 @@ describe('after an outage', () => {
     expect([errors, model.leases.size]).toEqual([3, 0]);
   });
 
-  it('a wait without a timeout continues, although its lease has ended', async () => {
+  it('a client that waits for a lock without a timeout keeps waiting, although its lease has ended', async () => {
     const first = await world.until(kv.lock('job', HOUR));
     const second = kv.lock('job');
     await world.clock.advance(1_000);
@@ -89,7 +89,7 @@ describe.each<[string, (options: CallOptions) => Promise<unknown>]>([
   });
 });
 
-it('the signal of withLock ends its last requests in an outage', async () => {
+it('aborting the signal of withLock ends its final requests during an outage', async () => {
   const stop = new AbortController();
   const run = kv.withLock('job', cut, { ...HOUR, signal: stop.signal });
   world.clock.schedule(1_000, () => stop.abort());

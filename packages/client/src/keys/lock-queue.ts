@@ -1,7 +1,7 @@
 /*
- * The FIFO queue of locks, elections and semaphores, as in etcd: a key `name/LEASE` for each holder and waiter, in the
- * order of their creation. Lease ids grow, so the order of the keys is nearly the same. That makes short reads enough,
- * but only create revisions decide.
+ * The FIFO queue of locks, elections and semaphores, as in etcd. Each holder and waiter has a key `name/LEASE`, and the
+ * queue is ordered by the keys' create revisions. Lease ids increase, so the keys sort in nearly the same order. Short
+ * reads are therefore usually enough, but only the create revisions decide the order.
  */
 import { isSeaworthyError, type SeaworthyError } from '../errors.ts';
 import { isInQueue, type Encoding } from '../wire/index.ts';
@@ -20,14 +20,14 @@ export interface LockQueue {
   /** For a queue with several holders. Default: the oldest key is the only holder. */
   readonly semaphore?: {
     readonly permits: number;
-    /** The value of each key, by which clients see that they agree. */
+    /** The value of each key in the queue. Clients compare it to check that they all use the same number of permits. */
     readonly value: string;
     /** The error for a queue whose oldest key has another value. */
     readonly mismatch: (value: string) => SeaworthyError;
   };
 }
 
-/** The keys from `from` on and before `to`. */
+/** The keys from `from` up to but not including `to`. */
 export interface Span {
   readonly from: Bytes;
   readonly to: Bytes;
@@ -44,14 +44,17 @@ export function spanOf({ name }: LockQueue): Span {
 }
 
 /**
- * The end of a span that includes the item, and otherwise only keys that begin with the item's. It is no longer than
- * the key, which may have the greatest length that the servers accept.
+ * The end of a span that includes the item's key and, beyond it, only keys that have the item's key as a prefix. The
+ * result is no longer than the key, because the key may already have the maximum length that the servers accept.
  */
 export function endAfter({ keyBytes }: KeyValue): Uint8Array {
   return endOf(keyBytes);
 }
 
-/** Whether a key with the queue's prefix is a holder or a waiter, unlike data or a key of the lock `name/x`. */
+/**
+ * Whether a key with the queue's prefix belongs to a holder or a waiter. It could also be ordinary data, or a key of
+ * the lock `name/x`.
+ */
 export function isEntry({ name }: LockQueue, { key, lease }: KeyValue): boolean {
   return isInQueue(key.slice(name.length + 1), lease);
 }
@@ -66,8 +69,8 @@ export function pageOf(part: TransactionPart | undefined): { items: readonly Key
 }
 
 /**
- * Resolves with true at the first revision that `matters`; with false when one may have been missed, or when the
- * signal is aborted.
+ * Resolves with true at the first revision for which `matters` returns true. Resolves with false if such a revision may
+ * have been missed, or if the signal is aborted.
  */
 export async function untilChanged(
   backend: Backend,

@@ -9,7 +9,7 @@ import { describeQueue, endAfter, isEntry, oldestOf, pageOf, spanOf, untilChange
 import type { LockQueue, Span } from './lock-queue.ts';
 import { toTransactionResult, type TransactionResult } from './transaction-results.ts';
 
-/** Each further page of one search is this many times as long. */
+/** Within one search, each page is this many times as long as the previous page. */
 const PAGE_GROWTH = 8;
 const MAX_PAGE_KEYS = 4_096;
 
@@ -18,7 +18,10 @@ export async function hasRoom(queue: LockQueue, rest: () => CallOptions): Promis
   return await new Waiter(queue, null, [spanOf(queue)]).isAdmitted(rest);
 }
 
-/** Adds a key to a queue. The same transaction finds the span of the older keys that sort after it. */
+/**
+ * Adds a key to a queue. The same transaction finds the span of the existing keys that sort after the new key although
+ * they are older.
+ */
 export async function enqueue(
   queue: LockQueue,
   lease: number,
@@ -39,20 +42,21 @@ export async function enqueue(
 }
 
 /**
- * One waiter's view of its queue. It reads only until it knows as many older entries as there are permits, the nearest
- * first, and watches only those, so its cost does not depend on the length of the queue.
+ * One waiter's view of its queue. The waiter reads the older entries, nearest first, and stops once it has found as
+ * many as there are permits. It watches only those entries, so its cost does not depend on the length of the queue.
  *
- * Invariant: every older entry is in `#ahead` or in `#unread`. No key can become older, so nothing is read twice.
+ * Invariant: every older entry is in `#ahead` or in `#unread`. No new key can be older than the waiter's key, so
+ * nothing is read twice.
  */
 class Waiter {
   readonly #queue: LockQueue;
-  /** Null for a client that only looks: every entry is ahead of it. */
+  /** The waiter's own key. Null for a client that only inspects the queue; every entry then counts as ahead of it. */
   readonly #own: Holder | null;
   readonly #spans: readonly Span[];
   readonly #permits: number;
   readonly #ahead = new Map<string, KeyValue>();
   #unread: Span[];
-  /** No entry of `#ahead` had left at this revision. */
+  /** All entries of `#ahead` still existed at this revision. */
   #revision = 0;
   #mayCompare = true;
 
@@ -64,22 +68,29 @@ class Waiter {
     this.#permits = queue.semaphore?.permits ?? 1;
   }
 
-  /** Whether it is a holder. The last read also proves that its own key has outlived the entries that left. */
+  /**
+   * Whether the waiter has become a holder. The last read also proves that the waiter's own key still existed after the
+   * entries ahead of it had left.
+   */
   async isAdmitted(rest: () => CallOptions): Promise<boolean> {
     let limit = Math.max(1, this.#permits - this.#ahead.size);
     do {
       await this.#readPage(Math.min(limit, MAX_PAGE_KEYS), rest());
       limit *= PAGE_GROWTH;
     } while (this.#unread.length > 0 && !this.#isFull);
-    // The oldest key decides the number of permits. A later key that disagrees is about to be refused, but would be
-    // admitted if the older ones left first; so it is waited for, and all holders agree.
+    // The oldest key decides the number of permits. A later key with a different number is about to be refused, but it
+    // would be admitted if the older keys left first. So this waiter waits for such a key to leave, which ensures that
+    // all holders use the same number.
     const { semaphore } = this.#queue;
     const oldest = oldestOf([...this.#ahead.values()]);
     if (semaphore && oldest && oldest.text !== semaphore.value) throw semaphore.mismatch(oldest.text);
     return this.#ahead.size < this.#permits && this.#allAgree;
   }
 
-  /** After `isAdmitted` was false: resolves when that may have changed, or when the signal is aborted. */
+  /**
+   * Call this after `isAdmitted` has returned false. Resolves when the answer may have changed, or when the signal is
+   * aborted.
+   */
   async untilAdvanced(signal: AbortSignal): Promise<void> {
     const { backend, encoding } = this.#queue;
     const known = [...this.#ahead.values()].sort((a, b) => compareBytes(a.keyBytes, b.keyBytes));
@@ -97,7 +108,7 @@ class Waiter {
     this.#unread = [...this.#spans];
   }
 
-  /** Whether the known entries are reason enough to wait. */
+  /** Whether the entries found so far already show that the waiter must wait. */
   get #isFull(): boolean {
     return this.#ahead.size >= this.#permits && this.#allAgree;
   }
@@ -131,7 +142,10 @@ class Waiter {
     throw new SeaworthyError('lease_not_found', message);
   }
 
-  /** Reads the own key, and the last keys of `span` unless all of its keys are younger. */
+  /**
+   * Reads the waiter's own key. Also reads the last keys of `span`, unless all keys in the span are newer than the
+   * waiter's key.
+   */
   async #query(span: Span | undefined, limit: number, options: CallOptions): Promise<TransactionResult> {
     const { backend, encoding, semaphore } = this.#queue;
     const own = this.#own;
@@ -152,7 +166,7 @@ class Waiter {
     } catch (error) {
       if (!this.#mayCompare || !isSeaworthyError(error) || error.code !== 'transaction_too_large')
         throw error;
-      // A comparison has no pages.
+      // A comparison cannot be split into pages, so a span that is too large is read without the comparison.
       this.#mayCompare = false;
       return await this.#query(span, limit, options);
     }

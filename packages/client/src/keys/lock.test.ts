@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 
 describe('a lock', () => {
-  it('waits for holders of the same name only, and not for keys that begin alike', async () => {
+  it('waits only for holders of the same name, and not for other keys with the same prefix', async () => {
     await kv.put('jobs/first', 'a key of somebody');
     await using inner = await kv.lock('jobs/7');
     await using lock = await kv.lock('jobs', { timeoutMs: 1_000 });
@@ -46,7 +46,7 @@ describe('a lock', () => {
   it.each([
     ['deleted', (key: string) => kv.delete(key)],
     ['put without its lease', (key: string) => kv.put(key, 'mine')],
-  ])('is lost when its key is %s, and its lease is given back', async (_, take) => {
+  ])('is lost when its key is %s, and its lease is then revoked', async (_, take) => {
     const lock = await kv.lock('jobs');
     await take(lock.key);
     await until(
@@ -63,7 +63,7 @@ describe('a lock', () => {
     expect(lock.signal.aborted).toBe(false);
   });
 
-  it('that is not free in time is a timeout, and leaves nothing behind', async () => {
+  it('that is not free in time fails with timeout, and leaves no lease behind', async () => {
     await using held = await kv.lock('jobs');
     const failure: unknown = await kv.lock('jobs', { timeoutMs: 20 }).catch((error: unknown) => error);
     expect(isSeaworthyError(failure) && failure.code).toBe('timeout');

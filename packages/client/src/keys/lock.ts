@@ -23,10 +23,10 @@ export interface LockOptions extends LeaseOptions {
 }
 
 /**
- * A lease-based lock with a fencing token. Another client can acquire it once the lease has ended,
- * and a paused holder may not have noticed yet. So pass {@link Lock.token}, which is higher for
- * every later holder, to the resource that the lock protects; or put {@link Lock.held} among the
- * conditions of every write to the store.
+ * A lease-based lock with a fencing token. Another client can acquire the lock once the lease has ended, and a paused
+ * holder may not have noticed that yet. So pass {@link Lock.token}, which is higher for every later holder, to the
+ * resource that the lock protects. For writes to the store, add {@link Lock.held} to the conditions of every write
+ * instead.
  */
 export class Lock implements AsyncDisposable {
   /** The holder's key in the store. */
@@ -48,15 +48,15 @@ export class Lock implements AsyncDisposable {
     onAbort(lease.signal, () => this.#lost.abort(lease.signal.reason));
   }
 
-  /** @internal Joins the queue, and waits until it is a holder. */
+  /** @internal Joins the queue, and waits until the caller is a holder. */
   static async acquire(queue: LockQueue, options: LockOptions): Promise<Lock> {
     return (await Lock.#take(queue, { ...options, timeoutMs: options.timeoutMs ?? Infinity }, true)) as Lock;
   }
 
-  /** @internal Null if it would have to wait. */
+  /** @internal Returns null if the caller would have to wait. */
   static async tryAcquire(queue: LockQueue, options: LockOptions): Promise<Lock | null> {
     const rest = remainderOf(queue.backend, options);
-    // Reading first keeps a client that polls from writing, and from standing in the way of others.
+    // Reading first keeps a polling client from writing, and from delaying other clients with its key in the queue.
     if (!(await hasRoom(queue, rest))) return null;
     return await Lock.#take(queue, { ...options, ...rest() }, false);
   }
@@ -122,9 +122,10 @@ export class Lock implements AsyncDisposable {
     }
   }
 
-  /** Holds for as long as the lock does: a condition for transactions of any scope. */
+  /** A condition that is true for as long as the lock is held. It can be used in transactions of any scope. */
   get held(): Condition<Bytes> {
-    // A restore may bring the key back. The accessor also covers a condition that the caller has kept.
+    // A restore may bring the key back, so the condition must fail once the lock is released or the cluster is
+    // replaced. A getter makes that apply even to a condition that the caller obtained earlier.
     return Object.defineProperty(
       pinnedToScope<Bytes>({ of: this.key }, this.#queue.encoding),
       'createRevision',
@@ -154,8 +155,8 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * @internal Asks the cluster whether the lock is still held, and if so sets its key to `value`, if
-   * there is one. Throws if the lock was lost or released, or may have been.
+   * @internal Asks the cluster whether the lock is still held. If it is, and `value` is given, sets the lock's key to
+   * `value`. Throws if the lock was lost or released, or may have been.
    */
   static async confirm(lock: Lock, options: CallOptions, value?: Bytes): Promise<void> {
     const { backend, encoding } = lock.#queue;
@@ -182,8 +183,8 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * Detects that another client deleted the key or detached it from the lease: the lease would live
-   * on while the next waiter holds the lock.
+   * Detects that another client deleted the key or detached it from the lease. The lease would not reveal this: it
+   * would stay alive while the next waiter holds the lock.
    */
   async #watchKey(backend: Backend, encoding: Encoding<Bytes>): Promise<void> {
     const { signal, unlink } = linkSignals(this.#released.signal, this.#lease.signal);
@@ -197,7 +198,10 @@ export class Lock implements AsyncDisposable {
   }
 }
 
-/** Whether a waiter joins again after `error`. One that was removed on purpose, by key or lease, does not. */
+/**
+ * Whether a waiter rejoins the queue after `error`. A waiter does not rejoin if its key was deleted or its lease was
+ * revoked on purpose.
+ */
 function isOutage(error: unknown, lease: Lease | undefined): boolean {
   if (isSeaworthyError(error) && error.code === 'lease_not_found')
     return lease !== undefined && Lease.hasLapsed(lease);

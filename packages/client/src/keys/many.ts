@@ -15,7 +15,7 @@ import { checkRevision } from './validate.ts';
 export type Entries<Value = Bytes> = Iterable<readonly [Bytes, Value]> | Readonly<Record<string, Value>>;
 
 export interface PutManyOptions extends ExpiryOptions {
-  /** Writes only if none of the keys exists. A refusal is a result, not an error: see `succeeded`. */
+  /** Writes only if none of the keys exists. An existing key is not an error, but is reported in `succeeded`. */
   readonly ifAbsent?: boolean | undefined;
 }
 
@@ -24,7 +24,10 @@ export interface PutManyResult extends WriteResult {
   readonly succeeded?: boolean;
 }
 
-/** The most keys of one `putMany` or `deleteMany`. It leaves room for a lease in the same transaction. */
+/**
+ * The maximum number of keys in one `putMany` or `deleteMany`. The limit leaves space for granting a lease in the same
+ * transaction.
+ */
 const MAX_WRITTEN = 1_000;
 /** The number of keys in one request of `getMany`: at the default limits, this many of the longest keys fit into a frame. */
 const READ_AT_ONCE = 512;
@@ -80,7 +83,7 @@ export async function putMany(
 ): Promise<PutManyResult> {
   warnOfUnknownOptions(backend, 'putMany', options, WRITE_OPTIONS);
   const ifAbsent = Boolean(options.ifAbsent);
-  // A key's condition counts as much as its put.
+  // With `ifAbsent`, each key needs a condition as well as a put, so the limit is halved.
   const pairs = ifAbsent
     ? withinLimit('putMany with ifAbsent', pairsOf(entries), MAX_WRITTEN / 2)
     : withinLimit('putMany', pairsOf(entries));

@@ -10,9 +10,9 @@ import { firstItemOf, putKeys, readOf, remainderOf, type ExpiryOptions } from '.
 import type { WriteResult } from './single-results.ts';
 import { toTransactionResult, type TransactionResult } from './transaction-results.ts';
 
-/** Only writers without an expiry can cause more than one conflict. */
+/** A bound on the retries. More than one conflict is possible only if other clients write the key without an expiry. */
 const MAX_CONFLICTS = 100;
-/** The numbers that the store adds to. */
+/** The format of the numbers that the store can increment. */
 const WHOLE = /^-?(0|[1-9]\d{0,15})$/;
 
 export async function incrementExpiring(

@@ -56,7 +56,7 @@ class Counter {
 const forever = (): Promise<never> => new Promise(() => undefined);
 
 describe('transactions on one key', () => {
-  it('of one client run at most twice each, and leave no timer', async () => {
+  it('run at most twice each if they come from one client, and leave no timer behind', async () => {
     const store = new Counter();
     const client = store.connect();
     await store.all(200, () => store.increment(client));
@@ -64,7 +64,7 @@ describe('transactions on one key', () => {
     expect(store.runs).toBeLessThan(400);
   });
 
-  it('of one client are not overtaken by new ones', async () => {
+  it('are not overtaken by newer transactions of the same client', async () => {
     const store = new Counter();
     const client = store.connect();
     const slower = store.increment(client, () => store.sleep(30), { timeoutMs: 200 });
@@ -74,14 +74,14 @@ describe('transactions on one key', () => {
     await store.clock.until(Promise.all([slower, stream()]));
   });
 
-  it('of many clients back off, and all finish', async () => {
+  it('back off if they come from many clients, and all finish', async () => {
     const store = new Counter();
     await store.all(50, () => store.increment(store.connect()));
     expect(store.revision).toBe(51);
     expect(store.runs).toBeLessThan(280);
   });
 
-  it.each(['one client', 'many clients'])('of %s all finish though they are slow', async (whose) => {
+  it.each(['one client', 'many clients'])('all finish although they are slow, if they come from %s', async (whose) => {
     const store = new Counter();
     const client = store.connect();
     const work = (): Promise<void> => store.sleep(300);
@@ -111,15 +111,15 @@ describe('transactions on one key', () => {
   );
 });
 
-it("commits a function that takes longer than the client's timeout, unless the call has its own", async () => {
+it("a transaction commits even if its function outlasts the client's timeout, provided that the call has no timeout of its own", async () => {
   const store = new Counter();
   const client = store.connect();
   await store.clock.until(store.increment(client, () => store.sleep(2 * client.timeoutMs)));
   expect(store.revision).toBe(2);
 });
 
-describe('a transaction ends by its deadline', () => {
-  it('though each request would be in time', async () => {
+describe('a transaction', () => {
+  it('ends by its deadline, even if each single request would be fast enough', async () => {
     const store = new Counter();
     store.latencyMs = 70;
     const call = store.increment(store.connect(), undefined, { timeoutMs: 100 });
@@ -127,13 +127,13 @@ describe('a transaction ends by its deadline', () => {
     expect(store.clock.monotonicNow()).toBe(100);
   });
 
-  it('with the error of a read that is open then', async () => {
+  it('fails at its deadline with the error of the read that is still open', async () => {
     const store = new Counter();
     store.latencyMs = Infinity;
     await expect(store.clock.until(store.increment(store.connect()))).rejects.toThrow('no answer');
   });
 
-  it('though its function is slow, and then writes nothing', async () => {
+  it('ends by its deadline even if its function is slow, and then writes nothing', async () => {
     const store = new Counter();
     const call = store.increment(store.connect(), () => store.sleep(200), { timeoutMs: 100 });
     await expect(store.clock.until(call)).rejects.toThrow('did not return within 100 ms');
@@ -142,7 +142,7 @@ describe('a transaction ends by its deadline', () => {
     expect(store.revision).toBe(1);
   });
 
-  it('though it keeps conflicting', async () => {
+  it('ends by its deadline even if it keeps conflicting', async () => {
     const store = new Counter();
     const work = (): Promise<void> => store.sleep(200).then(() => void store.revision++);
     const call = store.increment(store.connect(), work, { timeoutMs: 400 });
@@ -150,7 +150,7 @@ describe('a transaction ends by its deadline', () => {
     expect(store.clock.monotonicNow()).toBe(400);
   });
 
-  it('or when its signal is aborted', async () => {
+  it('ends when its signal is aborted', async () => {
     const store = new Counter();
     const abort = new AbortController();
     store.clock.schedule(20, () => abort.abort());

@@ -11,7 +11,7 @@ import { TransactionDeadline } from './transaction-deadline.ts';
 import { onlyOutcome } from './transaction-results.ts';
 
 const MAX_PAUSE_MS = 1_000;
-/** A queued transaction waits at least this long for another one's function. */
+/** A queued transaction waits at least this long for the function of the transaction ahead of it. */
 const MIN_PATIENCE_MS = 50;
 
 const CONFLICT = Symbol('conflict');
@@ -39,14 +39,16 @@ export async function transactOptimistically<Result>(
     if (ticket !== undefined) ticket.runningSince = null;
     const transaction = draft.toCommit();
     if (transaction === null) return result;
-    // A newcomer's commit would make the first of the queue conflict, again and again.
+    // A new transaction must queue too. If it committed now, the transaction at the head of the queue could conflict
+    // again and again.
     if (ticket === undefined && queue.hasAny(draft.contested)) return CONFLICT;
     const isCommitted = await commit(transaction, draft.hasChecks, deadline).catch((error: unknown) => {
       if (!isSeaworthyError(error)) throw error;
-      // The next attempt chooses another id for `ttlMs`.
+      // The lease id that was chosen for `ttlMs` is taken. The next attempt chooses another id.
       if (error.code === 'lease_exists') return false;
       if (error.code !== 'lease_not_found' || !draft.hasKeptLeases) throw error;
-      // A lease from before a restore takes no put, but its keys may keep it. Old servers lack that form of a put.
+      // A put cannot attach a key to a lease from before a restore, but it can keep the key's current lease. That form
+      // of put is only the fallback, because old servers do not support it.
       return commit(draft.toCommit(true) as Transaction, draft.hasChecks, deadline);
     });
     if (!isCommitted) return CONFLICT;
@@ -80,8 +82,8 @@ export async function transactOptimistically<Result>(
 }
 
 /**
- * Exponential backoff in units of an attempt, because n contenders need n attempts' time. It shrinks
- * as the deadline nears, which leaves time for more attempts.
+ * Exponential backoff in multiples of the duration of one attempt, because n contenders need the time of n attempts.
+ * The pause shrinks as the deadline nears, which leaves time for more attempts.
  */
 function longestPauseMs(attemptMs: number, { conflicts, leftMs }: TransactionDeadline): number {
   return Math.min(attemptMs * 2 ** conflicts, MAX_PAUSE_MS, Math.max(0, leftMs / 6));

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { PageQueue, type Page } from './page-queue.ts';
 
 it.each([20, 200, 20_000])(
-  'takes 4 MiB of changes in little more memory, with pages of %i bytes',
+  'the page queue holds 4 MiB of changes with little memory overhead, in pages of %i bytes',
   async (bytes) => {
     const frame = new Uint8Array(65_536);
     const page = {
@@ -24,7 +24,7 @@ it.each([20, 200, 20_000])(
   },
 );
 
-it('gives back pages of any mix of sizes whole and in order, while more are added', async () => {
+it('the page queue returns pages of mixed sizes intact and in order, while more pages are added', async () => {
   const sizes = [0, 1, 30, 2_036, 2_037, 5, 16_372, 70_000, 0, 900];
   const pages = Array.from({ length: 400 }, (_, at) => ({
     revision: 2 ** 40 + at,

@@ -2,7 +2,10 @@ import type { Answer } from '../wire/index.ts';
 
 /** The queue is full when the changes in it have this many bytes. */
 const MAX_BYTES = 4_194_304;
-/** Small pages share chunks of this size, since an object and a buffer for each would take ten times their bytes. */
+/**
+ * Small pages share chunks of this size, because a separate object and buffer for each page would take ten times the
+ * page's size.
+ */
 const CHUNK_BYTES = 16_384;
 /** In a chunk, each page begins with its revision and the length of its changes. */
 const [LENGTH_AT, HEADER_BYTES] = [8, 12];
@@ -43,7 +46,7 @@ export class PageQueue {
     this.#wake();
   }
 
-  /** The next page; null at the end. Rejects if that is a failure. */
+  /** Returns the next page, or null at the end. Rejects if the queue was ended with an error. */
   async next(): Promise<Page | null> {
     for (;;) {
       const [chunk] = this.#chunks;
@@ -59,7 +62,8 @@ export class PageQueue {
   #chunkWithRoom(needed: number): Chunk {
     const last = this.#chunks.at(-1);
     if (last !== undefined && last.written + needed <= last.bytes.length) return last;
-    // A reader that keeps up needs no room for further pages, and a large page gains nothing from sharing.
+    // The chunk gets no spare capacity if the reader keeps up, or if the page is too large to gain from sharing a
+    // chunk.
     const bytes = new Uint8Array(last === undefined || needed > CHUNK_BYTES / 8 ? needed : CHUNK_BYTES);
     const chunk = { bytes, view: new DataView(bytes.buffer), read: 0, written: 0 };
     if (last !== undefined && 2 * last.written < last.bytes.length) this.#chunks.splice(-1, 1, trimmed(last));
@@ -72,7 +76,8 @@ export class PageQueue {
     const start = chunk.read + HEADER_BYTES;
     chunk.read = start + chunk.view.getUint32(chunk.read + LENGTH_AT);
     if (chunk.read === chunk.written) this.#chunks.shift();
-    // The events of a page are views of it, and one that the reader keeps must not keep the other pages.
+    // A page that shares its chunk is copied. Its events are views of its bytes, and an event that the reader retains
+    // must not keep the other pages alive.
     const isAlone = chunk.bytes.length === HEADER_BYTES + chunk.read - start;
     const result = isAlone ? chunk.bytes.subarray(start) : chunk.bytes.slice(start, chunk.read);
     this.#bytes -= countedBytes(result);
@@ -80,12 +85,15 @@ export class PageQueue {
   }
 }
 
-/** A page that only reports progress counts too, or a reader that has stopped would collect them without end. */
+/**
+ * A page that only reports progress counts towards the limit too. Otherwise such pages would pile up without bound once
+ * the reader has stopped.
+ */
 function countedBytes(result: Uint8Array): number {
   return Math.max(result.length, HEADER_BYTES);
 }
 
-/** The chunk without its unused room. */
+/** A copy of the chunk without its unused capacity. */
 function trimmed(chunk: Chunk): Chunk {
   const bytes = chunk.bytes.slice(0, chunk.written);
   return { ...chunk, bytes, view: new DataView(bytes.buffer) };

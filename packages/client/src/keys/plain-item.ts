@@ -9,7 +9,7 @@ const encoder = new TextEncoder();
 export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom');
 
 type Content = Pick<KeyValue, 'key' | 'keyBytes' | 'text' | 'value'>;
-/** The fields that showing an item depends on. An item of a typed scope has no bytes in `value`. */
+/** The fields that are needed to display an item. In an item of a typed scope, `value` is not a byte array. */
 type Shown = Omit<Content, 'value'> & { readonly value: unknown };
 type WithJson = Pick<ReadValue, 'json'>;
 
@@ -25,7 +25,7 @@ export function parseJson<Value>(text: string, schema: Schema<Value> | undefined
   return schema === undefined ? (parsed as Value) : schema.parse(parsed);
 }
 
-/** Whether `text`, the decoded form of `bytes`, has lost nothing. */
+/** Whether `bytes` were decoded to `text` without loss. */
 export function isExact(text: string, bytes: Uint8Array): boolean {
   if (!text.includes('\uFFFD')) return true;
   const encoded = encoder.encode(text);
@@ -36,14 +36,19 @@ function toBase64(bytes: Uint8Array): string {
   return btoa(binaryString(bytes));
 }
 
-/** An item for `JSON.stringify`: bytes are left out where the text says the same, and are base64 otherwise. */
+/**
+ * The form of an item for `JSON.stringify`. Bytes are left out if the text represents them exactly, and are otherwise
+ * included as base64.
+ */
 export function jsonFormOf({ key, keyBytes, text, value, ...rest }: Shown): object {
   const name = isExact(key, keyBytes) ? { key } : { key, keyBase64: toBase64(keyBytes) };
   if (!(value instanceof Uint8Array)) return { ...name, value, ...rest };
   return { ...name, text, ...(isExact(text, value) ? {} : { valueBase64: toBase64(value) }), ...rest };
 }
 
-/** An item for `console.log`: text where it is exact, and bytes otherwise. */
+/**
+ * The form of an item for `console.log`. It shows text if that represents the bytes exactly, and otherwise the bytes.
+ */
 export function consoleFormOf({ key, keyBytes, text, value, ...rest }: Shown): object {
   const isText = value instanceof Uint8Array && isExact(text, value);
   return {
@@ -81,8 +86,8 @@ export function asItem<Fields extends Shown>(fields: Fields): Fields & WithJson 
 type State = KeyState & { readonly lease?: number };
 
 /**
- * A key as plain data. It takes `keyBytes` as they are, and copies the value, which may be a view of
- * a frame with thousands of other keys. `key` is the text of `keyBytes`, if that is at hand.
+ * Creates an item as plain data. It uses `keyBytes` without copying, but copies the value, which may be a view of a
+ * frame with thousands of other keys. `key` is the text of `keyBytes`, if the caller already has it.
  */
 export function plainItem(
   keyBytes: Uint8Array,
@@ -99,7 +104,8 @@ export function plainItem(
 ): ReadValue {
   const { createRevision, modRevision, version, lease } = state;
   const value = new Uint8Array(state.value);
-  // The original is decoded: reading the buffer of a small copy would move it off the heap.
+  // Decodes the original rather than the copy. Decoding would access the copy's `buffer`, which makes V8 move a small
+  // array off its heap.
   const text = textOf(state.value);
   return asItem(
     lease === undefined
@@ -114,13 +120,16 @@ export function writtenItem(keyBytes: Uint8Array, value: Uint8Array): WrittenVal
   return asItem({ key, text, keyBytes: new Uint8Array(keyBytes), value: new Uint8Array(value) });
 }
 
-/** The item as a scope sees it, whose prefix has `prefixBytes`. */
+/** The item as a scope sees it: without the first `prefixBytes` bytes of its key. */
 export function withoutPrefix<Item extends ReadValue>(item: Item, prefixBytes: number): Item {
   const keyBytes = item.keyBytes.slice(prefixBytes);
   return asItem({ ...item, key: textOf(keyBytes), keyBytes });
 }
 
-/** A lease's result with copies of its keys, which it shows as text, or as base64 where they are not UTF-8. */
+/**
+ * Copies the keys in the result of a lease action. The result displays each key as text, or as base64 if the key is not
+ * valid UTF-8.
+ */
 export function withPlainKeys<Part extends { readonly keys: readonly Uint8Array[] }>(part: Part): Part {
   const show = hidden(function (this: Part): object {
     const keys = this.keys.map((bytes) => {

@@ -1,7 +1,7 @@
 /*
- * Puts that need a transaction. One with `ttlMs` grants a lease that nothing renews and attaches its keys in the same
- * transaction, so a refused put leaves no lease. A transaction cannot refer to an id that the store chooses, so the
- * client chooses it.
+ * Puts that need a transaction. A put with `ttlMs` grants a lease that is never renewed, and attaches its keys to that
+ * lease in the same transaction. A refused put therefore leaves no lease behind. The client chooses the lease's id,
+ * because a transaction cannot refer to an id that the store chooses.
  */
 import { invalidArgument, isSeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
@@ -23,13 +23,16 @@ export interface ExpiryOptions extends CallOptions {
   /** Attaches the key to this lease, so that it is deleted when the lease ends. Default: no lease. */
   readonly lease?: number | undefined;
   /**
-   * Deletes the key after this many milliseconds, unless it is put again before. Not together with `lease`. Default:
-   * the key stays.
+   * Deletes the key after this many milliseconds, unless it is put again before then. Cannot be combined with `lease`.
+   * Default: the key does not expire.
    */
   readonly ttlMs?: number | undefined;
 }
 
-/** A write that lacks `ifAbsent` refuses it, so it is not among the ignored options. */
+/**
+ * `ifAbsent` is listed even for writes that do not support it. They refuse the option with an error, so it must not be
+ * reported as ignored.
+ */
 export const WRITE_OPTIONS: readonly string[] = [...CALL_OPTIONS, 'lease', 'ttlMs', 'ifAbsent'];
 
 /** For writes that do not support `ifAbsent`. Ignoring the option would change a key that the caller wants to keep. */
@@ -41,7 +44,7 @@ export function refuseIfAbsent(
     throw invalidArgument(`${method} has no ifAbsent; use put, or read the key in a transaction`);
 }
 
-/** Whether a write is given an expiry. Throws if that is invalid. */
+/** Whether the options give a write an expiry. Throws if the expiry is invalid. */
 export function hasExpiry(options: ExpiryOptions): boolean {
   if (options.lease === undefined && options.ttlMs === undefined) return false;
   const { lease, ttlMs } = checkExpiry(options);
@@ -53,23 +56,28 @@ export type Entry = readonly [key: Uint8Array, value: Uint8Array];
 
 export interface Puts {
   readonly entries: readonly [Entry, ...Entry[]];
-  /** Whether each result has the key as it was. */
+  /** Whether each result includes the key's previous state. */
   readonly previous?: boolean;
-  /** Writes only if none of the keys exists, and otherwise reads the first. */
+  /** Writes only if none of the keys exists, and otherwise reads the first key. */
   readonly ifAbsent?: boolean;
   /** Used instead of `ifAbsent`: the keys are written only if these conditions hold. */
   readonly conditions?: readonly Comparison[];
 }
 
-/** An id has a hash of the first key in its upper bits, which marks the lease as that key's, and chance in the rest. */
+/**
+ * The upper bits of a lease id are a hash of the first key, which marks the lease as belonging to that key. The
+ * remaining bits are random.
+ */
 const HASHES = 2 ** 26;
 const IDS_PER_HASH = 2 ** 24;
-/** Far above the ids that the store chooses, and below those that stand for the ids of etcd's clients. */
+/** Far above the ids that the store chooses, and below the ids to which the lease ids of etcd's clients are mapped. */
 const FIRST_ID = FIRST_LONG_LEASE - HASHES * IDS_PER_HASH;
 /** Bounds the search for a free id. */
 const MAX_ATTEMPTS = 16;
 
-/** Puts keys at one revision. The results are those of the puts, or that of the read if a condition did not hold. */
+/**
+ * Puts keys at one revision. Returns the results of the puts or, if a condition did not hold, the result of the read.
+ */
 export async function putKeys(
   backend: Backend,
   puts: Puts,
@@ -108,12 +116,12 @@ export async function putKeys(
   }
 }
 
-/** An id for the lease of a write with `ttlMs`. Rarely, it is taken. */
+/** Chooses an id for the lease of a write with `ttlMs`. In rare cases, the id is already in use. */
 export function newLeaseFor({ random }: Backend, key: Uint8Array): number {
   return firstIdFor(key) + (random.uint32() % IDS_PER_HASH);
 }
 
-/** Whether {@link newLeaseFor} may have chosen a lease for this key. */
+/** Whether {@link newLeaseFor} may have chosen the id `lease` for this key. */
 export function isLeaseFor(key: Uint8Array, lease: number): boolean {
   const firstId = firstIdFor(key);
   return lease >= firstId && lease < firstId + IDS_PER_HASH;
@@ -123,7 +131,7 @@ function firstIdFor(key: Uint8Array): number {
   return FIRST_ID + (hashOf(key) % HASHES) * IDS_PER_HASH;
 }
 
-/** The key that a transaction's first action has read; null if it is missing, or if that action is no read. */
+/** The key that a transaction's first action has read; null if the key is missing, or if that action is not a read. */
 export function firstItemOf({ results: [first] }: TransactionResult): KeyValue | null {
   return first?.did === 'get' ? (first.items[0] ?? null) : null;
 }
@@ -149,8 +157,9 @@ export function readOf(key: Uint8Array, want: 'keys' | 'values', revision = 0): 
 }
 
 /**
- * Ends the lease that a key had before, so that a key that is put often with a long TTL does not use up the store's
- * leases. The put has succeeded, so a failure is not reported: the lease then ends with its TTL.
+ * Revokes a key's previous lease if no key is attached to it any more. Otherwise a key that is put often with a long
+ * TTL would exhaust the store's limit on leases. The put has already succeeded, so a failure is not reported; the lease
+ * then expires after its TTL.
  */
 export async function revokeIfEmpty(
   backend: Backend,
@@ -158,7 +167,8 @@ export async function revokeIfEmpty(
   keys: readonly Uint8Array[],
   rest: () => CallOptions,
 ): Promise<void> {
-  // A write that keeps a key's expiry, with the lease that it has read, may come between the two requests.
+  // Between the two requests, another write may attach a key to this lease again, in order to keep the key's expiry. So
+  // the revocation is conditional.
   const areDetached = keys.map(
     (key) => ({ range: { key, end: null }, aspect: 'lease', relation: 'notEqual', operand: lease }) as const,
   );
@@ -175,13 +185,17 @@ export async function revokeIfEmpty(
 /** Returns a function that gives the options for a further request, within the time limit of a call that begins now. */
 export function remainderOf(backend: Backend, { signal, timeoutMs }: CallOptions): () => CallOptions {
   const { clock } = backend;
-  // A limit that nobody chose applies to each request, since only there a slow transfer extends it.
+  // The default timeout applies to each request separately, because a slow transfer can extend only the timeout of a
+  // request.
   if (timeoutMs === undefined && backend.extensions > 0) return () => ({ signal });
   const deadline = clock.monotonicNow() + checkTimeout(timeoutMs ?? backend.timeoutMs);
   return () => ({ signal, timeoutMs: Math.max(1, Math.ceil(deadline - clock.monotonicNow())) });
 }
 
-/** FNV-1a. All releases of the client should agree on it, or they leave each other's leases to expire. */
+/**
+ * FNV-1a. All releases of the client should use the same hash. Otherwise they do not recognize each other's leases,
+ * which then remain until they expire.
+ */
 function hashOf(key: Uint8Array): number {
   return key.reduce((hash, byte) => Math.imul(hash ^ byte, 0x01000193), 0x811c9dc5) >>> 0;
 }

@@ -10,7 +10,7 @@ import { onlyOutcome } from './transaction-results.ts';
 export interface RangeSnapshot {
   readonly revision: number;
   readonly items: readonly KeyValue[];
-  /** Aborted when the cluster that `revision` counts in was replaced. */
+  /** Aborted when the cluster that `revision` belongs to has been replaced. */
   readonly cluster: AbortSignal;
 }
 
@@ -18,8 +18,8 @@ export interface RangeSnapshot {
 const MAX_ATTEMPTS = 5;
 
 /**
- * Reads a whole range into memory, and starts again if its revision is compacted or the cluster is replaced between
- * two pages. The timeout is that of each page.
+ * Reads a whole range into memory. Starts again if the read's revision is compacted, or the cluster is replaced,
+ * between two pages. The timeout applies to each page separately.
  */
 export async function readRange(
   backend: Backend,

@@ -1,13 +1,13 @@
 import { binaryString, compareBytes } from '../util/byte-strings.ts';
 import type { Comparison } from '../wire/index.ts';
 
-/** The keys from `key` on and before `end`; an empty `end` is no end. */
+/** The keys from `key` up to but not including `end`. An empty `end` means that there is no upper bound. */
 export interface Interval {
   readonly key: Uint8Array;
   readonly end: Uint8Array;
 }
 
-/** One `list` of a transaction. `covered` grows as the function iterates; null before the first key. */
+/** One `list` call of a transaction. `covered` grows as the function iterates, and is null before the first key. */
 export interface Scan {
   covered: Interval | null;
 }
@@ -32,7 +32,7 @@ export class ReadSet {
     return scan;
   }
 
-  /** The ranges that were read, each once, by a name that no key has. */
+  /** The distinct ranges that were read. Each has a name that cannot collide with the name of a key. */
   get ranges(): ReadonlyMap<string, Interval> {
     const ranges = new Map<string, Interval>();
     for (const { covered } of this.#scans)
@@ -42,9 +42,9 @@ export class ReadSet {
   }
 
   /**
-   * The conditions that hold if reading again would give what was read at `revision`. A range's
-   * condition finds inserted keys (phantoms). It cannot find deleted ones, because the store compares
-   * only keys that exist, so each listed key has a condition too.
+   * Conditions that hold as long as the reads would still return the same results as at `revision`. A range's condition
+   * detects inserted keys (phantoms). It cannot detect deleted keys, because the store compares only keys that exist,
+   * so each listed key has a condition too.
    */
   conditions(revision: number): Comparison[] {
     const aspect = 'modRevision';

@@ -14,12 +14,15 @@ const TRANSIENT: ReadonlySet<SeaworthyErrorCode> = new Set([
   'session_expired',
 ]);
 
-/** Whether a recipe that starts over, with a new read or a new lease, can get past `error`. */
+/** Whether a recipe can recover from `error` by starting over with a new read or a new lease. */
 export function isTransient(error: unknown): boolean {
   return isSeaworthyError(error) && (error.retryable || TRANSIENT.has(error.code));
 }
 
-/** Waits before retry number `retry`, from 0; not beyond `signal` or the end of the client. */
+/**
+ * Waits before retry number `retry`, counted from 0. The wait ends early if `signal` is aborted or the client is
+ * closed.
+ */
 export function backOff(backend: Backend, retry: number, signal: AbortSignal | undefined): Promise<void> {
   const { clock, random, end } = backend;
   return sleepUnlessAborted(clock, backoffDelay(BACKOFF, retry, random), signal, end);

@@ -21,7 +21,10 @@ export interface ReadValue extends StoredValue {
   /** The key decoded as UTF-8, without the prefix of its scope. */
   readonly key: string;
   readonly keyBytes: Uint8Array;
-  /** The lease that the key is attached to; 0 for none. Missing after a `cas` by value, and from older servers. */
+  /**
+   * The lease that the key is attached to; 0 for none. The field is missing in the result of a `cas` by value, and in
+   * answers from older servers.
+   */
   readonly lease?: number;
   /** Parses the value as JSON. With a schema, such as one of zod, returns the schema's result. */
   json<Value = unknown>(schema?: Schema<Value>): Value;
@@ -39,18 +42,18 @@ export interface WriteResult {
 }
 
 export interface DeleteResult {
-  /** Whether the key was there. */
+  /** Whether the key existed. */
   readonly existed: boolean;
-  /** The store's revision: of this change, or, if there was nothing to delete, at that time. */
+  /** The revision of this change or, if there was nothing to delete, the store's revision at that time. */
   readonly revision: number;
 }
 
 export interface CasResult {
   /** Whether the key was as expected, and the new value is in place. */
   readonly succeeded: boolean;
-  /** The store's revision: of this change, or of the state that did not match. */
+  /** The revision of this change or, if the key did not match, the store's revision at that time. */
   readonly revision: number;
-  /** If it did not match: the key as it is, null where it does not exist. Otherwise null. */
+  /** If the key did not match, its current state, or null if it does not exist. Always null after a match. */
   readonly current: ReadValue | null;
 }
 
@@ -62,7 +65,10 @@ export function toDeleteResult({ succeeded, revision }: Answer): DeleteResult {
   return { existed: succeeded, revision };
 }
 
-/** Makes the result of a `get` of `key`. `text` is the key if the caller gave a string, of which `key` is a new encoding. */
+/**
+ * Returns a function that builds the result of a `get` of `key`. If the caller passed the key as a string, `text` is
+ * that string, and `key` is a freshly encoded buffer.
+ */
 export function foundValueOf(key: Uint8Array, text?: string): (answer: Answer) => ReadValue | null {
   // The caller's own bytes are copied, because it may reuse its buffer before the answer comes.
   const keyBytes = text === undefined ? new Uint8Array(key) : key;

@@ -13,7 +13,7 @@ import { checkPlan } from './validate.ts';
 export interface PutOptions extends ExpiryOptions {
   /** Whether the result includes the key's previous state. */
   readonly previous?: boolean | undefined;
-  /** Writes only if the key does not exist. A refusal is a result, not an error: see `succeeded`. */
+  /** Writes only if the key does not exist. An existing key is not an error, but is reported in `succeeded`. */
   readonly ifAbsent?: boolean | undefined;
 }
 
@@ -30,7 +30,10 @@ export interface PutResult extends WriteResult {
 export type Expected = Omit<Condition<Bytes>, 'of' | 'is'>;
 
 const UNSCOPED = encodingOf(new Uint8Array(0));
-/** For conditions that may be sent again, after the caller has reused its buffers. */
+/**
+ * An encoding that copies its input. It is for conditions that may be sent again after the caller has reused its
+ * buffers.
+ */
 const COPYING: typeof UNSCOPED = {
   ...UNSCOPED,
   key: (key) => ownKey(key, UNSCOPED),
@@ -41,7 +44,7 @@ export function isExpectation(expected: Bytes | Expected | null): expected is Ex
   return typeof expected === 'object' && expected !== null && !(expected instanceof Uint8Array);
 }
 
-/** Whether a write has an option that the commands on one key lack. */
+/** Whether a write has an option that the single-key commands do not support. */
 export function needsTransaction({ lease, ttlMs, previous, ifAbsent }: PutOptions): boolean {
   return lease !== undefined || ttlMs !== undefined || Boolean(previous) || Boolean(ifAbsent);
 }

@@ -7,8 +7,9 @@ import type { Backend } from './backend.ts';
 import { keysOfTransaction } from './interception.ts';
 
 /**
- * The time limit and the signal that all steps of one transaction function share. The caller's `timeoutMs` bounds the
- * whole call. The client's is meant for requests, so it bounds each request and the retries, but not the function.
+ * The time limit and the signal that all steps of one transaction function share. If the caller gives `timeoutMs`, it
+ * bounds the whole call. The client's default timeout is meant for requests, so it bounds each request and the retries,
+ * but not the function.
  */
 export class TransactionDeadline {
   /** How often the function has conflicted; the timeout's message reports it. */
@@ -21,7 +22,10 @@ export class TransactionDeadline {
   #isExtended = false;
   readonly #requests = new Set<Promise<unknown>>();
   readonly #boundsFunction: boolean;
-  /** The time that was left when the function last began; undefined where the client's timeout applies as it is. */
+  /**
+   * The timeout for the requests of this attempt: the time that was left when the function last began. Undefined if the
+   * client's default timeout applies unchanged.
+   */
   #attemptMs: number | undefined;
 
   constructor(backend: Backend, options: CallOptions) {
@@ -45,7 +49,10 @@ export class TransactionDeadline {
     return leftMs;
   }
 
-  /** Sends a step within the time limit. Interceptors see it under `name`, because only the steps have keys. */
+  /**
+   * Sends a step within the time limit. Interceptors see each step as a call named `name`, because the keys are known
+   * only for the steps and not for the whole transaction.
+   */
   send(name: string, step: Transaction): Promise<Answer> {
     const { interception, query, transact } = this.#backend;
     const send = isReadOnly(step) ? query : transact;
@@ -61,7 +68,7 @@ export class TransactionDeadline {
       return await request;
     } finally {
       this.#requests.delete(request);
-      // The time of a slow transfer must leave room for a retry.
+      // A slow transfer restarts the time limit, so that there is still time for a retry.
       if (this.#backend.isTransferring() && this.#extensions-- > 0) {
         this.#isExtended = true;
         this.#endsAt = this.#backend.clock.monotonicNow() + this.#timeoutMs;
@@ -82,7 +89,7 @@ export class TransactionDeadline {
     try {
       const returned = await Promise.race([stopped, (async () => ({ result: await run() }))()]);
       if (returned !== null) return returned.result;
-      // Open requests end at the same moment, and their errors say more, such as `unavailable`.
+      // Open requests time out at the same moment, and their errors, such as `unavailable`, are more informative.
       await Promise.all(this.#requests);
       throw this.#error();
     } finally {

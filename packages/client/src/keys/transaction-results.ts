@@ -19,9 +19,9 @@ export type TransactionPart =
   | Extract<Outcome, { did: 'add' | 'lease' | 'leases' | 'compact' }>;
 
 export interface TransactionResult {
-  /** Whether all conditions held: `then` was done, and otherwise `else`. */
+  /** Whether all conditions held. If so, the actions in `then` were performed, and otherwise the actions in `else`. */
   readonly succeeded: boolean;
-  /** The store's revision: of the changes, or, if there were none, at that time. */
+  /** The revision of the changes or, if there were none, the store's revision at that time. */
   readonly revision: number;
   /** The result of each action, in order. */
   readonly results: readonly TransactionPart[];

@@ -4,7 +4,10 @@
  */
 import { MAX_DEPTH } from '../wire/index.ts';
 
-/** The position of a value, such as `['then', 0, 'value']`. One array serves a whole run, so checks must not keep it. */
+/**
+ * The position of a value, such as `['then', 0, 'value']`. The same array is reused throughout a validation, so checks
+ * must not keep a reference to it.
+ */
 export type Path = (string | number)[];
 
 /** Throws if the value at `path` is invalid. */
@@ -33,7 +36,7 @@ type FieldType = 'key' | 'value' | 'keys' | 'deletion' | 'flag' | 'whole' | 'pos
 export interface Dialect extends Readonly<Record<FieldType, Check>> {
   readonly oneOf: (...choices: readonly string[]) => Check;
   readonly errorFor: ErrorFor;
-  /** Also rejects a write without `value`, and `is` without a field that it applies to. */
+  /** If true, a write without `value` is rejected too, and so is `is` without a field to compare. */
   readonly isStrict: boolean;
 }
 
@@ -69,7 +72,10 @@ export class TransactionValidator {
   readonly #transaction: Shape;
   readonly #condition: Shape;
   readonly #aspects: readonly string[];
-  /** The first of these names that an object has decides which action it is. */
+  /**
+   * The actions and their shapes. The first of these names that appears as a field of an object determines the object's
+   * action.
+   */
   readonly #actions: readonly (readonly [string, Shape])[];
 
   constructor(dialect: Dialect) {

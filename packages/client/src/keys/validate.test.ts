@@ -6,7 +6,7 @@ import { toRange } from '../wire/index.ts';
 import { PLAIN } from './scripted-backend.test.support.ts';
 import { checkPlan } from './validate.ts';
 
-/** Passes a value that only plain JavaScript could. */
+/** Bypasses the type checker, to pass a value that only plain JavaScript could pass. */
 const untyped = (value: unknown): never => value as never;
 const doing = (action: unknown) => (kv: Client) => kv.transaction(untyped({ then: [action] }));
 
@@ -53,7 +53,7 @@ describe('the client', () => {
 });
 
 it.each([{ to: '' }, { from: 'a', to: new Uint8Array(0) }])(
-  'refuses a deletion up to an empty key',
+  'checkPlan refuses the deletion of a range whose end is an empty key',
   (range) => {
     expect(() => checkPlan({ then: [{ delete: range }] })).toThrow(/`to` of a deletion is empty/);
   },

@@ -12,7 +12,7 @@ import {
   type Violation,
 } from './transaction-validator.ts';
 
-/** The least `maxSilenceMs` of a watch. */
+/** The minimum `maxSilenceMs` of a watch. */
 export const MIN_SILENCE_MS = 100;
 
 function expecting(what: string, holds: (value: unknown) => boolean): Check {
@@ -201,7 +201,7 @@ export function checkDeletion(range: unknown): void {
     throw invalidArgument('the `to` of a deletion is empty; leave it out to delete up to the last key');
 }
 
-/** Throws `invalid_argument` unless it is a `TransactionPlan`. */
+/** Throws `invalid_argument` unless `plan` is a valid `TransactionPlan`. */
 export function checkPlan(plan: unknown): void {
   validator.check(plan);
 }

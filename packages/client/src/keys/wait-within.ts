@@ -6,8 +6,8 @@ import { onAbort } from '../util/abort.ts';
 import type { Backend } from './backend.ts';
 
 /**
- * Waits for `promise` as a call does: until its timeout, by default the client's, or until its signal fires. The work
- * behind the promise continues.
+ * Waits for `promise` until the timeout expires or the signal is aborted, as any call does. The default is the client's
+ * timeout. The work behind the promise is not cancelled.
  */
 export async function waitWithin<Result>(
   backend: Backend,
@@ -30,7 +30,10 @@ export async function waitWithin<Result>(
   }
 }
 
-/** Calls `onTimeout` after the caller's `timeoutMs`, or without one after the client's, which a slow transfer extends. */
+/**
+ * Calls `onTimeout` after the caller's `timeoutMs`. If the caller gave none, the client's timeout applies, and a slow
+ * transfer extends it.
+ */
 export function startTimeout(backend: Backend, timeoutMs: number | undefined, onTimeout: () => void): Cancel {
   const periodMs = timeoutMs ?? backend.timeoutMs;
   let extensions = timeoutMs === undefined ? backend.extensions : 0;

@@ -5,8 +5,8 @@ import { FollowedStore } from './followed-store.test.support.ts';
 import { PLAIN } from './scripted-backend.test.support.ts';
 import { Watch } from './watch.ts';
 
-describe('a watch with initial', () => {
-  it('delivers the keys of one revision and then each later change, also to loops that are left', async () => {
+describe('a watch with the option initial', () => {
+  it('delivers the keys of one revision and then each later change, even if the reader leaves its loop after every event', async () => {
     const store = new FollowedStore();
     store.write({ put: 'a', value: '1' }, { put: 'b', value: '1' });
     store.model.pageKeys = 1;
@@ -31,7 +31,7 @@ describe('a watch with initial', () => {
     ]);
   });
 
-  it('says that the initial part of an empty range is over', async () => {
+  it('reports the end of the initial keys even if the range is empty', async () => {
     const store = new FollowedStore();
     store.write({ put: 'other', value: '' });
     const options = { prefix: 'f/', initial: true };
@@ -42,7 +42,7 @@ describe('a watch with initial', () => {
     await expect(store.clock.until(watch.synced())).resolves.toBe(watch);
   });
 
-  it('is not synced without a loop, and refuses since', async () => {
+  it('does not become synced unless it is iterated, and refuses the option since', async () => {
     const { backend, clock } = new FollowedStore();
     const watch = new Watch(backend, PLAIN, { initial: true });
     await expect(clock.until(watch.synced())).rejects.toMatchObject({ code: 'timeout' });
@@ -54,7 +54,7 @@ it.each([
   ['the client', {}, {}, 700],
   ['the watch', { timeoutMs: 300 }, {}, 300],
   ['the call', { timeoutMs: 300 }, { timeoutMs: 900 }, 900],
-])('ready has the timeout of %s', async (_, ofWatch, ofCall, expectedMs) => {
+])("a watch's ready() uses the timeout of %s", async (_, ofWatch, ofCall, expectedMs) => {
   const world = new World(0);
   await using client = world.client({ endpoints: 'n1:1', timeoutMs: 700 });
   expect(await world.failure(client.watch(ofWatch).ready(ofCall))).toMatchObject({ code: 'unavailable' });

@@ -6,7 +6,7 @@ import type { Backend } from './backend.ts';
 import { item, PLAIN, scripted } from './scripted-backend.test.support.ts';
 import { Watch } from './watch.ts';
 
-it('ends when it is aborted before it has begun', async () => {
+it('a watch ends if it is aborted before it has begun', async () => {
   const query = vi.fn().mockRejectedValueOnce(new SeaworthyError('aborted', 'the call was aborted'));
   // A second try succeeds, so that a watch that keeps trying fails this test instead of hanging it.
   query.mockResolvedValue({ revision: 1 });
@@ -16,7 +16,7 @@ it('ends when it is aborted before it has begun', async () => {
   expect(query).toHaveBeenCalledOnce();
 });
 
-it('with `since: 0` begins at `ready`, not when its loop does', async () => {
+it('a watch with `since: 0` begins at `ready`, not when its loop starts', async () => {
   const query = vi.fn().mockResolvedValue({ revision: 7 });
   const open = vi.fn<Backend['watch']>(() => ({
     promise: new Promise(() => undefined),
@@ -30,7 +30,7 @@ it('with `since: 0` begins at `ready`, not when its loop does', async () => {
   expect(open.mock.calls[0]?.[1]).toBe(8);
 });
 
-it('a watch continues in the middle of a revision, which counts as delivered only after its last event', async () => {
+it('a watch resumes in the middle of a revision, and counts the revision as delivered only after its last event', async () => {
   const changes = ['a', 'b', 'c'].map((key) => encodeChange({ item: item(key, 5), previous: null }));
   const page = { succeeded: true, revision: 5, current: null, session: 0, result: Buffer.concat(changes) };
   const backend = scripted(
@@ -49,7 +49,7 @@ it('a watch continues in the middle of a revision, which counts as delivered onl
   expect([await takeOne(), await takeOne(), await takeOne()]).toEqual(['a 4', 'b 4', 'c 5']);
 });
 
-it('ends at its signal, although it has received more events', async () => {
+it('a watch ends when its signal is aborted, even if it has received more events', async () => {
   const changes = [5, 5, 6].map((revision) => encodeChange({ item: item('k', revision), previous: null }));
   const backend = scripted(
     () => expect.unreachable(),

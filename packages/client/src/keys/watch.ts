@@ -27,14 +27,17 @@ import { checkWatch } from './validate.ts';
 import { waitWithin } from './wait-within.ts';
 
 export interface WatchOptions extends RangeOptions {
-  /** A single key, in the place of a range. */
+  /** A single key, instead of a range. */
   readonly key?: Bytes | undefined;
   /**
-   * The first revision whose changes are wanted; the watch waits for one that the store has not
-   * reached. Default, and 0: the first revision after the watch has begun.
+   * The first revision whose changes are wanted. If the store has not reached that revision yet, the watch waits for
+   * it. By default, or with 0, the watch starts at the first revision after it has begun.
    */
   readonly since?: number | undefined;
-  /** Whether the keys as they are come first, as puts that are marked `initial`. Not with `since`. */
+  /**
+   * Whether the watch first delivers the existing keys, as puts that are marked `initial`. Cannot be combined with
+   * `since`.
+   */
   readonly initial?: boolean | undefined;
   /** Whether events include the key's previous state. */
   readonly previous?: boolean | undefined;
@@ -44,7 +47,9 @@ export interface WatchOptions extends RangeOptions {
    * store without changes does not count as silence. Default 30 s; `Infinity` waits forever.
    */
   readonly maxSilenceMs?: number | undefined;
-  /** The default timeout of `ready` and `synced`, and that of each request before the watch begins. */
+  /**
+   * The default timeout of `ready` and `synced`. It also applies to each request that is made before the watch begins.
+   */
   readonly timeoutMs?: number | undefined;
   /** Ends the watch. */
   readonly signal?: AbortSignal | undefined;
@@ -55,7 +60,7 @@ export interface KeyEvent extends KeyValue {
   readonly type: 'put' | 'delete';
   /** The key's previous state, if requested. */
   readonly previous: KeyValue | null;
-  /** Set if this is no change, but a key as it was when the watch began. */
+  /** Set if this event is not a change, but the state of a key when the watch began. */
   readonly initial?: true;
 }
 
@@ -63,7 +68,7 @@ export interface KeyEvent extends KeyValue {
 export interface RevisionEvents {
   readonly revision: number;
   readonly events: readonly KeyEvent[];
-  /** Set on the first group of a watch with `initial`: all keys at `revision`, which may be none. */
+  /** Set on the first group of a watch with `initial`. That group contains all keys at `revision`, and may be empty. */
   readonly initial?: true;
 }
 
@@ -77,13 +82,12 @@ const PROGRESS_PER_LIMIT = 3;
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * A resumable stream of key changes: in order, without gaps or duplicates, across reconnects and
- * leader changes.
+ * A resumable stream of key changes: in order, without gaps or duplicates, across reconnects and leader changes.
  *
- * Fails with `compacted` if the reader falls behind the store's history; the error's `since` is the
- * first revision that can be watched, after reading the keys again. It fails in the same way when
- * the cluster was restored or replaced. Fails with `unavailable` when no server serves it for
- * `maxSilenceMs`; a new watch can then resume after its `revision`.
+ * Fails with `compacted` if the reader falls behind the store's history. The reader should then read the keys again;
+ * the error's `since` is the first revision that can be watched. The watch fails in the same way when the cluster was
+ * restored or replaced. It fails with `unavailable` when no server serves it for `maxSilenceMs`; a new watch can then
+ * resume after this watch's `revision`.
  */
 export class Watch implements AsyncIterable<KeyEvent> {
   readonly #backend: Backend;
@@ -93,22 +97,22 @@ export class Watch implements AsyncIterable<KeyEvent> {
   /** Resolves to the first revision to deliver, once the watch has begun. */
   readonly #begun: Promise<number>;
   #next = 0;
-  /** Aborted when the cluster whose revisions the watch counts in was replaced. */
+  /** Aborted when the cluster that the watch's revisions belong to has been replaced. */
   #replaced: AbortSignal;
   /**
    * The undelivered events of the current revision, in reverse order, for a reader of single
    * events.
    */
   #rest: KeyEvent[] = [];
-  /** The keys of a watch with `initial`, from their read until they are handed to the reader. */
+  /** The initial keys of a watch with `initial`, held from when they are read until they are handed to the reader. */
   #initial: KeyEvent[] | undefined;
-  /** Resolves when the reader has got past the initial keys; rejects if the watch fails or ends before. */
+  /** Resolves when the reader has consumed the initial keys. Rejects if the watch fails or ends before that. */
   readonly #synced: Promise<void>;
   #onSynced: () => void = () => undefined;
   #isSynced = false;
   readonly #progressMs: number | undefined;
 
-  /** @internal With `progressMs`, `revisions` also yields empty groups, which report progress that often. */
+  /** @internal With `progressMs`, `revisions` also yields an empty group at that interval, to report progress. */
   constructor(
     backend: Backend,
     encoding: Encoding<Bytes>,
@@ -159,8 +163,8 @@ export class Watch implements AsyncIterable<KeyEvent> {
   }
 
   /**
-   * Resolves when the loop over a watch with `initial` has handled the last initial key, if any. To be awaited beside
-   * that loop, not in it.
+   * Resolves when the loop over a watch with `initial` has handled the last initial key, if any. Await it concurrently
+   * with that loop, never inside the loop.
    */
   async synced(options: CallOptions = {}): Promise<this> {
     const tooLate = (timeoutMs: number): SeaworthyError =>
@@ -187,7 +191,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     tooLate: (timeoutMs: number) => SeaworthyError,
   ): Promise<unknown> {
     warnOfUnknownOptions(this.#backend, `watch.${method}`, options, CALL_OPTIONS);
-    // With `maxSilenceMs`, the start fails by itself after that time.
+    // If `maxSilenceMs` is set, no default timeout is needed, because starting the watch fails after that time anyway.
     const { maxSilenceMs, timeoutMs: own = maxSilenceMs === undefined ? undefined : Infinity } =
       this.#options;
     const { timeoutMs = own, signal } = options;
@@ -213,7 +217,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     }
   }
 
-  /** `left` ends only this iteration. The next iteration continues where this one stopped. */
+  /** Aborting `left` ends only this iteration. The next iteration continues where this one stopped. */
   async *#revisions(left: AbortSignal): AsyncGenerator<RevisionEvents, void, undefined> {
     const first = await Promise.race([
       this.#begun,
@@ -376,7 +380,7 @@ function notServed(limitMs: number, cause?: SeaworthyError): SeaworthyError {
 }
 
 /**
- * Reported as `compacted`, because the reader must react in the same way: by reading the keys
+ * A replaced cluster is reported as `compacted`, because the reader must react in the same way: by reading the keys
  * again.
  */
 function historyReplaced(cause: SeaworthyError): SeaworthyError {

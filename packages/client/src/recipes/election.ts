@@ -36,7 +36,9 @@ export interface ObserveOptions {
 const OPTIONS = ['ttlMs'];
 const OBSERVE_OPTIONS = ['signal'];
 
-/** A leader election. Its leader is the holder of the lock with the same name, also through etcd's API. */
+/**
+ * A leader election. The leader is the holder of the lock with the same name, which may also be a client of etcd's API.
+ */
 export class Election {
   readonly name: string;
   readonly #queue: LockQueue;
@@ -97,9 +99,9 @@ export class Election {
   }
 
   /**
-   * Yields the current leader, or null, and again whenever the leader or its value has changed. It
-   * goes back only after a restore, and skips states that are over before it reads them. It outlasts
-   * outages and restores, and ends with `signal` or the client.
+   * Yields the current leader, or null, and yields again whenever the leader or its value has changed. Short-lived
+   * states may be skipped. An earlier state can reappear only after a restore. The iteration survives outages and
+   * restores, and ends when `signal` is aborted or the client is closed.
    */
   observe(options: ObserveOptions = {}): AsyncGenerator<Leader | null, void, undefined> {
     return interruptible((left) => this.#observe(options, left));
@@ -114,11 +116,11 @@ export class Election {
     const isOver = (): boolean => backend.end.aborted || left.aborted || options.signal?.aborted === true;
     let last: Leader | null | undefined;
     for (let retry = 0; !isOver();) {
-      // Revisions count in one cluster only, so a round ends with its cluster.
+      // Revisions are meaningful only within one cluster, so this round of the loop ends if the cluster is replaced.
       const cluster = backend.cluster();
       const { signal, unlink } = linkSignals(options.signal, left, cluster);
       try {
-        // An empty queue has no key that would give the revision of the read.
+        // The revision is read separately, because an empty queue has no key from which to take it.
         const revision = await readRevision(backend, { signal });
         const leader = await this.leader({ signal });
         if (last === undefined || !isSame(leader, last)) yield leader;
@@ -137,7 +139,7 @@ export class Election {
   }
 }
 
-/** The text counts too, because a cluster that began empty gives out the same revisions again. */
+/** Compares the text too, because a new cluster that started empty reuses the same revisions. */
 function isSame(a: Leader | null, b: Leader | null): boolean {
   return a?.key === b?.key && a?.modRevision === b?.modRevision && a?.text === b?.text;
 }

@@ -5,7 +5,7 @@ import { Lock } from '../keys/lock.ts';
 import type { CallOptions } from '../options.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 
-/** A won election. It lasts until the leader resigns or loses its key, as a lock does. */
+/** The result of winning an election. Like a lock, it lasts until the leader resigns or loses its key. */
 export class Leadership implements AsyncDisposable {
   /** The leader's key in the store. */
   readonly key: string;
@@ -25,12 +25,15 @@ export class Leadership implements AsyncDisposable {
     this.signal = lock.signal;
   }
 
-  /** Holds for as long as the leadership does: a condition for transactions. */
+  /** A condition for transactions, which is true for as long as the leadership lasts. */
   get held(): Lock['held'] {
     return this.#lock.held;
   }
 
-  /** Changes the leader's value; its token stays. Rejects with `lease_not_found` if it no longer leads. */
+  /**
+   * Changes the leader's value without changing its token. Rejects with `lease_not_found` if the caller is no longer
+   * the leader.
+   */
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
     warnOfUnknownOptions(this.#backend, 'proclaim', options, CALL_OPTIONS);
     await Lock.confirm(this.#lock, options, valueBytes(value));

@@ -5,15 +5,15 @@ import type { RangeSnapshot } from '../keys/read-range.ts';
 import type { KeyEvent } from '../keys/watch.ts';
 import { binaryString, compareBytes } from '../util/byte-strings.ts';
 
-/** Text that is its own binary string. */
+/** Matches text that is identical to its `binaryString`. */
 const ASCII = /^[ -~]*$/;
 const NO_BYTES = new Uint8Array(0);
 
-/** The keys of a mirror. Each method changes them in one synchronous step, so no reader sees a part of it. */
+/** The keys of a mirror. Each method changes them in one synchronous step, so no reader sees a partial update. */
 export class MirrorCopy {
-  /** By binary string, because keys that are not UTF-8 may have the same text. */
+  /** Keyed by binary string, because different keys that are not UTF-8 may decode to the same text. */
   readonly #items = new Map<string, KeyValue>();
-  /** Replaced and never changed, so that open iterators keep their revision. */
+  /** This array is replaced rather than modified, so that open iterators keep seeing their revision. */
   #sorted: readonly KeyValue[] | undefined;
 
   constructor(items: readonly KeyValue[]) {
@@ -45,7 +45,7 @@ export class MirrorCopy {
     });
   }
 
-  /** Takes over a new read of the range, and returns the differences in key order. */
+  /** Replaces the keys with a new read of the range, and returns the differences in key order. */
   replace({ items, revision }: RangeSnapshot): KeyEvent[] {
     const gone = new Map(this.#items);
     const changes = items.filter((item) => {
@@ -78,7 +78,7 @@ function copyOf(item: KeyValue): KeyValue {
   });
 }
 
-/** Equal revisions are not enough: a cluster that began empty uses the same numbers again. */
+/** Equal revisions are not enough, because a new cluster that started empty reuses the same numbers. */
 function isSame(a: KeyValue, b: KeyValue): boolean {
   return (
     a.modRevision === b.modRevision &&

@@ -7,8 +7,9 @@ interface Sample {
 }
 
 /**
- * Bounded staleness. A copy that has reached the revision of a linearizable read holds every write that was
- * acknowledged before that read was sent. The watch alone cannot tell: its server may be behind or cut off.
+ * Tracks bounded staleness. Once the copy has reached the revision of a linearizable read, it holds every write that
+ * was acknowledged before that read was sent. The watch alone cannot show that the copy is current, because the watch's
+ * server may be lagging or cut off.
  */
 export class MirrorFreshness {
   readonly #clock: ClientClock;
@@ -36,7 +37,7 @@ export class MirrorFreshness {
     this.#samples = [...this.#samples.filter(({ sentAt }) => sentAt > oldest), sample];
   }
 
-  /** The copy is at `revision`. */
+  /** Records that the copy has reached `revision`. */
   reach(revision: number): void {
     const reached = this.#samples.findLastIndex((sample) => sample.revision <= revision);
     const newest = this.#samples.splice(0, reached + 1).at(-1);

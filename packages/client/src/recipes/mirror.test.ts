@@ -31,7 +31,7 @@ function unavailable(): never {
 afterEach(() => void vi.restoreAllMocks());
 
 describe('a mirror', () => {
-  it('announces each revision of a page once, with the copy at that revision', async () => {
+  it('emits one change event for each revision in a page, while the copy is at that revision', async () => {
     const { store, mirror, changes } = await open();
     expect([mirror.size, mirror.revision, mirror.has('f/b'), mirror.get('other')]).toEqual([
       2,
@@ -50,7 +50,7 @@ describe('a mirror', () => {
     expect(mirror.revision).toBe(4);
   });
 
-  it('gives an iterator the keys as they were when it was made', async () => {
+  it('gives an iterator the keys as they were when the iterator was created', async () => {
     const { store, mirror } = await open();
     const [begun, unused] = [mirror[Symbol.iterator](), mirror[Symbol.iterator]()];
     begun.next();
@@ -59,7 +59,7 @@ describe('a mirror', () => {
     expect([show(begun), show(unused), show(mirror)]).toEqual(['f/d=1', 'f/b=1 f/d=1', 'f/b=2 f/c=2']);
   });
 
-  it('orders keys by their bytes, and holds the same items however it got them', async () => {
+  it('orders keys by their bytes, and holds identical items whether they came from a read or from the watch', async () => {
     const { store, mirror } = await open();
     store.write(put('f/😀', 'late'), put('f/\uFF5E', 'early'));
     await store.deliver();
@@ -84,7 +84,7 @@ describe('a mirror', () => {
   });
 
   it.each(['compacted', 'unavailable'] as const)(
-    'reloads after %s, and reports the differences',
+    'reloads after the error %s, and reports the differences',
     async (code) => {
       const { store, mirror, changes, clock } = await open();
       store.onQuery = unavailable;
@@ -116,7 +116,7 @@ describe('a mirror', () => {
   it.each([
     ['the client is cut off', (store: FollowedStore) => void (store.onQuery = unavailable)],
     ['its watch is behind the leader', (store: FollowedStore) => void store.write(put('f/b', '2'))],
-  ])('is current for maxLagMs after %s', async (_, disturb) => {
+  ])('stays current for only maxLagMs once %s', async (_, disturb) => {
     const { store, mirror, clock } = await open({ maxLagMs: 1_000 });
     const told: boolean[] = [];
     mirror.on('current', (isCurrent) => told.push(isCurrent));
@@ -182,7 +182,7 @@ describe('a mirror', () => {
     },
   );
 
-  it.each(['close', 'signal', 'client'])('leaves nothing running when ended by %s', async (way) => {
+  it.each(['close', 'signal', 'client'])('leaves nothing running after it has been ended (through: %s)', async (way) => {
     const stop = new AbortController();
     const { store, mirror, changes, clock } = await open({ signal: stop.signal });
     mirror.on('change', () =>

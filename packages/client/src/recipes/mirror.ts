@@ -42,16 +42,18 @@ export interface MirrorChange<Event = KeyEvent> {
   readonly reloaded: boolean;
 }
 
-/** What the listeners of a mirror receive, by the name of the event. */
+/** The payload that a mirror's listeners receive for each event name. */
 export interface MirrorEvents<Event = KeyEvent> {
   readonly change: MirrorChange<Event>;
   /** The new value of `current`. */
   readonly current: boolean;
-  /** The mirror has ended for a reason that waiting does not cure, such as `permission_denied`. */
+  /** The mirror has ended because of a permanent error, such as `permission_denied`. */
   readonly error: SeaworthyError;
 }
 
-/** @internal Is awaited for new keys and changes before the copy takes them; its error ends the mirror. */
+/**
+ * @internal A hook that is awaited before new keys and changes are applied to the copy. If it throws, the mirror ends.
+ */
 export type Prepare = (items: readonly KeyValue[]) => Promise<void>;
 
 interface Waiter {
@@ -63,15 +65,21 @@ interface Waiter {
 type Listeners = { readonly [Name in keyof MirrorEvents]: Set<(event: MirrorEvents[Name]) => unknown> };
 
 const MAX_LAG_MS = 5_000;
-/** The checks of freshness within `maxLagMs`. A healthy copy is confirmed up to two intervals late. */
+/**
+ * The number of freshness checks per `maxLagMs`. Confirming that a healthy copy is current can take up to two check
+ * intervals.
+ */
 const CHECKS_PER_LAG = 5;
-/** Bounds the wait for a revision that changed nothing in the range, which only a progress notification reports. */
+/**
+ * The longest interval between progress notifications. It bounds the wait for a revision that changed nothing in the
+ * range, because only a progress notification reports such a revision.
+ */
 const MAX_PROGRESS_MS = 1_000;
 const RELOAD_BACKOFF = { initialMs: 100, maxMs: 2_000 };
 
 /**
- * A copy of a range in memory, which follows the store. It always equals the range as it was at `revision`. It
- * outlasts outages, compaction and restores, and keeps its last state after it has ended.
+ * An in-memory copy of a range, which follows the store. It always equals the range as it was at `revision`. It
+ * survives outages, compaction and restores, and keeps its last state after it has ended.
  */
 export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
   readonly #backend: Backend;
@@ -86,10 +94,10 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
   readonly #listeners: Listeners = { change: new Set(), current: new Set(), error: new Set() };
   readonly #unlink: () => void;
   #revision: number;
-  /** Aborted when the cluster that `#revision` counts in was replaced. */
+  /** Aborted when the cluster that `#revision` belongs to has been replaced. */
   #cluster: AbortSignal;
   #stopListening: (() => void) | undefined;
-  /** The reads in a row after which the watch delivered nothing. */
+  /** The number of consecutive reloads after which the watch delivered nothing. It determines the backoff. */
   #reloads = 0;
 
   /** @internal */
@@ -147,7 +155,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     return this.#copy.size;
   }
 
-  /** Null where the key does not exist or is outside the range. */
+  /** Returns null if the key does not exist or is outside the range. */
   get(key: Bytes): KeyValue | null {
     return this.#copy.get(key);
   }
@@ -236,7 +244,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     if (cluster.aborted) return;
     this.#stopListening = onAbort(cluster, () => {
       this.#rejectWaiters(cluster.reason);
-      // Deferred, because the client is in the middle of its switch and listeners may call it.
+      // Deferred, because the client is in the middle of switching clusters, and listeners may call the client.
       queueMicrotask(() => this.#freshness.reset());
     });
     this.#freshness.add({ sentAt, revision });
@@ -268,7 +276,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     const { clock } = this.#backend;
     while (!signal.aborted) {
       const sentAt = clock.monotonicNow();
-      // A failure only lets `current` expire; the watch reports the errors that are final.
+      // A failed read is ignored, and merely lets `current` expire. Permanent errors are reported by the watch.
       const revision = await readRevision(this.#backend, { signal, timeoutMs: this.#maxLagMs }).catch(
         () => null,
       );

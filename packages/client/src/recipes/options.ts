@@ -6,7 +6,7 @@ import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts
 
 const LEASE_OPTIONS = [...CALL_OPTIONS, 'ttlMs'];
 
-/** The valid options of a lease, without the unknown ones, of which it warns. */
+/** Validates and returns the options of a lease. Unknown options are dropped with a warning. */
 export function leaseOptionsOf(backend: Backend, method: string, options: LeaseOptions): LeaseOptions {
   warnOfUnknownOptions(backend, method, options, LEASE_OPTIONS);
   const { ttlMs, timeoutMs, signal } = options;

@@ -24,7 +24,7 @@ import { leaseOptionsOf } from './options.ts';
 import { backOff, isTransient } from '../keys/retry.ts';
 
 export interface RegistrationEvents {
-  /** The key is back, since `revision`. */
+  /** The key has been registered again, at `revision`. */
   readonly registered: { readonly revision: number };
   /** The key is gone, may be gone, or belongs to another lease. */
   readonly lost: { readonly reason: SeaworthyError };
@@ -39,15 +39,15 @@ interface Waiter {
 }
 
 const EVENTS: readonly string[] = ['registered', 'lost', 'error'];
-/** The backoff starts over after a registration that has lasted this long. */
+/** The backoff is reset once the key has stayed registered for this long. */
 const STABLE_MS = 5_000;
 
 /**
- * Keeps a key on a lease. One loop compares the key with what it should be, and makes every write,
- * each on the condition that the key is as it was read.
+ * Keeps a key attached to a lease. A single loop compares the key with its desired state and makes all writes. Each
+ * write is conditional on the key being unchanged since it was read.
  *
- * Only the first write takes the key from another lease, such as that of a process that has just been
- * restarted. Later it waits until the key is free, so two registrations cannot take it back and forth.
+ * Only the first write takes the key over from another lease, such as the lease of a process that has just been
+ * restarted. Later writes wait until the key is free, so two registrations cannot keep taking the key from each other.
  */
 export class Registration implements AsyncDisposable {
   readonly key: string;
@@ -117,7 +117,7 @@ export class Registration implements AsyncDisposable {
     return this.#registeredAt !== null;
   }
 
-  /** Aborted when the registration has ended for good: it, or its client, was closed. */
+  /** Aborted when the registration has ended permanently, because it or its client was closed. */
   get signal(): AbortSignal {
     return this.#ended.signal;
   }
@@ -134,8 +134,9 @@ export class Registration implements AsyncDisposable {
 
   /**
    * Changes the value. Resolves with true once the store has this value or a later one. Resolves with false if the key
-   * is currently not registered, and the key gets this value when it is registered again. If the cluster refuses the
-   * value, the call rejects, and the previous value stays. `timeoutMs` and `signal` end only the wait.
+   * is currently not registered; the key then gets this value when it is registered again. If the cluster refuses the
+   * value, the call rejects, and the previous value is kept. `timeoutMs` and `signal` end only the wait, not the
+   * update.
    */
   async update(value: Bytes, options: CallOptions = {}): Promise<boolean> {
     warnOfUnknownOptions(this.#backend, 'update', options, CALL_OPTIONS);
@@ -152,7 +153,7 @@ export class Registration implements AsyncDisposable {
     try {
       return await waitWithin(this.#backend, this.#untilWritten(), { timeoutMs, signal }, tooLate);
     } catch (error) {
-      // The loop still has the value to write.
+      // The outcome is unknown, because the loop will still try to write the value.
       if (isSeaworthyError(error) && ['timeout', 'aborted'].includes(error.code))
         throw new SeaworthyError(error.code, error.message, {
           cause: error.cause,
@@ -164,8 +165,8 @@ export class Registration implements AsyncDisposable {
   }
 
   /**
-   * Ends the registration by revoking its lease, which deletes the key unless another registration has
-   * it. Safe to call twice, and does not reject if the cluster is unreachable.
+   * Ends the registration by revoking its lease. This deletes the key, unless another registration has taken the key
+   * over. Safe to call twice, and does not reject if the cluster is unreachable.
    */
   async close(options: ReleaseOptions = {}): Promise<void> {
     this.#end(new SeaworthyError('closed', `the registration of ${this.key} is closed`));
@@ -204,7 +205,7 @@ export class Registration implements AsyncDisposable {
     unlinkClient();
   }
 
-  /** Takes one step towards the key as it should be, or waits for it to change. */
+  /** Takes one step to bring the key to its desired state, or waits for the key to change. */
   async #reconcile(signal: AbortSignal): Promise<void> {
     const answer = await this.#backend.query(bodyOf({ then: [{ get: this.#keyBytes }] }, this.#encoding), {
       signal,
@@ -219,7 +220,7 @@ export class Registration implements AsyncDisposable {
     if (!isOwn && this.registered) {
       const what = item === undefined ? 'was deleted, or its lease has ended' : 'was put by another client';
       this.#onLost(new SeaworthyError('lease_not_found', `the key ${this.key} ${what}`));
-      // A client that deletes the key on sight must not cause a tight loop.
+      // Backs off, so that another client that keeps deleting the key cannot cause a tight loop.
       return await backOff(this.#backend, this.#retries++, signal);
     }
     if (isOwn || written === null || item === undefined || item.lease === 0 || item.lease === written.lease)
@@ -228,7 +229,8 @@ export class Registration implements AsyncDisposable {
   }
 
   async #write(item: KeyValue | undefined, signal: AbortSignal): Promise<void> {
-    // The key is read again with a new lease, so that the write ends when that lease does.
+    // After a new lease is granted, the loop starts over and reads the key again. This way the write is aborted if the
+    // new lease ends.
     if (this.#lease === null) return await this.#beginLease(signal);
     const [key, value, lease] = [this.#keyBytes, this.#value, this.#lease.id];
     const plan = {
@@ -246,7 +248,7 @@ export class Registration implements AsyncDisposable {
       if (signal.aborted || isTransient(error) || covered.size === 0) throw error;
       if (this.#value === value) this.#value = this.#written?.value ?? value;
       for (const waiter of covered) waiter.reject(error);
-      // `register` has failed, and closes the registration.
+      // The first write was refused, so `register` fails and the registration is closed.
       if (this.#written === null) this.#end(error);
     }
     this.#waiters = this.#waiters.filter((waiter) => !covered.has(waiter));

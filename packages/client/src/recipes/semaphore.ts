@@ -8,7 +8,7 @@ import { checkName, leaseOptionsOf } from './options.ts';
 import { withLock, type HeldLock } from './with-lock.ts';
 
 export interface SemaphoreOptions {
-  /** The most holders at a time. All clients of a semaphore must give the same number. */
+  /** The maximum number of simultaneous holders. All clients of a semaphore must give the same number. */
   readonly permits: number;
   /** How long a permit outlives a dead holder. Default 10 s. */
   readonly ttlMs?: number | undefined;
@@ -25,7 +25,7 @@ export class Semaphore {
   readonly permits: number;
   readonly #queue: LockQueue;
   readonly #ttlMs: number | undefined;
-  /** The value of each key in the queue, by which clients see that they agree. */
+  /** The value of each key in the queue. Clients compare it to check that they all use the same number of permits. */
   readonly #value: string;
 
   /** @internal */

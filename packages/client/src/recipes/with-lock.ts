@@ -10,7 +10,10 @@ import { linkSignals } from '../util/abort.ts';
  */
 export type HeldLock = Pick<Lock, 'key' | 'token' | 'held' | 'signal'>;
 
-/** Runs `run` as a holder, and releases however that ends. Succeeds only if the lock was held throughout. */
+/**
+ * Runs `run` while holding the lock, and releases the lock whether `run` returns or throws. Succeeds only if the lock
+ * was held throughout.
+ */
 export async function withLock<Result>(
   queue: LockQueue,
   run: (lock: HeldLock) => Promise<Result> | Result,
@@ -31,8 +34,8 @@ export async function withLock<Result>(
 }
 
 /**
- * Asks the cluster, because the signal is late: a function that blocks the event loop ends before any
- * timer has run. The lease bounds the wait.
+ * Asks the cluster whether the lock is still held. The lock's signal may be late: a function that blocks the event loop
+ * ends before any timer has run. The wait needs no timeout, because it ends when the lease does.
  */
 async function checkHeld(queue: LockQueue, lock: Lock, signal: AbortSignal): Promise<void> {
   try {

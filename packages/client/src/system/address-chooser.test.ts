@@ -27,7 +27,7 @@ function setUp() {
   return { clock, choose };
 }
 
-it('finds the ready node quickly, however many others there are', async () => {
+it('the address chooser finds the ready node quickly, however many other nodes there are', async () => {
   const { clock, choose } = setUp();
   const began = clock.monotonicNow();
   expect(await choose([UNREADY, REFUSING, ...Array<Node>(30).fill(SILENT), READY])).toBe(READY);
@@ -35,13 +35,13 @@ it('finds the ready node quickly, however many others there are', async () => {
   expect(clock.timers).toBe(0);
 });
 
-it('takes a node that is not ready if there is no other', async () => {
+it('the address chooser falls back to a node that is not ready if no other node answers', async () => {
   const { choose } = setUp();
   expect(await choose([SILENT, REFUSING, UNREADY])).toBe(UNREADY);
   expect(await choose([REFUSING, REFUSING])).toBeUndefined();
 });
 
-it('waits longer for a distant node each time that the caller returns', async () => {
+it('the address chooser waits longer for a distant node each time that the caller asks again', async () => {
   const { choose } = setUp();
   const distant: Node = { state: 'ready', afterMs: 900 };
   const nodes = [UNREADY, distant];
@@ -52,14 +52,14 @@ it('waits longer for a distant node each time that the caller returns', async ()
   ]);
 });
 
-it('takes turns between ready nodes', async () => {
+it('the address chooser alternates between ready nodes', async () => {
   const { choose } = setUp();
   const nodes = [READY, { ...READY }];
   expect(await choose(nodes)).toBe(nodes[0]);
   expect(await choose(nodes)).toBe(nodes[1]);
 });
 
-it('ends with its signal', async () => {
+it('the address chooser gives up when its signal is aborted', async () => {
   const { clock, choose } = setUp();
   const abort = new AbortController();
   clock.schedule(10, () => abort.abort());

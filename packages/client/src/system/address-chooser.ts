@@ -1,15 +1,15 @@
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Cancel, ClientClock } from './ports.ts';
 
-/** All probes of a name begin within this time, however many addresses it has. */
+/** The probes of all addresses of a host name start within this time, however many addresses there are. */
 const SPREAD_MS = 200;
-/** A node that answers but is not ready is taken once the others have had this much longer. */
+/** If a node answers but is not ready, the other nodes get this much more time before that node is chosen. */
 const FIRST_GRACE_MS = 250;
 const MAX_GRACE_MS = 4000;
-/** A caller that returns this soon could not use the node that was not ready. */
+/** If the caller asks again within this time, it is assumed that it could not use the unready node that was chosen. */
 const RETURN_MS = 500;
 
-/** Resolves with whether the node at `address` is ready; rejects if none answers there. */
+/** Resolves with whether the node at `address` is ready. Rejects if no node answers at that address. */
 export type Probe<Address> = (address: Address, signal: AbortSignal) => Promise<boolean>;
 
 /**
@@ -18,7 +18,9 @@ export type Probe<Address> = (address: Address, signal: AbortSignal) => Promise<
  */
 export class AddressChooser {
   readonly #clock: ClientClock;
-  /** Each choice begins at another address, so that a node that only claims to be ready does not win them all. */
+  /**
+   * Each choice starts at a different address, so that a node that only claims to be ready is not chosen every time.
+   */
   #turn = 0;
   #graceMs = FIRST_GRACE_MS;
   #unreadyAt = -Infinity;
@@ -28,8 +30,9 @@ export class AddressChooser {
   }
 
   /**
-   * The first address that is ready, or else the first that answers, since serializable reads and the status need no
-   * majority. Undefined if all have failed, or `signal` is aborted.
+   * Returns the first address whose node is ready. Failing that, returns the first address that answers, because
+   * serializable reads and the status need no majority. Returns undefined if all probes have failed, or if `signal` is
+   * aborted.
    */
   async choose<Address>(
     addresses: readonly Address[],
@@ -37,7 +40,8 @@ export class AddressChooser {
     signal: AbortSignal,
   ): Promise<Address | undefined> {
     const first = this.#turn++ % addresses.length;
-    // The node that is ready may be much further away than one that is not.
+    // The grace period doubles when the caller asks again, because the ready node may be much further away than an
+    // unready node.
     const isReturn = this.#clock.monotonicNow() - this.#unreadyAt < RETURN_MS;
     this.#graceMs = isReturn ? Math.min(2 * this.#graceMs, MAX_GRACE_MS) : FIRST_GRACE_MS;
     const over = new AbortController();

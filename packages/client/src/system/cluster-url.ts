@@ -15,7 +15,7 @@ export function isClusterUrl(value: unknown): value is ClusterUrl {
   return typeof value === 'string' || value instanceof URL || Array.isArray(value);
 }
 
-/** Separates the endpoints from the credentials, which hold for all of them. */
+/** Separates the endpoints from the credentials, which apply to all endpoints. */
 export function parseClusterUrl(url: ClusterUrl): ClusterAddress {
   const texts = [url].flat().map((each) => (each instanceof URL ? textOf(each) : each));
   if (texts.some((text) => typeof text !== 'string')) throw invalidArgument('expected URLs to be strings');

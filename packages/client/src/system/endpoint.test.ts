@@ -8,7 +8,7 @@ describe('an endpoint', () => {
     ['https://n1:443', 'https://n1:443'],
     ['[::1]:7400', 'http://[::1]:7400'],
     ['seaworthy_n1_1:7400', 'http://seaworthy_n1_1:7400'],
-  ])('%s is %s', (text, endpoint) => {
+  ])('given as %s is normalized to %s', (text, endpoint) => {
     expect(parseEndpoint(text)).toBe(endpoint);
   });
 
@@ -24,7 +24,7 @@ describe('an endpoint', () => {
     'u@n1:1',
     '[::zz]:1',
     'n1:x',
-  ])('is not %j', (text) => {
+  ])('given as %j is refused', (text) => {
     expect(() => parseEndpoint(text)).toThrow(
       expect.objectContaining({
         code: 'invalid_argument',
@@ -41,7 +41,7 @@ describe('an endpoint', () => {
 });
 
 describe('a list of endpoints', () => {
-  it('may be text or a list, and names each once', () => {
+  it('may be a string or an array, and loses its duplicates', () => {
     expect(parseEndpoints('a:1, b:2,a:1,')).toEqual(['http://a:1', 'http://b:2']);
     expect(parseEndpoints(['a:1', 'http://A:1', 'b:2,c:3'])).toEqual([
       'http://a:1',
@@ -50,7 +50,7 @@ describe('a list of endpoints', () => {
     ]);
   });
 
-  it.each([[''], [[]], [' , '], [[5 as unknown as string]]])('is not %j', (endpoints) => {
+  it.each([[''], [[]], [' , '], [[5 as unknown as string]]])('given as %j is refused', (endpoints) => {
     expect(() => parseEndpoints(endpoints)).toThrow(
       expect.objectContaining({ code: 'invalid_argument' }) as Error,
     );

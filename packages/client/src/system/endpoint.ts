@@ -9,7 +9,8 @@ const FORM = /^(?:(https?):\/\/)?(\[[0-9a-f:.]+\]|[a-z0-9._-]+):(\d{1,5})\/?$/i;
 export type Scheme = 'http' | 'https';
 
 /**
- * Reads `host:port`, which means `scheme`, or `http://host:port`; an `https://` address uses TLS.
+ * Parses `host:port`, `http://host:port` or `https://host:port`. An address without a scheme gets `scheme`. An
+ * `https://` address uses TLS.
  */
 export function parseEndpoint(text: string, scheme: Scheme = 'http'): Endpoint {
   const match = FORM.exec(text.trim());
@@ -40,7 +41,10 @@ export function parsePeerAddress(text: unknown): string {
   return `${match[2]}:${port}`;
 }
 
-/** Reads a list of endpoints, given as such or separated by commas. At least one; repetitions count once. */
+/**
+ * Parses endpoints that are given as an array or separated by commas. At least one endpoint is required, and duplicates
+ * are removed.
+ */
 export function parseEndpoints(endpoints: readonly string[] | string, scheme?: Scheme): Endpoint[] {
   const texts = typeof endpoints === 'string' ? [endpoints] : endpoints;
   const parts = texts.flatMap((text) => {
@@ -63,7 +67,10 @@ export function statusUrl(endpoint: Endpoint): string {
   return `${endpoint}/v1/status`;
 }
 
-/** Whether an address that a server named lacks TLS although all of `endpoints` have it. The client sends its credentials nowhere in clear. */
+/**
+ * Whether an address that a server advertised lacks TLS although all of `endpoints` use it. The client avoids such an
+ * address, so that it does not send its credentials unencrypted.
+ */
 export function isDowngrade(url: string, endpoints: readonly Endpoint[]): boolean {
   const isTls = (text: string): boolean => text.startsWith('https:');
   return !isTls(url) && endpoints.every(isTls);

@@ -1,7 +1,7 @@
 /** Stops a timer; calling it twice, or after the timer fired, does nothing. */
 export type Cancel = () => void;
 
-/** Time. The client has no other source of it. */
+/** The client's only source of time. */
 export interface ClientClock {
   /** Milliseconds, with fractions, from a fixed but unknown moment. Never goes back. */
   monotonicNow(): number;
@@ -14,7 +14,7 @@ export interface ClientClock {
   defer(run: () => void): void;
 }
 
-/** Randomness. The client has no other source of it. */
+/** The client's only source of randomness. */
 export interface ClientRandom {
   /** A whole number from 0 to 2^32 - 1, each equally likely. */
   uint32(): number;
@@ -24,7 +24,10 @@ export interface ClientRandom {
 export interface SocketHandlers {
   /** A binary message as bytes, a text message as a string. */
   onMessage(message: Uint8Array | string): void;
-  /** A part of a message has arrived, here or at the server. Without these calls, a long message needs several attempts. */
+  /**
+   * Part of a message has arrived, at the client or at the server. If a socket never calls this handler, a long message
+   * needs several attempts.
+   */
   onProgress?(): void;
   /**
    * The last event, sent once: the connection failed, ended, or could not be opened. Not sent after
@@ -37,7 +40,7 @@ export interface SocketHandlers {
 export interface Socket {
   /** Sends a binary message; calls `onSent` once it has left this process. Only used after the first message came in. */
   send(frame: Uint8Array, onSent: () => void): void;
-  /** Ends the connection after what was sent; reports nothing more. */
+  /** Closes the connection after flushing the data that was sent. No more events are reported. */
   close(): void;
   /** Ends the connection at once; reports nothing more. */
   destroy(): void;
@@ -56,8 +59,8 @@ export interface JsonRequest {
   /** Sent as JSON; undefined for nothing. */
   readonly body?: unknown;
   /**
-   * Requests with the same signal should share one connection, which is closed when the signal is aborted: behind a balancer
-   * they then reach the same server. Undefined: a connection of its own.
+   * Requests with the same signal should share one connection, so that they reach the same server behind a load
+   * balancer. The connection is closed when the signal is aborted. If undefined, the request gets its own connection.
    */
   readonly connection?: AbortSignal | undefined;
 }

@@ -1,7 +1,7 @@
 import { invalidArgument } from '../errors.ts';
 import { binaryString } from '../util/byte-strings.ts';
 
-/** TLS, for endpoints of `https://`. Each is the text of a PEM file. */
+/** TLS options for `https://` endpoints. Each option is the content of a PEM file. */
 export interface ClientTlsOptions {
   /** The authorities that may have signed a server's certificate. Default: those that Node.js knows. */
   readonly ca?: string | Uint8Array | undefined;
@@ -23,7 +23,7 @@ export interface Security {
   readonly headers: { readonly authorization?: string };
 }
 
-/** Throws `invalid_argument` if the options do not go together. */
+/** Throws `invalid_argument` if the options are inconsistent. */
 export function securityOf(options: Credentials & { readonly tls?: ClientTlsOptions | undefined }): Security {
   const { ca, cert, key } = options.tls ?? {};
   if ((cert === undefined) !== (key === undefined))
@@ -42,6 +42,6 @@ function authorizationOf({ user, password, token }: Credentials): string | null 
   if (user === undefined && password === undefined) return null;
   if (user === undefined || password === undefined) throw invalidArgument('expected a user and a password');
   if (user.includes(':')) throw invalidArgument('expected a user name without a colon');
-  // RFC 7617, 2.1: as UTF-8.
+  // The credentials are encoded as UTF-8 (RFC 7617, 2.1).
   return `Basic ${btoa(binaryString(new TextEncoder().encode(`${user}:${password}`)))}`;
 }

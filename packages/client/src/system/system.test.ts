@@ -8,7 +8,9 @@ import { NATIVE_PROTOCOL } from '../wire/index.ts';
 
 const status = { node: 'n1', role: 'leader', term: 1, leader: 'n1', commit: 3, applied: 3, last: 3 };
 
-/** Shakes hands as a WebSocket server does, and begins a message of a terabyte (RFC 6455, 1.3 and 5.2). */
+/**
+ * Completes a WebSocket handshake as a server, and then announces a message of one terabyte (RFC 6455, 1.3 and 5.2).
+ */
 function announceTooMuch(socket: Socket): void {
   socket.once('data', (request) => {
     const key = /sec-websocket-key: (\S+)/i.exec(request.toString())?.[1] ?? '';
@@ -60,7 +62,7 @@ describe('over real sockets', () => {
     expect(server.connections).toBe(2);
   });
 
-  it('closing tells the server that the session is over', async () => {
+  it('closing the client ends its session on the server', async () => {
     const server = new FakeServer('n1');
     await using listening = await listen(server);
     const closed = new Promise<void>((resolve) => {
@@ -97,7 +99,7 @@ describe('over real sockets', () => {
     ],
     ['says nothing', () => undefined, /did not respond within 100 ms/],
     ['announces more than anybody could want', announceTooMuch, /payload/i],
-  ])('a server that %s is named as the reason', async (_, handle, reason) => {
+  ])("the error's cause explains the failure if a server %s", async (_, handle, reason) => {
     await using listening = await listenTcp(handle);
     const attemptTimeoutMs = reason.source.includes('100 ms') ? 100 : 5000;
     await using client = createClient({ endpoints: listening.endpoint, timeoutMs: 700, attemptTimeoutMs });
@@ -118,7 +120,7 @@ describe('over real sockets', () => {
     ['no JSON', '<html>', /JSON/],
     ['an error', undefined, /404/],
     ['too much', `"${'x'.repeat(1_100_000)}"`, /1048576/],
-  ])('a server that answers the status request with %s has no status', async (_, body, reason) => {
+  ])('a server is reported as unreachable if it answers the status request with %s', async (_, body, reason) => {
     await using listening = await listen(new FakeServer('n1'), () => body);
     await using client = createClient({ endpoints: [listening.endpoint] });
     const [answer] = await client.status();

@@ -1,5 +1,6 @@
-// The package's waits. Each runs on the client's clock, ends when a signal is aborted, and leaves no timer or listener
-// behind. `untilAborted` bounds the wait for a promise, and `sleepUnlessAborted` is the pause between two attempts.
+// The package's functions for waiting. Each wait runs on the client's clock, ends when a signal is aborted, and leaves
+// no timer or listener behind. `untilAborted` bounds the wait for a promise, and `sleepUnlessAborted` is the pause
+// between two attempts.
 import { forCaller, formatMs, messageOf, SeaworthyError } from '../errors.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -10,7 +11,7 @@ export interface TimeLimit {
   readonly clock: ClientClock;
   /** Infinity for no limit. */
   readonly timeoutMs: number;
-  /** Any of them ends the wait. */
+  /** Aborting any of these signals ends the wait. */
   readonly signals: readonly (AbortSignal | undefined)[];
 }
 
@@ -53,7 +54,10 @@ export function untilAborted<Result>(work: Promise<Result>, signal: AbortSignal)
   });
 }
 
-/** A signal that is aborted with `reason` after `timeoutMs`, which may be Infinity, unless the caller cancels it before. */
+/**
+ * Returns a signal that is aborted with `reason` after `timeoutMs`, unless `cancel` is called first. `timeoutMs` may be
+ * Infinity.
+ */
 export function abortAfter(
   clock: ClientClock,
   timeoutMs: number,

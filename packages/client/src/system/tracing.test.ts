@@ -17,7 +17,7 @@ function recorder(traceFlags: number) {
   return { told, tracer };
 }
 
-it('records a call until it is settled', async () => {
+it('traceCall records a span until the call is settled', async () => {
   const { told, tracer } = recorder(1);
   expect(traceCall(tracer, 'put', Promise.resolve())).toEqual({
     traceId: 'a'.repeat(32),
@@ -30,6 +30,6 @@ it('records a call until it is settled', async () => {
   expect(told).toEqual(['seaworthy put', 'seaworthy get', 'end', '2 no', 'end']);
 });
 
-it('sends no trace context for a call that is not sampled', () => {
+it('traceCall returns no trace context for a call that is not sampled', () => {
   expect(traceCall(recorder(0).tracer, 'put', Promise.resolve())).toBeUndefined();
 });

@@ -8,7 +8,7 @@ export const CALL_OPTIONS = ['timeoutMs', 'signal'] as const;
 export const READ_OPTIONS: readonly string[] = [...CALL_OPTIONS, 'consistency', 'endpoint'];
 export const GET_OPTIONS: readonly string[] = [...READ_OPTIONS, 'revision'];
 
-/** Names that other libraries use and that are spelt nothing like ours, in lower case. */
+/** Maps the option names of other libraries, in lower case, to our names where the spelling is completely different. */
 const MEANT: ReadonlyMap<string, string> = new Map(
   Object.entries({
     ttlMs: ['ex', 'px', 'expire', 'expirein', 'expires', 'expiresin', 'expiry', 'expirationttl'],
@@ -31,8 +31,9 @@ const MAX_WARNINGS = 100;
 const warned = new WeakMap<object, Set<string>>();
 
 /**
- * Warns of each option that `method` does not know, once for each `owner`, which is usually a client's backend. An
- * option that is undefined counts as absent. It does not throw, because a program that passes such an option works.
+ * Warns about each option that `method` does not know. Each warning is given once per `owner`, which is usually a
+ * client's backend. An option that is undefined counts as absent. This function does not throw, because a program that
+ * passes an unknown option still works.
  */
 export function warnOfUnknownOptions(
   owner: object,

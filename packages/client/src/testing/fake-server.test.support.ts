@@ -55,7 +55,7 @@ export class FakeServer {
   onRequest: (received: Received) => void = (received) => {
     received.reply(this.store.apply(received.bytes));
   };
-  /** Every frame that came in, as the requests in it. */
+  /** Every frame that was received, each as a list of its requests. */
   readonly frames: Received[][] = [];
   readonly peers = new Set<Peer>();
   connections = 0;
@@ -70,7 +70,7 @@ export class FakeServer {
     return this.frames.flat();
   }
 
-  /** The requests that came in, but for the opening and closing of sessions. */
+  /** The requests that were received, except those that open or close a session. */
   get calls(): Received[] {
     return this.received.filter(({ command }) => 'key' in command.request);
   }

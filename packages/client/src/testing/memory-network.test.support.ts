@@ -24,7 +24,10 @@ export class MemoryNetwork {
     this.#clock = clock;
   }
 
-  /** Puts `server` at `endpoint`; undefined makes connections there be refused, and breaks those that exist. */
+  /**
+   * Puts `server` at `endpoint`, and breaks the existing connections to that endpoint. If `server` is undefined, new
+   * connections are refused.
+   */
   place(endpoint: string, server: FakeServer | undefined): void {
     const url = socketUrl(`http://${endpoint}`);
     this.#break(url, 'connection reset');

@@ -2,7 +2,7 @@ import { decodeCommand, type Answer, type Command, type KeyState, type Reply } f
 
 const NOTHING: Answer = { succeeded: true, revision: 0, current: null, session: 0 };
 
-/** A store as a cluster keeps it, with sessions that carry out every command at most once. */
+/** A model of a cluster's store, with sessions that ensure that every command is applied at most once. */
 export class ModelStore {
   readonly keys = new Map<string, KeyState>();
   readonly sessions = new Map<number, { floor: number; answers: Map<number, Reply> }>();

@@ -30,7 +30,7 @@ export class VirtualClock implements ClientClock {
     this.#deferred.push(run);
   }
 
-  /** Lets everything happen that needs no time to pass. */
+  /** Runs all pending work that needs no time to pass. */
   async settle(): Promise<void> {
     do {
       const batch = this.#deferred;

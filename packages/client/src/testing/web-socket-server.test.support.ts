@@ -63,7 +63,7 @@ export async function listen(
   });
 }
 
-/** Takes connections, and lets `handle` do what it likes with them; by default it keeps silent. */
+/** Accepts TCP connections and passes them to `handle`. By default, the server never responds. */
 export async function listenTcp(handle: (socket: Socket) => void = () => undefined): Promise<Listening> {
   const open = new Set<Socket>();
   const server = createTcpServer((socket) => {

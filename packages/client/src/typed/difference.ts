@@ -46,7 +46,7 @@ function kindOf(value: unknown): string {
   const prototype = Object.getPrototypeOf(value) as {
     readonly constructor?: { readonly name: string };
   } | null;
-  // Not a comparison with Object.prototype: under Jest, objects come from two realms.
+  // This does not compare with Object.prototype, because under Jest objects come from two realms.
   const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
   return isPlain ? 'object' : (prototype.constructor?.name ?? 'instance');
 }

@@ -17,7 +17,7 @@ export interface ScopeOptions<Input = unknown, Output = Input> {
   readonly onInvalid?: ((error: SeaworthyError) => void) | undefined;
 }
 
-/** A key of a typed scope: `value` is what the schema made of the JSON in `text`. */
+/** An item of a typed scope. `value` is the schema's output for the JSON in `text`. */
 export type TypedItem<Value, Item = ReadValue> = Omit<Item, 'value' | 'json'> & { readonly value: Value };
 
 type Checked<Value> =
@@ -40,9 +40,9 @@ export class JsonCodec<Input, Output> {
   }
 
   /**
-   * Encodes `input` as JSON that reads back as exactly the schema's output for it. Normally that is the JSON of the
-   * output, which has the defaults and lacks stripped fields. If the schema does not accept its own output, it is the
-   * JSON of the input. Throws `invalid_argument` if neither works.
+   * Encodes `input` as JSON that, when read back, gives exactly the schema's output for `input`. Normally the output is
+   * stored, so that defaults are included and stripped fields are not. If the schema does not accept its own output,
+   * the input is stored instead. Throws `invalid_argument` if neither works.
    */
   encode(key: Bytes, input: Input): MaybePromise<string> {
     const refusal = (why: string, issues: readonly ValueIssue[]): SeaworthyError =>
@@ -73,7 +73,9 @@ export class JsonCodec<Input, Output> {
     return item === null ? null : await this.decode(item);
   }
 
-  /** Like `decode`, but null for a value that was reported to `onInvalid`, or that is a lock's. */
+  /**
+   * Like `decode`, but returns null for a value that was reported to `onInvalid`, or that belongs to the key of a lock.
+   */
   async decodeOrSkip<Item extends WrittenValue & { readonly lease?: number }>(
     item: Item,
   ): Promise<TypedItem<Output, Item> | null> {
@@ -95,7 +97,7 @@ export class JsonCodec<Input, Output> {
     }
   }
 
-  /** The JSON of `stored`, if reading it gives `output`. */
+  /** Returns the JSON of `stored` if parsing and validating that JSON gives `output`, and otherwise the issues. */
   #roundTrip(stored: unknown, output: Output): MaybePromise<Checked<string> & { readonly drifts?: boolean }> {
     let text: string | undefined;
     try {
@@ -110,7 +112,7 @@ export class JsonCodec<Input, Output> {
       if (read.issues !== undefined) return loss === null ? read : { issues: [loss] };
       const change = differenceOf(output, read.value, loss === null);
       if (change === null) return { value: text };
-      // A change that JSON does not explain is the schema's.
+      // If the conversion to JSON does not explain the difference, then the schema caused it.
       const drift = differenceOf(output, read.value, true);
       const drifts = drift !== null && describe(drift) !== (loss && describe(loss));
       return { issues: [drifts ? drift : change], drifts };
@@ -160,7 +162,7 @@ function describe({ message, path }: ValueIssue): string {
   return path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`;
 }
 
-/** The issues that a message names; the error has all of them. */
+/** The number of issues that an error's message lists. The error's `issues` property has all of them. */
 const SHOWN_ISSUES = 3;
 
 function errorOf(

@@ -1,8 +1,8 @@
 export type MaybePromise<Value> = Value | Promise<Value>;
 
 /**
- * Continues at once unless `value` is a promise. A synchronous schema thus sees a value before its
- * caller can change it, and `put` in a transaction can throw.
+ * Calls `next` synchronously unless `value` is a promise. A synchronous schema thus sees a value before the caller can
+ * change it, and `put` in a transaction can throw synchronously.
  */
 export function andThen<Value, Result>(
   value: MaybePromise<Value>,

@@ -36,7 +36,7 @@ export class TypedDraft<Input, Output = Input> {
     this.#codec = codec;
   }
 
-  /** Null where the key does not exist. Rejects with `invalid_value` if its value does not fit. */
+  /** Returns null if the key does not exist. Rejects with `invalid_value` if its value does not fit the schema. */
   async get(key: Bytes, options?: never): Promise<TypedItem<Output, DraftItem> | null> {
     this.#draft.warnOfOptions('get', options);
     const own = snapshotOf(key);
@@ -52,7 +52,10 @@ export class TypedDraft<Input, Output = Input> {
       yield await this.#codec.decode(item);
   }
 
-  /** Throws `invalid_argument` if the value does not fit; with an asynchronous schema, the transaction fails so. */
+  /**
+   * Throws `invalid_argument` if the value does not fit the schema. With an asynchronous schema, the transaction fails
+   * with that error instead.
+   */
   put(key: Bytes, value: Input, options?: Parameters<Draft['put']>[2]): void {
     this.#checkIsOpen('put');
     const own = snapshotOf(key);

@@ -56,7 +56,7 @@ export class TypedMirror<Value> implements Iterable<TypedItem<Value, KeyValue>>,
     return this.#decoded.hasSkipped ? [...this].length : this.#mirror.size;
   }
 
-  /** Null where the key does not exist or is outside the range. */
+  /** Returns null if the key does not exist or is outside the range. */
   get(key: Bytes): TypedItem<Value, KeyValue> | null {
     return this.#typed(this.#mirror.get(key));
   }
@@ -109,7 +109,10 @@ export class TypedMirror<Value> implements Iterable<TypedItem<Value, KeyValue>>,
 }
 
 interface Decoded<Value> {
-  /** By the array of a value's bytes, which all of the mirror's forms of one item share. */
+  /**
+   * The decoded items, keyed by the byte array of their value. All of the mirror's representations of one item share
+   * that array.
+   */
   readonly items: WeakMap<Uint8Array, TypedItem<Value, KeyValue>>;
   hasSkipped: boolean;
 }

@@ -17,7 +17,7 @@ import { TypedDraft } from './typed-draft.ts';
 import { TypedMirror } from './typed-mirror.ts';
 import { TypedWatch } from './typed-watch.ts';
 
-/** @internal The calls of the scope that holds the JSON. */
+/** @internal The methods of the underlying scope, which stores the JSON. */
 export interface UntypedScope {
   get(key: Bytes, options?: GetOptions): Promise<ReadValue | null>;
   getMany(keys: Iterable<Bytes>, options?: GetOptions): Promise<(KeyValue | null)[]>;
@@ -33,7 +33,7 @@ export interface UntypedScope {
   transaction<Result>(run: (draft: Draft) => Promise<Result>, options?: CallOptions): Promise<Result>;
 }
 
-/** @internal What only the inside of that scope can make. */
+/** @internal Creates the objects that need private members of the underlying scope. */
 export interface ScopeFactories<Input, Output> {
   mirror(options: MirrorOptions, prepare: Prepare): Promise<Mirror>;
   scope(prefix: Bytes): TypedScope<Input, Output>;
@@ -51,9 +51,9 @@ export interface TypedCasResult<Value> extends Omit<CasResult, 'current'> {
 }
 
 /**
- * A scope whose values are stored as JSON and fit a schema. A value that does not fit is refused
- * with `invalid_argument` before anything is sent, and a stored one is read as an `invalid_value`
- * error. The calls are those of a `Keyspace`.
+ * A scope whose values are stored as JSON and fit a schema. Writing a value that does not fit fails with
+ * `invalid_argument` before anything is sent. Reading a stored value that does not fit fails with `invalid_value`. The
+ * methods are the same as those of a `Keyspace`.
  */
 export class TypedScope<Input, Output = Input> {
   readonly #keys: UntypedScope;
@@ -108,8 +108,8 @@ export class TypedScope<Input, Output = Input> {
   }
 
   /**
-   * Compare and set: writes if the key has not changed since `expected` was read; with null, if it
-   * does not exist. `expected` may also be conditions, such as `{ version: 1 }`.
+   * Compare and set: writes if the key has not changed since the item `expected` was read. If `expected` is null, the
+   * key must not exist. `expected` may also be conditions, such as `{ version: 1 }`.
    */
   async cas(
     key: Bytes,
@@ -183,7 +183,7 @@ export class TypedScope<Input, Output = Input> {
   }
 }
 
-/** Values are not compared, because equal ones may have different JSON. */
+/** Values are not compared, because equal values may have different JSON. */
 function conditionsOf(expected: TypedItem<unknown> | Omit<Expected, 'value'> | null): Expected {
   if (expected === null) return { exists: false };
   if (typeof expected === 'object') {

@@ -10,7 +10,7 @@ export type TypedEvent<Value> = Omit<KeyEvent, 'type' | 'value' | 'json' | 'prev
   readonly previous: TypedItem<Value, KeyValue> | null;
 } & ({ readonly type: 'put'; readonly value: Value } | { readonly type: 'delete'; readonly value: null });
 
-/** The typed form of `event`; a deletion where `item` is null. */
+/** The typed form of `event`. If `item` is null, the result is a deletion. */
 export function typedEvent<Value>(
   event: KeyEvent,
   item: { readonly value: Value } | null,

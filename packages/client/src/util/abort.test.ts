@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { linkSignals } from './abort.ts';
 
-it('needs one listener for any number of links, and none after them', () => {
+it('linkSignals adds only one listener to a signal for any number of links, and removes it after the last unlink', () => {
   const { signal } = new AbortController();
   const links = Array.from({ length: 50 }, () => linkSignals(signal));
   expect(getEventListeners(signal, 'abort')).toHaveLength(1);
@@ -12,7 +12,7 @@ it('needs one listener for any number of links, and none after them', () => {
   expect(getEventListeners(signal, 'abort')).toHaveLength(0);
 });
 
-it('propagates the first abort reason to signals that are still linked', () => {
+it('linkSignals propagates the first abort reason to the signals that are still linked', () => {
   const [first, second] = [new AbortController(), new AbortController()];
   const gone = linkSignals(first.signal);
   gone.unlink();

@@ -1,6 +1,6 @@
 /**
- * The listeners of each signal. They share one event listener: Node warns at the eleventh, and
- * adding gets slower with each.
+ * The listeners of each signal. They share one event listener, because Node warns when a signal gets an eleventh, and
+ * because each added event listener makes adding the next one slower.
  */
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
@@ -9,8 +9,8 @@ function notifyAll(this: AbortSignal): void {
 }
 
 /**
- * Calls `listener` when `signal`, which must not be aborted yet, is aborted. Returns a function
- * that removes it.
+ * Calls `listener` when `signal` is aborted. The signal must not be aborted yet. Returns a function that removes the
+ * listener.
  */
 export function onAbort(signal: AbortSignal, listener: () => void): () => void {
   const listeners = waiting.get(signal) ?? new Set();
@@ -31,8 +31,8 @@ export interface LinkedSignal {
 }
 
 /**
- * Replaces `AbortSignal.any`, which in Node 20 leaks memory in every source signal; a client's own
- * signal is long-lived.
+ * Replaces `AbortSignal.any`, which in Node 20 leaks memory in every source signal. The leak would add up, because a
+ * client's own signal is long-lived.
  */
 export function linkSignals(...signals: readonly (AbortSignal | undefined)[]): LinkedSignal {
   const linked = new AbortController();

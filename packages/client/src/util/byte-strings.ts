@@ -8,7 +8,10 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 /** The number of arguments that a function can take is limited. */
 const CHUNK_BYTES = 8_192;
 
-/** One character for each byte: a key for a `Map` that tells all keys apart, and sorts as they do. */
+/**
+ * Converts bytes to a string with one character per byte. The string can serve as a `Map` key: different bytes give
+ * different strings, and the strings sort as the bytes do.
+ */
 export function binaryString(bytes: Uint8Array): string {
   if (bytes.length <= CHUNK_BYTES) return Reflect.apply(String.fromCharCode, null, bytes) as string;
   let text = '';

@@ -1,6 +1,6 @@
 /**
- * An event emitter that calls each listener in a deferred task, so that one that throws disturbs
- * neither the client nor other listeners.
+ * An event emitter that calls each listener in a deferred task, so that a listener that throws disturbs neither the
+ * client nor other listeners.
  */
 export class Emitter<Events extends object> {
   readonly #listeners = new Map<keyof Events, Set<(event: never) => void>>();

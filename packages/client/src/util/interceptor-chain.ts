@@ -1,6 +1,7 @@
 /*
  * The chain of interceptors that the client and the server share. Interceptors decide only whether a call begins. Once
- * the last of them has called `next`, the call's own result or error stands, so no interceptor can make an answer wrong.
+ * the last interceptor has called `next`, the call's own result or error is final, so no interceptor can falsify an
+ * answer.
  */
 
 /** What a chain needs from the call that it wraps. */
@@ -11,7 +12,7 @@ interface ChainHost<Result> {
   readonly refuse: (message: string) => Error;
   /** Returns the error for a call whose interceptor has failed. The call will never begin. */
   readonly fail: (cause: unknown) => Error;
-  /** Receives what an interceptor throws when it is too late to stop the call. */
+  /** Receives an error that an interceptor throws when it is too late to stop the call. */
   readonly onLateError: (error: unknown) => void;
 }
 
@@ -79,7 +80,7 @@ export class InterceptorChain<Result> {
 
   #onThrown(thrown: unknown): void {
     if (!this.#isDecided) return void this.#stop(() => this.#host.fail(thrown));
-    // Most interceptors pass on the call's own error, which is no fault of theirs.
+    // Most interceptors rethrow the call's own error, which does not count as a failure of the interceptor.
     this.#outcome.then(
       () => this.#host.onLateError(thrown),
       (error: unknown) => error === thrown || this.#host.onLateError(thrown),
@@ -87,7 +88,10 @@ export class InterceptorChain<Result> {
   }
 }
 
-/** An interceptor may ignore the promise of `next`, and its rejection must not end the process then. */
+/**
+ * An interceptor may ignore the promise that `next` returns. An unhandled rejection of that promise must not end the
+ * process.
+ */
 function handled<Value>(promise: Promise<Value>): Promise<Value> {
   promise.catch(() => undefined);
   return promise;

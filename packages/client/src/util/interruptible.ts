@@ -3,8 +3,8 @@ import { onAbort } from './abort.ts';
 type Items<Item> = AsyncGenerator<Item, void, undefined>;
 
 /**
- * A generator that learns through a signal that its consumer has left. The language queues `return()` and `throw()`
- * behind a pending `next()`, which may wait for ever.
+ * Creates a generator that learns through a signal that its consumer has stopped iterating. The signal is needed
+ * because JavaScript queues `return()` and `throw()` behind a pending `next()`, which may wait forever.
  */
 export function interruptible<Item>(generate: (left: AbortSignal) => Items<Item>): Items<Item> {
   const left = new AbortController();

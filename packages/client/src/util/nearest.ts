@@ -1,9 +1,9 @@
-/** The candidate that a misspelt or invented word is most like; undefined only if there are no candidates. */
+/** The candidate that is most similar to a misspelt or unknown word; undefined only if there are no candidates. */
 export function nearest(word: string, candidates: readonly string[]): string | undefined {
   const given = word.toLowerCase();
   const score = (candidate: string): number => {
     const other = candidate.toLowerCase();
-    // A common beginning weighs more than the edits that follow it: `ttl` means `ttlMs`.
+    // A common prefix weighs more than the edits that follow it, so that `ttl` matches `ttlMs`.
     let common = 0;
     while (common < given.length && given[common] === other[common]) common++;
     return editDistance(given, other) / Math.max(given.length, other.length, 1) - common / 10;

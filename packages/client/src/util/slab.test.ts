@@ -11,7 +11,7 @@ it('a slab hands out zeroed pieces that do not overlap', () => {
   expect(new Set(pieces.map(({ buffer }) => buffer)).size).toBeLessThan(20);
 });
 
-it('gives long pieces memory of their own', () => {
+it('a slab allocates a separate buffer for a large piece', () => {
   const slab = new Slab();
   slab.take(10);
   expect(slab.take(100_000).buffer.byteLength).toBe(100_000);

@@ -1,6 +1,7 @@
 /**
- * A web page cannot set headers on a WebSocket, and a URL ends up in logs. So a page offers a second sub-protocol: this
- * prefix and the value of its `Authorization` header in base64url. The server never selects it.
+ * A web page cannot set headers on a WebSocket, and credentials in a URL would end up in logs. So a page offers a
+ * second sub-protocol, whose name is this prefix followed by the value of the `Authorization` header in base64url. The
+ * server never selects this sub-protocol.
  */
 const PREFIX = 'seaworthy.authorization.';
 

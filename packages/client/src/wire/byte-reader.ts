@@ -2,7 +2,7 @@ import { WireError } from './errors.ts';
 import { readFloat64 } from './numbers.ts';
 
 const CONTINUES = 0x80;
-/** The weight of the eighth byte of a number. No safe integer needs a ninth. */
+/** The place value of the eighth byte of an encoded number. No safe integer needs a ninth byte. */
 const LAST_FACTOR = 2 ** 49;
 
 /**
@@ -17,7 +17,10 @@ export class ByteReader {
   readonly #lastFactor: number;
   #at = 0;
 
-  /** `takesOverlong` is for `decodeLoggedTransaction` alone: a number of about 150 bytes or more is then read as NaN. */
+  /**
+   * `takesOverlong` accepts numbers with more than eight bytes, and is only for `decodeLoggedTransaction`. A number of
+   * about 150 bytes or more is then read as NaN.
+   */
   constructor(bytes: Uint8Array, takesOverlong = false) {
     this.#bytes = bytes;
     this.#lastFactor = takesOverlong ? Infinity : LAST_FACTOR;
@@ -44,7 +47,7 @@ export class ByteReader {
       if (value > Number.MAX_SAFE_INTEGER || factor > this.#lastFactor)
         throw new WireError('invalid_request', 'a number is too large');
       if (byte < CONTINUES) {
-        // Every number has one form only.
+        // Every number has only one valid encoding.
         if (byte === 0) throw new WireError('invalid_request', 'a number ends with a zero');
         return value;
       }

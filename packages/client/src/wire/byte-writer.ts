@@ -41,13 +41,15 @@ export class ByteWriter {
   #isShared: boolean;
   #length = 0;
 
-  /** `capacity` saves copies where much is written. */
+  /** If the output will be large, giving a `capacity` avoids copying as the buffer grows. */
   constructor(capacity = 0) {
     this.#isShared = capacity <= SHARED_BYTES;
     this.#bytes = this.#isShared ? (shared.pop() ?? new Uint8Array(SHARED_BYTES)) : new Uint8Array(capacity);
   }
 
-  /** A writer that ends with {@link finishInto}, which leaves its memory to the next one. */
+  /**
+   * Creates a writer that must be finished with {@link finishInto}, which hands its buffer on to the next such writer.
+   */
   static passing(capacity = 0): ByteWriter {
     if (capacity <= SHARED_BYTES || spare === null) return new ByteWriter(capacity);
     const writer = new ByteWriter();
@@ -65,7 +67,10 @@ export class ByteWriter {
     this.#bytes[this.#length++] = value;
   }
 
-  /** A whole number from 0 to 2^53 - 1, seven bits in a byte, the lowest first. Throws {@link WireError} for any other. */
+  /**
+   * Writes a whole number from 0 to 2^53 - 1, with seven bits per byte and the lowest bits first. Throws {@link
+   * WireError} for any other number.
+   */
   uint(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0)
       throw new WireError('invalid_request', `expected a whole number from 0 to 2^53 - 1, got ${value}`);
@@ -73,7 +78,7 @@ export class ByteWriter {
     const bytes = this.#bytes;
     let at = this.#length;
     let rest = value;
-    // Bit operations are many times faster, but know only 32 bits.
+    // Bit operations are many times faster, but work only on 32 bits.
     for (; rest > MAX_INT32; rest = Math.floor(rest / CONTINUES))
       bytes[at++] = (rest % CONTINUES) + CONTINUES;
     let low = rest | 0;
@@ -88,7 +93,7 @@ export class ByteWriter {
     this.#length += 8;
   }
 
-  /** The length, and the bytes. */
+  /** Writes the length of `value`, followed by its bytes. */
   bytes(value: Uint8Array): void {
     this.uint(value.length);
     this.raw(value, 0, value.length);
@@ -106,8 +111,8 @@ export class ByteWriter {
   }
 
   /**
-   * Returns the output. It may be kept for long, so it retains little more memory than it needs, or
-   * 4 KiB.
+   * Returns the output. The caller may keep it for a long time, so it retains either a slab of 4 KiB or little more
+   * memory than its own size.
    */
   finish(): Uint8Array {
     if (this.#isShared) {

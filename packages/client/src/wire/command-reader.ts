@@ -74,7 +74,7 @@ export class CommandReader implements IdempotencyKey {
     return this.#view(this.#keyStart, this.#end);
   }
 
-  /** The value that a `cas` expects, or null: it expects none. */
+  /** The value that a `cas` expects; null if it expects the key not to exist. */
   get expected(): Uint8Array | null {
     return (this.#flags & FLAG_EXPECTED) === 0 ? null : this.#view(this.#keyEnd + 4, this.#valueStart);
   }

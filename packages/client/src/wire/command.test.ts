@@ -40,7 +40,7 @@ const marks = fc.record({
   floor: fc.nat(0xffff_ffff),
 });
 
-describe('the golden form of a command', () => {
+describe('the golden encoding of a command', () => {
   const mark = { session: 5, sequence: 3, floor: 2 };
 
   it.each<[string, Request, string]>([
@@ -93,7 +93,7 @@ describe('the golden form of a command', () => {
       { op: 'open-session' },
       '01000000' + '03000000' + '0000000000000000' + '0000000000001440' + '02000000' + '00000000',
     ],
-  ])('of %s', (_, request, golden) => {
+  ])('is unchanged for %s', (_, request, golden) => {
     expect(hex(encodeCommand(request, mark))).toBe(golden);
   });
 
@@ -169,7 +169,7 @@ describe('a command', () => {
     );
   });
 
-  it('has one form only: whatever decodes encodes to the same bytes', () => {
+  it('has only one encoding: any bytes that can be decoded are encoded to the same bytes again', () => {
     const almost = fc
       .tuple(requests, fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { maxLength: 3 }))
       .map(([request, changes]) => {
@@ -222,7 +222,7 @@ describe('a command', () => {
     );
   });
 
-  it('is held to limits', () => {
+  it('is refused if it exceeds the limits', () => {
     const limits = { ...DEFAULT_LIMITS, keyBytes: 2, valueBytes: 3 };
     const check = (request: Request): string | undefined => {
       try {

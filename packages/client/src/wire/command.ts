@@ -40,7 +40,7 @@ export const FLAG_EXPECTED = 2;
 /** @internal */
 export const FLAG_CHECKED = 128;
 
-/** Numbers on the wire and in the log; a number is never given a second meaning. */
+/** The numbers of the operations on the wire and in the log. A number is never reused for another operation. */
 export const OPERATION_NUMBERS = {
   'open-session': 1,
   'close-session': 2,
@@ -56,12 +56,12 @@ export const OPERATION_NUMBERS = {
 
 export type Operation = keyof typeof OPERATION_NUMBERS;
 
-/** @internal By their numbers. */
+/** @internal The operations, keyed by their numbers. */
 export const OPERATIONS = new Map<number, Operation>(
   Object.entries(OPERATION_NUMBERS).map(([name, number]) => [number, name as Operation]),
 );
 
-/** Marks a command as one of a session's, so that sending it again does not do it again (thesis §6.3). */
+/** Identifies a command within a session, so that a resent command is not applied twice (thesis §6.3). */
 export interface IdempotencyKey {
   readonly session: number;
   readonly sequence: number;
@@ -80,15 +80,15 @@ export type Request =
   | {
       readonly op: 'cas';
       readonly key: Uint8Array;
-      /** The value that must be there, or null: the key must be absent. */
+      /** The value that the key must have; null if the key must not exist. */
       readonly expected: Uint8Array | null;
       readonly value: Uint8Array;
     }
-  /** A transaction as `encodeTransaction` gives it. */
+  /** A transaction, encoded by `encodeTransaction`. */
   | { readonly op: 'txn'; readonly body: Uint8Array }
   /** A transaction that changes nothing, and is answered as a read. */
   | { readonly op: 'query'; readonly body: Uint8Array; readonly serializable: boolean }
-  /** What `encodeWatch` gives. */
+  /** A watch request, encoded by `encodeWatch`. */
   | { readonly op: 'watch'; readonly body: Uint8Array };
 
 /** A command as decoded; its byte fields are views of the encoded form. */
@@ -142,8 +142,8 @@ function flagsOf(request: Request): number {
 }
 
 /**
- * Makes an encoded command one of a session's, in place. Only the client that encoded it does this, before it sends
- * the command for the first time; what is sent again must be the same bytes.
+ * Writes the session fields into an encoded command, in place. Only the client that encoded the command does this,
+ * before it sends the command for the first time. A resent command must have the same bytes.
  */
 export function stampSession(encoded: Uint8Array, idempotencyKey: IdempotencyKey): void {
   writeUint32(encoded, OFFSET.sequence, idempotencyKey.sequence);
@@ -166,7 +166,7 @@ export function stampChecked(encoded: Uint8Array): void {
 }
 
 /**
- * The operation of an encoded command, without decoding the rest; undefined if there is none of that number.
+ * The operation of an encoded command, without decoding the rest; undefined if the operation's number is unknown.
  *
  * @internal
  */

@@ -16,7 +16,7 @@ export const ERROR_CODES = [
   'key_too_long',
   'value_too_large',
   'frame_too_large',
-  /** Not every member of the cluster can do this yet; nothing was done. */
+  /** Not every member of the cluster supports this request yet; nothing was done. */
   'upgrade_incomplete',
   /** That revision was compacted; the error's `since` is the first one that is still available. */
   'compacted',
@@ -27,12 +27,12 @@ export const ERROR_CODES = [
   'lease_exists',
   /** There is no such key. */
   'key_not_found',
-  /** The value is no whole number in decimal. */
+  /** The value is not a whole number in decimal. */
   'not_a_number',
   'number_too_large',
   /** A transaction changes one key twice. */
   'changed_twice',
-  /** A transaction has too many parts, or changes or answers too much. */
+  /** A transaction has too many parts, changes too much data, or returns too much data. */
   'transaction_too_large',
   /** The store is full; only requests that add no data are accepted. */
   'quota_exceeded',
@@ -46,11 +46,11 @@ export const ERROR_CODES = [
   'token_not_found',
   /** The user or role to be created exists already. */
   'already_exists',
-  /** While access control is on, at least one user must be able to change it. */
+  /** While access control is on, at least one user must be able to change its settings. */
   'root_required',
   /** An operator has activated the alarm CORRUPT, which refuses all changes; nothing was done. */
   'store_corrupt',
-  /** An interceptor refused the request, or failed before it had passed it on; nothing was done. */
+  /** An interceptor refused the request, or failed before passing the request on; nothing was done. */
   'refused',
   /** The server failed unexpectedly. */
   'internal',
@@ -59,7 +59,7 @@ export const ERROR_CODES = [
 /** A stable error code; its meaning never changes. */
 export type ErrorCode = (typeof ERROR_CODES)[number];
 
-/** Codes that say: nothing happened, and the same request may succeed later or elsewhere. */
+/** The codes which mean that nothing happened, and that the same request may succeed later or at another server. */
 const RETRYABLE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'not_leader',
   'busy',

@@ -17,7 +17,7 @@ const items = fc.array(fc.record({ id: fc.nat(0xffff_ffff), bytes: fc.uint8Array
 });
 
 describe('a frame of items', () => {
-  it('has its golden form', () => {
+  it('matches its golden encoding', () => {
     const frame = encodeItems(FRAME_REQUESTS, [
       { id: 1, bytes: new Uint8Array([0xaa]) },
       { id: 0xffff_ffff, bytes: new Uint8Array(0) },
@@ -28,7 +28,7 @@ describe('a frame of items', () => {
     expect(encodeItems(FRAME_REPLIES, [])).toEqual(new Uint8Array([0x82]));
   });
 
-  it('comes back as it was', () => {
+  it('survives a round trip', () => {
     fc.assert(
       fc.property(items, (given) => {
         expect(decodeItems(encodeItems(FRAME_REPLIES, given))).toEqual(given);
@@ -36,7 +36,7 @@ describe('a frame of items', () => {
     );
   });
 
-  it('that is cut short anywhere is refused, or ends between two items', () => {
+  it('that is truncated is refused, unless it ends exactly between two items', () => {
     fc.assert(
       fc.property(items, fc.nat(), (given, cut) => {
         const frame = encodeItems(FRAME_REQUESTS, given);
@@ -69,7 +69,7 @@ describe('a welcome', () => {
   const frameOf = (value: unknown): Uint8Array =>
     new Uint8Array([FRAME_WELCOME, ...new TextEncoder().encode(JSON.stringify(value))]);
 
-  it('comes back as it was', () => {
+  it('survives a round trip', () => {
     expect(decodeWelcome(encodeWelcome(welcome))).toEqual(welcome);
     const told = { ...welcome, leader: 'n2', leaderUrl: 'http://n2:7400' };
     expect(decodeWelcome(encodeWelcome(told))).toEqual(told);

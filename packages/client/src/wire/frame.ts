@@ -4,19 +4,20 @@ import { readUint32, writeUint32 } from './numbers.ts';
 import { answerBytes, writeAnswer, type Answer } from './reply.ts';
 
 /**
- * The native protocol: binary WebSocket messages at {@link NATIVE_PATH} with sub-protocol {@link NATIVE_PROTOCOL}.
- * One byte says what a frame is; requests and replies follow one another to the end of the frame, each as an id (4
- * bytes, chosen by the client, unique among its open requests), a length (4 bytes) and as many bytes. Replies come in
- * any order. The server speaks first, with a {@link Welcome} as JSON. Integers are little-endian and unsigned.
+ * The native protocol consists of binary WebSocket messages at {@link NATIVE_PATH}, with the sub-protocol {@link
+ * NATIVE_PROTOCOL}. The first byte of a frame gives its kind. Requests or replies follow one another to the end of the
+ * frame. Each has an id (4 bytes, chosen by the client, unique among its open requests), a length (4 bytes) and a
+ * payload of that length. Replies come in any order. The server sends the first message, a {@link Welcome} as JSON.
+ * Integers are little-endian and unsigned.
  */
 export const NATIVE_PATH = '/v1/native';
 export const NATIVE_PROTOCOL = 'seaworthy.v1';
 
 export const FRAME_REQUESTS = 0x01;
 /**
- * A one-byte frame by which a client that cannot reach the leader requests that this server forward
- * its writes. It holds while the same node leads; after that, writes fail with `not_leader`,
- * because the next leader may be reachable.
+ * A one-byte frame with which a client that cannot reach the leader asks this server to forward its writes. The request
+ * is valid for as long as the same node leads. After that, writes fail with `not_leader`, because the client may be
+ * able to reach the next leader directly.
  */
 export const FRAME_FORWARD = 0x02;
 /** Items that carry the `TraceContext` of upcoming requests with the same ids. */
@@ -29,8 +30,8 @@ export interface Welcome {
   readonly node: string;
   readonly cluster: string;
   /**
-   * Chosen at random when the cluster was created, so it differs between clusters of one name.
-   * Servers of the first release omit it.
+   * Chosen at random when the cluster was created, so it differs between clusters with the same name. Servers of the
+   * first release omit it.
    */
   readonly identity?: string;
   /**
@@ -38,7 +39,7 @@ export interface Welcome {
    * none.
    */
   readonly floor?: number;
-  /** The addresses for clients of the other members, as far as they are known. */
+  /** The client URLs of the other members, as far as they are known. */
   readonly memberUrls?: readonly string[];
   readonly leader: string | null;
   /** The leader's address for clients, where known. Servers that omit the field do not support {@link FRAME_FORWARD}. */
@@ -75,7 +76,7 @@ export function encodeItems(
   return frame;
 }
 
-/** @internal A reply that is to be sent: an answer, or a refusal as {@link encodeRefusal} gives it. */
+/** @internal A reply that is to be sent: an answer, or a refusal encoded by {@link encodeRefusal}. */
 export type OutgoingReply =
   | { readonly id: number; readonly answer: Answer }
   | { readonly id: number; readonly answer: null; readonly refusal: Uint8Array };
@@ -120,7 +121,10 @@ function writeHeader(frame: Uint8Array, at: number, id: number, length: number):
   return at + ITEM_HEADER_BYTES;
 }
 
-/** Takes a frame of {@link FRAME_REQUESTS} or {@link FRAME_REPLIES} apart. Throws {@link WireError} if it is malformed. */
+/**
+ * Splits a frame of {@link FRAME_REQUESTS} or {@link FRAME_REPLIES} into its items. Throws {@link WireError} if the
+ * frame is malformed.
+ */
 export function decodeItems(frame: Uint8Array): Item[] {
   // Views of a plain array cost less than those of a Node buffer.
   const { buffer, byteOffset } = frame;
@@ -132,8 +136,8 @@ export function decodeItems(frame: Uint8Array): Item[] {
 }
 
 /**
- * Calls `take` for each request or reply of a frame with its offsets. Throws {@link WireError} if
- * it is malformed.
+ * Calls `take` with the id and the offsets of each request or reply in a frame. Throws {@link WireError} if the frame
+ * is malformed.
  *
  * @internal
  */

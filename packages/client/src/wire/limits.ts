@@ -6,7 +6,7 @@ export interface Limits {
   readonly keyBytes: number;
   readonly valueBytes: number;
   readonly frameBytes: number;
-  /** Requests of one connection that may wait for their answers. */
+  /** The maximum number of unanswered requests on one connection. */
   readonly inFlight: number;
 }
 
@@ -19,7 +19,7 @@ export const DEFAULT_LIMITS: Limits = {
 };
 
 /**
- * Leases have numbers below 2^53. Those from this number on may stand for longer ids of etcd's clients.
+ * Lease numbers are below 2^53. The numbers from this one upwards may represent the longer lease ids of etcd's clients.
  *
  * @internal
  */

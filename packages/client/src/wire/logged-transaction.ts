@@ -9,16 +9,17 @@ import {
 } from './transaction.ts';
 
 /*
- * Servers of release 0.1.0 accept overlong numbers and read them as NaN, so logs and snapshots may hold them. Those servers carry out
- * and acknowledge the other parts of such a transaction. Every replica must do the same, or its revisions would differ from theirs.
+ * Servers of release 0.1.0 accept overlong numbers and read them as NaN, so logs and snapshots may contain such
+ * numbers. Those servers apply and acknowledge the other parts of such a transaction. Every replica must do the same,
+ * or its revisions would differ from the revisions on those servers.
  */
 
-/** @internal The id of a lease that was granted with NaN as its id. */
+/** @internal Returns `id`, or a fixed substitute if the lease was granted with NaN as its id. */
 export function loggedLeaseId(id: number): number {
   return Number.isNaN(id) ? Number.MAX_SAFE_INTEGER : id;
 }
 
-/** @internal A lease that was granted with NaN as its time lasts until it is revoked. */
+/** @internal A lease that was granted with NaN as its TTL lasts until it is revoked. */
 export function loggedLeaseTime(ms: number): number {
   return Number.isNaN(ms) ? Infinity : ms;
 }
@@ -37,7 +38,10 @@ export function decodeLoggedTransaction(bytes: Uint8Array): Transaction {
   }
 }
 
-/** The operand of a comparison stays NaN: it is unequal to every number, and is not stored. */
+/**
+ * Replaces the NaNs in a transaction's actions. The operand of a comparison can stay NaN, because it is unequal to
+ * every number and is never stored.
+ */
 function repaired<Part extends Transaction>(part: Part): Part {
   return { ...part, then: part.then.map(repairedAction), else: part.else.map(repairedAction) };
 }
@@ -50,7 +54,7 @@ function repairedAction(action: Action): Action {
     return { ...action, lease: loggedLeaseId(action.lease), ttlMs: loggedLeaseTime(action.ttlMs) };
   if ('lease' in action) return { ...action, lease: loggedLeaseId(action.lease) };
   if ('revision' in action && Number.isNaN(action.revision))
-    // Such a read finds nothing, and such a compaction changes nothing.
+    // A read at revision NaN finds nothing, and a compaction at revision NaN changes nothing.
     return { do: 'get', range: NO_KEYS, limit: 0, revision: 0, reverse: false, want: 'values' };
   return action.do === 'get' && Number.isNaN(action.limit) ? { ...action, limit: 0 } : action;
 }

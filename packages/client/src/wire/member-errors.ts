@@ -1,6 +1,6 @@
 /**
- * Why a server did not change the members of its cluster. Members are changed over HTTP only, so these codes have no
- * place in the native protocol, next to {@link ERROR_CODES}.
+ * The reasons why a server did not change the members of its cluster. Members are changed only over HTTP, so these
+ * codes are not among the native protocol's {@link ERROR_CODES}.
  */
 export const MEMBER_ERROR_CODES = [
   /** No member has such an id or name. */

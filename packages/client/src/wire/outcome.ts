@@ -5,7 +5,7 @@ import { WireError } from './errors.ts';
 /** A key with its value, revisions and lease. */
 export interface KeyItem {
   readonly key: Uint8Array;
-  /** Empty where only keys are wanted. */
+  /** Empty if only keys were requested. */
   readonly value: Uint8Array;
   readonly createRevision: number;
   readonly modRevision: number;
@@ -22,7 +22,7 @@ export type Outcome<Item = KeyItem> =
       /** The number of existing keys among those scanned. */
       readonly count: number;
       /**
-       * The continuation key: the range continues with it, or before it in reverse. Null at the end
+       * The continuation key. The next page starts at this key or, in a reverse read, just before it. Null at the end
        * of the range.
        */
       readonly next: Uint8Array | null;
@@ -31,7 +31,7 @@ export type Outcome<Item = KeyItem> =
   | { readonly did: 'add'; readonly value: number }
   | { readonly did: 'delete'; readonly deleted: number; readonly previous: readonly Item[] }
   | { readonly did: 'choose'; readonly succeeded: boolean; readonly outcomes: readonly Outcome<Item>[] }
-  /** Of `grant`, `renew` and `lease`. Where there is no such lease, both times are 0. */
+  /** The result of `grant`, `renew` and `lease`. If there is no such lease, both times are 0. */
   | {
       readonly did: 'lease';
       readonly lease: number;
@@ -73,10 +73,7 @@ function expectedBytes(outcome: WrittenOutcome): number {
   return bytes;
 }
 
-/**
- * @internal An item is the lengths of its key and value, its numbers, and key and value back to
- *   back.
- */
+/** @internal Writes an item: the lengths of its key and value, then its numeric fields, then the key and the value. */
 export function writeItem(writer: ByteWriter, item: KeyItem): void {
   writeHead(writer, item.key.length, item.value.length, item);
   writer.raw(item.key, 0, item.key.length);
@@ -144,8 +141,8 @@ export function readItem(reader: ByteReader): KeyItem {
 }
 
 /**
- * Items that are encoded as they are found: on a server, an object for each of a thousand keys
- * would dominate the cost.
+ * A list that encodes each item as it is added. On a server, creating an object for each of a thousand keys would
+ * dominate the cost.
  *
  * @internal
  */

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { FRAME_REPLIES } from './frame.ts';
 import { FRAME_PART, FrameJoiner, splitFrame } from './parts.ts';
 
-it('frames of any length are joined from their parts, also with empty parts between', () => {
+it('frames of any length are reassembled from their parts, even with empty parts in between', () => {
   const joiner = new FrameJoiner();
   for (const length of [1, 8192, 8193, 16_384, 20_000]) {
     const frame = Uint8Array.from({ length }, (_, at) => (at === 0 ? FRAME_REPLIES : at % 251));

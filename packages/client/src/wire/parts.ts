@@ -1,12 +1,16 @@
 /**
- * The WebSocket of a browser shows nothing of a message before its end, so a page cannot tell a slow link from a dead
- * server. A client that offers this further sub-protocol gets long frames in parts. The server never selects it.
+ * A browser's WebSocket reports nothing until a message is complete, so a page cannot tell a slow link from a dead
+ * server. A client that offers this additional sub-protocol receives long frames in parts. The server never selects
+ * this sub-protocol.
  *
  * @internal
  */
 export const PARTS_PROTOCOL = 'seaworthy.parts';
 
-/** @internal The next bytes of a frame. Without any, it says that a message of the client is still arriving. */
+/**
+ * @internal A message that carries the next bytes of a frame. An empty part signals that the server is still receiving
+ * a message from the client.
+ */
 export const FRAME_PART = 0x83;
 const FRAME_LAST_PART = 0x84;
 /** At 1 Mbit/s, a part takes 66 ms. */
@@ -26,11 +30,11 @@ export function splitFrame(frame: Uint8Array): Uint8Array[] {
   return parts;
 }
 
-/** Makes frames of the messages of one connection. */
+/** Reassembles frames from the messages of one connection. */
 export class FrameJoiner {
   readonly #parts: Uint8Array[] = [];
 
-  /** Returns the frame that `message` is or completes; null if more must follow. */
+  /** Adds a message. Returns the frame once it is complete, and null if more parts must follow. */
   add(message: Uint8Array): Uint8Array | null {
     if (message[0] !== FRAME_PART && message[0] !== FRAME_LAST_PART) return message;
     if (message.length > 1) this.#parts.push(message.subarray(1));

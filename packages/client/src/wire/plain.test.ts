@@ -7,7 +7,7 @@ it.each<[string, readonly number[], readonly number[]]>([
   ['bytes that cannot be higher', [97, 255, 255], [98]],
   ['nothing that could be higher', [255, 255], []],
   ['nothing', [], []],
-])('the end of a prefix of %s is found, and the prefix stays as it is', (_, prefix, end) => {
+])('endOf finds the range end for a prefix of %s, without modifying the prefix', (_, prefix, end) => {
   for (const bytes of [Uint8Array.from(prefix), Buffer.from(prefix)]) {
     expect([...endOf(bytes)]).toEqual(end);
     expect([...bytes]).toEqual(prefix);

@@ -1,15 +1,15 @@
 import type { Action, Aspect, Comparison, KeyRange, Relation, Transaction } from './transaction.ts';
 
 /**
- * The keys of a transaction in its plain form, which the client library, JSON over HTTP and the
- * line protocol share. `Text` is the type that represents bytes there.
+ * The keys of a transaction in its plain form, which is shared by the client library, the JSON API over HTTP and the
+ * line protocol. `Text` is the type that represents bytes in each of these.
  */
 export type Keys<Text> =
   /** One key. */
   | Text
-  /** All keys that begin with this. */
+  /** All keys that begin with `prefix`. */
   | { readonly prefix: Text }
-  /** All keys from `from` on, and before `to`. Without one of them, there is no end on that side. */
+  /** All keys from `from` up to but not including `to`. If a bound is missing, the range is unbounded on that side. */
   | { readonly from?: Text | undefined; readonly to?: Text | undefined };
 
 /** A condition on one key, or on every key of a range. */
@@ -32,9 +32,9 @@ interface PinnedCondition<Text> extends Condition<Text> {
 }
 
 /**
- * A condition on a key of `encoding`'s scope that means this key in transactions of any scope. The
- * whole key is kept under a symbol, which a spread copies and JSON omits. It is ignored once `of`
- * has been replaced.
+ * Pins a condition to a key in the scope of `encoding`, so that it refers to the same key in transactions of any scope.
+ * The full key is stored under a symbol, which a spread copies and JSON omits. The stored key is ignored once `of` has
+ * been replaced.
  */
 export function pinnedToScope<Text>(
   condition: Condition<Text> & { readonly of: Text },
@@ -69,16 +69,19 @@ export type PlainAction<Text> =
   | { readonly compact: number }
   | PlainTransaction<Text>;
 
-/** All of `then` if every condition holds, else all of `else`: at one revision, or nothing. */
+/**
+ * Performs the actions in `then` if every condition holds, and otherwise the actions in `else`. The actions take effect
+ * atomically, at one revision.
+ */
 export interface PlainTransaction<Text> {
   readonly if?: readonly Condition<Text>[] | undefined;
   readonly then?: readonly PlainAction<Text>[] | undefined;
   readonly else?: readonly PlainAction<Text>[] | undefined;
 }
 
-/** How text becomes bytes. Both throw where it cannot. */
+/** Converts text to bytes. `key` and `value` both throw if the text cannot be converted. */
 export interface Encoding<Text> {
-  /** `scope` is put before it. An empty key is what every range begins with. */
+  /** Encodes a key, with `scope` as its prefix. An empty key denotes the start of the whole range. */
   readonly key: (text: Text) => Uint8Array;
   readonly value: (text: Text) => Uint8Array;
   /** The prefix of all keys. */

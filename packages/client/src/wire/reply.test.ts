@@ -20,12 +20,12 @@ const answers: fc.Arbitrary<Answer> = fc.record({
 });
 
 describe('an answer', () => {
-  it('is refused where its end is missing', () => {
+  it('is refused if it is truncated', () => {
     const whole = encodeAnswer({ succeeded: true, revision: 5, current: null, session: 0 });
     expect(() => decodeReply(whole.subarray(0, -1))).toThrow(/an answer has at least/);
   });
 
-  it('has its golden form', () => {
+  it('matches its golden encoding', () => {
     const current = { value: new Uint8Array([0x76]), createRevision: 2, modRevision: 3, version: 4 };
     expect(hex(encodeAnswer({ succeeded: true, revision: 5, current, session: 6 }))).toBe(
       '00030000' +
@@ -38,7 +38,7 @@ describe('an answer', () => {
     );
   });
 
-  it('comes back as it was', () => {
+  it('survives a round trip', () => {
     fc.assert(
       fc.property(answers, (answer) => {
         expect(decodeReply(encodeAnswer(answer))).toEqual({ ok: true, answer });
@@ -46,12 +46,12 @@ describe('an answer', () => {
     );
   });
 
-  it('with a revision that is no whole number is refused', () => {
+  it('with a revision that is not a whole number is refused', () => {
     const encoded = encodeAnswer({ succeeded: true, revision: 5.5, current: null, session: 0 });
     expect(() => decodeReply(encoded)).toThrow('whole');
   });
 
-  it('with flags that mean nothing, or a value that is not announced, is refused', () => {
+  it('is refused if it has unknown flags, or a value that its flags do not announce', () => {
     const encoded = encodeAnswer({ succeeded: true, revision: 5, current: null, session: 0 });
     expect(() => decodeReply(encoded.with(1, 8))).toThrow('flags');
     expect(() => decodeReply(new Uint8Array([...encoded, 1]))).toThrow('ends with its header');
@@ -59,7 +59,7 @@ describe('an answer', () => {
 });
 
 describe('a refusal', () => {
-  it('comes back as it was', () => {
+  it('survives a round trip', () => {
     const text = fc.option(fc.string({ unit: 'binary' }));
     fc.assert(
       fc.property(
@@ -75,7 +75,7 @@ describe('a refusal', () => {
     );
   });
 
-  it('with a code of a later version is an internal error', () => {
+  it('with an unknown code from a later release is decoded as an internal error', () => {
     const json = Buffer.from(JSON.stringify({ code: 'too_warm', message: 'too warm' }));
     const reply = decodeReply(new Uint8Array([1, 0, 0, 0, ...json]));
     expect(reply).toEqual({
@@ -84,7 +84,7 @@ describe('a refusal', () => {
     });
   });
 
-  it('says whether nothing happened and another try is safe', () => {
+  it('is retryable only for the codes that make another attempt safe', () => {
     const safe = ERROR_CODES.filter((code) =>
       isRefusalRetryable({ code, message: '', leader: null, leaderUrl: null }),
     );

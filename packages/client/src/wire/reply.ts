@@ -14,15 +14,24 @@ export interface KeyState {
 
 /** The answer to a request that was carried out. */
 export interface Answer {
-  /** `put`, `append`, `open-session`, `close-session`: true. `delete`: something was there. `cas`: it matched. `get`: the key exists. `txn`, `query`: the comparisons held. */
+  /**
+   * The meaning depends on the operation. For `put`, `append`, `open-session` and `close-session` it is always true.
+   * For `delete` and `get`, it says whether the key existed. For `cas`, it says whether the key matched. For `txn` and
+   * `query`, it says whether the comparisons held.
+   */
   readonly succeeded: boolean;
-  /** The store's revision: of this change, or at the time of the read or refusal. */
+  /** The revision of this change, or the store's revision at the time of the read or refusal. */
   readonly revision: number;
-  /** `get`, and a `cas` that did not match: the key as it is, or null where it does not exist. Otherwise null. */
+  /**
+   * For a `get`, and for a `cas` that did not match, the key's current state, or null if the key does not exist. Null
+   * in all other answers.
+   */
   readonly current: KeyState | null;
   /** `open-session`: the new session. `get`: the key's lease plus one, or 0 if it is not reported. Otherwise 0. */
   readonly session: number;
-  /** `txn` and `query`: what `decodeOutcomes` reads. `watch`: what `decodeChanges` reads. */
+  /**
+   * The encoded result. Decode it with `decodeOutcomes` for `txn` and `query`, and with `decodeChanges` for `watch`.
+   */
   readonly result?: Uint8Array;
 }
 
@@ -42,9 +51,15 @@ export type Reply =
   { readonly ok: true; readonly answer: Answer } | { readonly ok: false; readonly refusal: ErrorReply };
 
 /**
- * An answer on the wire: status 0 (1 byte), flags (1: bit 0 succeeded, bit 1 current present, bit 2 result present), version (its high 2 bytes, then its low 4),
- * revision, createRevision, modRevision, session (8 each, float64), value or result to the end. A refusal: status 1, zero (3),
- * JSON to the end. Integers are little-endian.
+ * An answer on the wire consists of:
+ * - the status 0 (1 byte)
+ * - flags (1 byte): bit 0 is `succeeded`, bit 1 means that `current` is present, and bit 2 means that `result` is
+ *   present
+ * - the version (its high 2 bytes, then its low 4 bytes)
+ * - revision, createRevision, modRevision and session (8 bytes each, float64)
+ * - the value or the result, up to the end
+ *
+ * A refusal consists of the status 1, three zero bytes, and JSON up to the end. Integers are little-endian.
  */
 const ANSWER_HEADER_BYTES = 40;
 const REFUSAL_HEADER_BYTES = 4;
@@ -172,7 +187,7 @@ function decodeRefusal(bytes: Uint8Array): ErrorReply {
   };
 }
 
-/** Whether the same request may be sent again, here or elsewhere, without any risk of doing it twice. */
+/** Whether the same request may be sent again, to this server or another, without any risk of applying it twice. */
 export function isRefusalRetryable(refusal: ErrorReply): boolean {
   return isRetryable(refusal.code);
 }

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { Session } from './session.ts';
 
 describe('Session', () => {
-  it('numbers commands from 1, with the floor at the first that is open', () => {
+  it('numbers commands from 1, and sets the floor to the lowest open sequence number', () => {
     const session = new Session(9);
     expect(session.begin()).toEqual({ session: 9, sequence: 1, floor: 1 });
     expect(session.begin()).toEqual({ session: 9, sequence: 2, floor: 1 });
@@ -13,7 +13,7 @@ describe('Session', () => {
     expect(session.begin()).toEqual({ session: 9, sequence: 4, floor: 3 });
   });
 
-  it('refuses to finish what is not open', () => {
+  it('refuses to finish a command that is not open', () => {
     const session = new Session(9);
     expect(() => {
       session.finish(1);

@@ -12,7 +12,10 @@ export class Session {
   #next = 1;
   #used = false;
   #floor = 1;
-  /** Finished sequence numbers above the floor, which an earlier open command holds back. */
+  /**
+   * The finished sequence numbers above the floor. The floor cannot advance past them while an earlier command is still
+   * open.
+   */
   readonly #doneAbove = new Set<number>();
 
   constructor(id: number) {

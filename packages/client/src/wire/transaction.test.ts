@@ -119,7 +119,7 @@ const watch: fc.Arbitrary<WatchRequest> = fc.record(
   { requiredKeys: ['range', 'since', 'waitMs', 'previous', 'only'] },
 );
 
-/** Decodes corrupted bytes: they must either re-encode to themselves or be refused. */
+/** Corrupts the bytes and decodes them. Decoding must either succeed or throw a `WireError`. */
 function survives(
   read: (bytes: Uint8Array) => unknown,
   encoded: Uint8Array,
@@ -149,7 +149,7 @@ describe('transactions, their results, and watches', () => {
     );
   });
 
-  it('are read or refused, whatever the bytes are', () => {
+  it('are either decoded or refused if their bytes are corrupted', () => {
     fc.assert(
       fc.property(transaction, outcomes, watch, spoilt, (each, came, watched, changes) => {
         survives(decodeTransaction, encodeTransaction(each), changes);
@@ -205,7 +205,7 @@ describe('transactions, their results, and watches', () => {
     ]);
   });
 
-  it('change nothing if no part of them does', () => {
+  it('count as read-only only if no branch contains a write, even in a nested transaction', () => {
     const query: Transaction = { if: [], then: [{ do: 'leases' }], else: [] };
     const write: Transaction = { if: [], then: [], else: [{ do: 'renew', lease: 1 }] };
     expect([query, write].map(isReadOnly)).toEqual([true, false]);

@@ -4,8 +4,8 @@ import { WireError } from './errors.ts';
 import type { Limits } from './limits.ts';
 
 /**
- * Keys in the order of their bytes, from `key` up to `end`, which is not among them. With `end` null it is `key` alone, with an
- * empty `end` everything from `key` on.
+ * A range of keys in byte order, from `key` up to but not including `end`. If `end` is null, the range is only `key`.
+ * If `end` is empty, the range has no upper bound.
  */
 export interface KeyRange {
   readonly key: Uint8Array;
@@ -13,14 +13,14 @@ export interface KeyRange {
 }
 
 /**
- * The property of a key that a comparison tests. A key that does not exist has the numbers 0, and
- * no value that is equal to anything.
+ * The property of a key that a comparison tests. For a key that does not exist, all numeric properties are 0, and the
+ * value equals nothing.
  */
 export type Aspect = 'value' | 'version' | 'createRevision' | 'modRevision' | 'lease';
 
 export type Relation = 'equal' | 'notEqual' | 'less' | 'greater';
 
-/** Holds if it does for every key of the range. */
+/** A comparison holds if it is true for every key of the range. */
 export interface Comparison {
   readonly range: KeyRange;
   readonly aspect: Aspect;
@@ -36,9 +36,9 @@ export type Action =
       readonly range: KeyRange;
       /** The maximum number of keys; 0: as many as fit into an answer. */
       readonly limit: number;
-      /** At which revision of the store; 0: now. */
+      /** The revision at which to read; 0 for the current revision. */
       readonly revision: number;
-      /** The last key first. */
+      /** Returns the keys in descending order. */
       readonly reverse: boolean;
       readonly want: 'values' | 'keys' | 'count';
     }
@@ -48,7 +48,7 @@ export type Action =
       readonly value: Uint8Array;
       /** The lease that the key is attached to; 0 for none. */
       readonly lease: number;
-      /** Whether the key as it was before is wanted. */
+      /** Whether to return the key's previous state. */
       readonly previous: boolean;
       /**
        * Keeps the key's current value or lease; the key must exist. Servers refuse this until all
@@ -66,8 +66,8 @@ export type Action =
   | { readonly do: 'add'; readonly key: Uint8Array; readonly amount: number }
   | { readonly do: 'delete'; readonly range: KeyRange; readonly previous: boolean }
   /**
-   * `first`: whether the comparisons see the state before the whole transaction. Servers refuse
-   * this until all members support it.
+   * A nested transaction. With `first`, its comparisons see the state from before the whole transaction. Servers refuse
+   * `first` until all members support it.
    */
   | ({ readonly do: 'choose'; readonly first?: boolean } & Transaction)
   /** Begins a lease; `lease` 0 lets the store choose its number. */
@@ -89,7 +89,10 @@ export type Action =
   /** Discards the history before `revision`. */
   | { readonly do: 'compact'; readonly revision: number };
 
-/** Carries out `then` if all comparisons hold, else `else`: all of it at one revision, or nothing. */
+/**
+ * Performs the actions in `then` if all comparisons hold, and otherwise the actions in `else`. The actions take effect
+ * atomically, at one revision.
+ */
 export interface Transaction {
   readonly if: readonly Comparison[];
   readonly then: readonly Action[];
@@ -104,7 +107,10 @@ const PUT = { previous: 1, keepsValue: 2, keepsLease: 4, all: 7 } as const;
 const ASPECTS = ['value', 'version', 'createRevision', 'modRevision', 'lease'] as const;
 const RELATIONS = ['equal', 'notEqual', 'less', 'greater'] as const;
 const WANTS = ['values', 'keys', 'count'] as const;
-/** Numbers on the wire and in the log; a number is never given a second meaning. */
+/**
+ * An action's position in this list determines its number on the wire and in the log. A number is never reused for
+ * another action.
+ */
 const ACTIONS = [
   'get',
   'put',
@@ -134,12 +140,18 @@ export interface TransactionShape {
   readonly depth: number;
 }
 
-/** @internal What every release reads. */
+/** @internal The limits within which every release can read a transaction. */
 export const NATIVE_SHAPE: TransactionShape = { actions: MAX_ACTIONS, depth: MAX_DEPTH };
-/** @internal What the log may hold from feature level 5 on, for the etcd API. Servers admit fewer actions, by an option. */
+/**
+ * @internal The limits for transactions in the log from feature level 5 on, which the etcd API needs. A server option
+ * sets a lower limit on the actions that servers accept.
+ */
 export const WIDE_SHAPE: TransactionShape = { actions: 1_048_576, depth: 128 };
 
-/** @internal A range begins with its kind: 0 a single key, 1 up to a key, 2 without end. */
+/**
+ * @internal Writes a range. The first byte gives its kind: 0 for a single key, 1 for a range with an end, and 2 for a
+ * range without an end.
+ */
 export function writeRange(writer: ByteWriter, { key, end }: KeyRange): void {
   writer.byte(end === null ? 0 : end.length > 0 ? 1 : 2);
   writer.bytes(key);
@@ -413,7 +425,7 @@ class TransactionReader {
   }
 }
 
-/** Whether a transaction changes nothing, whatever it finds, so that it can be answered as a read. */
+/** Whether a transaction changes nothing in any branch, so that it can be answered as a read. */
 export function isReadOnly(transaction: Transaction): boolean {
   return transaction.then.every(onlyReads) && transaction.else.every(onlyReads);
 }
@@ -423,7 +435,7 @@ function onlyReads(action: Action): boolean {
   return action.do === 'get' || action.do === 'lease' || action.do === 'leases';
 }
 
-/** A copy, as leases last longer than the entries of the log that it is a view of. */
+/** Copies the alias. The bytes are a view of a log entry, and the lease outlives that entry. */
 function aliasOf(bytes: Uint8Array): Uint8Array {
   if (bytes.length === 0 || bytes.length > MAX_ALIAS_BYTES)
     throw malformed(`an alias has 1 to ${MAX_ALIAS_BYTES} bytes`);

@@ -17,12 +17,12 @@ export interface WatchRequest {
   /** The first revision whose changes are wanted. */
   readonly since: number;
   readonly waitMs: number;
-  /** Whether the keys as they were before are wanted. */
+  /** Whether each change includes the key's previous state. */
   readonly previous: boolean;
   readonly only: 'all' | 'puts' | 'deletes';
   /**
-   * Whether the watch stays open: each answer that has `succeeded` is followed by another. A second request of the same id, with an empty
-   * body, ends it; so does a refusal.
+   * Whether the watch stays open, so that each answer with `succeeded` is followed by another answer. The watch ends
+   * with a refusal, or when the client sends a second request with the same id and an empty body.
    */
   readonly stays?: boolean;
 }
@@ -56,7 +56,8 @@ export function encodeWatch({
   writeRange(writer, range);
   writer.uint(waitMs);
   writer.float(since);
-  // A watch keeps its request for long, and the writer's output may share a slab.
+  // Copies the bytes, because a watch keeps its request for a long time, and the writer's output may be part of a
+  // shared slab.
   return writer.finish().slice();
 }
 

@@ -9,11 +9,11 @@ import { runStory } from './story.ts';
 const directory = fileURLToPath(new URL('stories', import.meta.url));
 const stories = readdirSync(directory).filter((name) => name.endsWith('.txt'));
 
-/** `UPDATE_STORIES=1` writes the output anew; read the difference before you commit it. */
+/** `UPDATE_STORIES=1` regenerates the expected output. Review the diff before you commit it. */
 const update = process.env['UPDATE_STORIES'] === '1';
 
 describe('stories', () => {
-  it('are there', () => expect(stories.length).toBeGreaterThan(5));
+  it('are found in their folder', () => expect(stories.length).toBeGreaterThan(5));
 
   for (const name of stories) {
     it(name.replace('.txt', '').replaceAll('-', ' '), () => {

@@ -88,7 +88,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
 class StoryRun {
   #cluster: ScriptedCluster | null = null;
   readonly #disks: Record<string, Restored> = {};
-  /** Snapshots that were carried and whose senders do not know yet. */
+  /** Snapshots that have been delivered, but whose senders have not been told the result yet. */
   readonly #carried: { readonly from: NodeId; readonly to: NodeId; readonly meta: SnapshotMeta }[] = [];
   #output: string[] = [];
 

@@ -9,7 +9,7 @@ import { Applier, type ApplierPace } from './applier.ts';
 
 const NO_LOG = { store: { read: () => Promise.resolve(null) }, durable: () => logIndex(0) };
 
-it('frees the entries of a long replay as it applies them', async () => {
+it('the applier frees the entries of a long replay as it applies them', async () => {
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc') as () => void;
   const machine = {
@@ -34,14 +34,14 @@ it('frees the entries of a long replay as it applies them', async () => {
     return entries.map((entry) => new WeakRef(entry));
   };
   const entries = replay();
-  // What a weak reference was made for lives at least until the task ends that made it.
+  // The target of a weak reference stays alive at least until the end of the task that created the reference.
   await new Promise((resolve) => setImmediate(resolve));
   collectGarbage();
   expect(applier.applied).toBe(1_024);
   expect(entries.filter((entry) => entry.deref() !== undefined).length).toBeLessThan(1_000);
 });
 
-it('keeps little of a long backlog in memory, and reads the durable rest from the log', async () => {
+it('the applier keeps only a small part of a long backlog in memory, and reads the remaining, durable entries from the log', async () => {
   const [clock, data] = [new VirtualClock(), new Uint8Array(1_048_576)];
   const entryAt = (index: number): Entry => ({
     index: logIndex(index),
@@ -76,7 +76,10 @@ it('keeps little of a long backlog in memory, and reads the durable rest from th
   expect([applied, read, applier.queuedBytes]).toEqual([all, all.slice(8, 90), 0]);
 });
 
-/** An applier whose machine takes as many milliseconds for a command as its byte says, plus `callMs` for each batch. */
+/**
+ * An applier whose state machine spends as many milliseconds on a command as the value of the command's byte, plus
+ * `callMs` on each batch.
+ */
 class Timed {
   readonly batches: number[] = [];
   readonly results: number[] = [];
@@ -124,8 +127,8 @@ class Timed {
   }
 }
 
-describe('applying', () => {
-  it('takes a burst of slow commands in short turns, and each command once', () => {
+describe('the applier', () => {
+  it('applies a burst of slow commands in short turns, and applies each command once', () => {
     const timed = new Timed();
     timed.commit(3_000, 2);
     timed.run();
@@ -134,7 +137,7 @@ describe('applying', () => {
     expect(timed.applier.queuedBytes).toBe(0);
   });
 
-  it('does not rely on the speed of the commands before a quiet time', () => {
+  it('does not assume that commands after an idle period are as fast as earlier commands', () => {
     const timed = new Timed();
     timed.commit(3_000, 0);
     timed.run(1_000);
@@ -143,7 +146,7 @@ describe('applying', () => {
     expect(timed.longestTurnMs).toBeLessThanOrEqual(160);
   });
 
-  it('stays below an election timeout when slow commands follow quick ones at once', () => {
+  it('blocks for less than an election timeout when slow commands directly follow quick commands', () => {
     const timed = new Timed();
     timed.commit(3_000, 0);
     timed.commit(3_000, 2);
@@ -151,7 +154,7 @@ describe('applying', () => {
     expect(timed.longestTurnMs).toBeLessThanOrEqual(300);
   });
 
-  it('adds up the commits of one turn of the event loop', () => {
+  it('shares one time budget among all commits in the same turn of the event loop', () => {
     const timed = new Timed();
     for (let message = 0; message < 200; message++) timed.commit(5, 2);
     timed.run();
@@ -159,14 +162,14 @@ describe('applying', () => {
     expect(timed.results).toHaveLength(1_000);
   });
 
-  it('keeps batches large for a machine that commits each to disk', () => {
+  it('keeps batches large for a state machine that commits each batch to disk', () => {
     const timed = new Timed(20);
     timed.commit(3_000, 0);
     timed.run();
     expect(timed.batches.length).toBeLessThan(45);
   });
 
-  it('ends a batch where the gate says, and waits while it is closed', async () => {
+  it('ends a batch at the size that applyGate returns, and waits while the gate is closed', async () => {
     let open = (): void => undefined;
     let closed: Promise<void> | null = new Promise((resolve) => (open = resolve));
     const timed = new Timed(0, ([first]) => (first?.index === 1 ? 3 : (closed ?? 100)));
@@ -181,7 +184,7 @@ describe('applying', () => {
     expect(timed.results).toEqual([1, 2, 3, 4, 5, 6]);
   });
 
-  it('leaves the rest of a burst alone after a stop', () => {
+  it('does not apply the rest of a burst after it has been stopped', () => {
     const timed = new Timed();
     timed.commit(3_000, 2);
     const before = timed.batches.length;
@@ -190,7 +193,7 @@ describe('applying', () => {
     expect(timed.batches).toHaveLength(before);
   });
 
-  it('fails at a gate that would never let an entry through', () => {
+  it('fails with invalid_argument if the gate would never let an entry through', () => {
     const timed = new Timed(0, () => 0);
     timed.commit(1, 0);
     expect(timed.errors).toMatchObject([{ code: 'invalid_argument' }]);

@@ -8,7 +8,9 @@ import { ApplyQueue } from './apply-queue.ts';
 import type { NodeOptions } from './types.ts';
 import { isPromise } from './values.ts';
 
-/** While more than `BACKLOG_BYTES` wait, a tick has up to `MAX_TURNS` turns. */
+/**
+ * While the backlog exceeds `BACKLOG_BYTES`, the applier runs up to `MAX_TURNS` turns in one tick of the event loop.
+ */
 const BACKLOG_BYTES = 2 * 1_048_576;
 const MAX_TURNS = 8;
 /** Bytes that are read from the log at a time. */
@@ -16,9 +18,9 @@ const READ_BYTES = 4 * 1_048_576;
 
 type Machine<Result> = Pick<StateMachine<Result>, 'apply' | 'restore'>;
 
-/** When an {@link Applier} applies. */
+/** The options that control when an {@link Applier} applies entries. */
 export interface ApplierPace extends Pick<NodeOptions<unknown>, 'clock' | 'applyGate'> {
-  /** After applying for this long, it lets timers and messages through. */
+  /** After applying for this long, the applier yields to timers and messages. */
   readonly sliceMs: number;
 }
 
@@ -29,11 +31,11 @@ export interface ApplierLog {
   durable(): LogIndex;
 }
 
-/** What an {@link Applier} tells. */
+/** The events that an {@link Applier} reports. */
 export interface ApplierEvents<Result> {
-  /** Commands were applied, and with them everything up to `last`. */
+  /** The commands were applied, and the state now includes all entries up to `last`. */
   onApplied(commands: readonly Entry[], results: readonly Result[], last: LogPosition): void;
-  /** A snapshot took the place of everything up to `last`. */
+  /** A snapshot that covers all entries up to `last` has replaced the state. */
   onRestored(last: LogPosition): void;
   onError(error: unknown): void;
 }
@@ -52,7 +54,7 @@ export class Applier<Result> {
   #scheduled = false;
   #isHeld = false;
   #isStopped = false;
-  /** Snapshots that are being restored, or wait for the one before. */
+  /** The number of snapshots that are being restored or are waiting for an earlier restore. */
   #restoring = 0;
   #restored: Promise<void> = Promise.resolve();
 
@@ -102,7 +104,7 @@ export class Applier<Result> {
     else this.#applyTurn();
   }
 
-  /** Drops what is queued and replaces the state by a snapshot's. */
+  /** Drops the queued entries, and replaces the state with the state in a snapshot. */
   async restore(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#restoring++;
     this.#queue = new ApplyQueue();
@@ -115,7 +117,7 @@ export class Applier<Result> {
     if (!this.#scheduled) this.#applyTurn();
   }
 
-  /** Applies nothing more: after a stop, the program may close what its state machine writes to. */
+  /** Stops applying entries. After a stop, the program may close the resources that its state machine writes to. */
   stop(): void {
     this.#isStopped = true;
   }
@@ -125,7 +127,8 @@ export class Applier<Result> {
     this.#clock.defer(() => {
       this.#scheduled = false;
       this.#budget.renew();
-      // One tick of the event loop may commit more than a turn's worth, and the backlog would grow.
+      // One tick of the event loop may commit more entries than one turn applies. With only one turn per tick, the
+      // backlog would keep growing.
       for (let turn = 0; turn < MAX_TURNS; turn++)
         if (!this.#applyTurn() || this.#queue.bytes <= BACKLOG_BYTES || this.#budget.isSpent) return;
     });

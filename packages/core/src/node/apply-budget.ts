@@ -1,6 +1,6 @@
 /**
- * The size of a batch whose cost is unknown, and the maximum size of any batch. There is a maximum because commands may
- * be slower than the previous ones.
+ * The size of a batch whose cost is unknown, and the maximum size of any batch. The maximum is needed because the next
+ * commands may be slower than the commands that were measured.
  */
 const FIRST_ENTRIES = 8;
 const MOST_ENTRIES = 128;
@@ -8,8 +8,8 @@ const MOST_ENTRIES = 128;
 const GROWTH = 4;
 
 /**
- * Bounds applying by time. A call of `apply` cannot be interrupted, so each batch is sized by what the one before took,
- * like the window in TCP's slow start.
+ * Limits the time spent on applying entries. A call of `apply` cannot be interrupted, so the size of each batch is
+ * derived from the duration of the previous batch, like the window in TCP's slow start.
  */
 export class ApplyBudget {
   readonly #sliceMs: number;
@@ -24,7 +24,7 @@ export class ApplyBudget {
     this.#sliceMs = sliceMs;
   }
 
-  /** The most entries of the next batch. */
+  /** The maximum number of entries in the next batch. */
   get entries(): number {
     return this.#entries;
   }
@@ -34,7 +34,7 @@ export class ApplyBudget {
     return this.#spentMs >= this.#sliceMs;
   }
 
-  /** The event loop has run. */
+  /** Resets the budget after the event loop has run. */
   renew(): void {
     this.#spentMs = 0;
   }
@@ -51,7 +51,7 @@ export class ApplyBudget {
     this.#at = now;
     this.#spentMs += tookMs;
     this.#turnEntries += entries;
-    // Rounded up, so that batches grow where the time goes into the call itself, such as a commit to disk.
+    // Rounded up, so that batches still grow if most of the time is a fixed cost per call, such as a commit to disk.
     const fitting = tookMs > 0 ? Math.ceil((entries * this.#sliceMs) / tookMs) : MOST_ENTRIES;
     this.#entries = Math.min(fitting, MOST_ENTRIES, Math.max(FIRST_ENTRIES, GROWTH * this.#turnEntries));
   }

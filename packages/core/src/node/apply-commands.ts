@@ -3,7 +3,9 @@ import type { StateMachine } from '../ports/state-machine.ts';
 import type { Entry } from '../raft/types.ts';
 import { isPromise, kindOf } from './values.ts';
 
-/** Applies commands, and fails with `invalid_argument` unless the machine answers each of them at once. */
+/**
+ * Applies commands. Fails with `invalid_argument` unless the machine synchronously returns one result for each command.
+ */
 export function applyCommands<Result>(
   machine: Pick<StateMachine<Result>, 'apply'>,
   commands: readonly Entry[],

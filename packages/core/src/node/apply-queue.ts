@@ -2,7 +2,7 @@ import { commandBytes } from '../raft/bytes.ts';
 import { invariant } from '../raft/invariant.ts';
 import { logIndex, type Entry, type LogIndex } from '../raft/types.ts';
 
-/** Entries, and bytes of them, that are applied before anything else gets its turn. */
+/** The maximum number of entries, and of their bytes, that are applied in one turn before other work may run. */
 const MAX_ENTRIES = 1_024;
 const MAX_BYTES = 512 * 1024;
 /** Beyond this many bytes, the queue drops the entries that it can read from the log again. */
@@ -12,7 +12,7 @@ const MAX_MEMORY_BYTES = 16 * 1_048_576;
 export interface StoredRange {
   readonly from: LogIndex;
   readonly through: LogIndex;
-  /** The bytes of their commands; 0 for entries from before the start, whose size is unknown. */
+  /** The total size of the commands. It is 0 for entries from before the node started, whose size is unknown. */
   readonly bytes: number;
 }
 
@@ -69,7 +69,7 @@ export class ApplyQueue {
     this.#memoryBytes += commandBytes(entries);
   }
 
-  /** Takes the first entries of {@link unread}. */
+  /** Accepts the first entries of {@link unread}, after they have been read from the log. */
   fill(entries: readonly Entry[]): void {
     const range = this.unread;
     invariant(range !== null && entries[0]?.index === range.from, `entry ${range?.from} cannot be read`);
@@ -81,7 +81,10 @@ export class ApplyQueue {
     this.putBack(entries);
   }
 
-  /** Drops the data of entries up to `durable`. Those at the front stay, so that a read is never in vain. */
+  /**
+   * Drops entries up to `durable` from memory. The entries at the front of the queue are kept, so that entries which
+   * were just read from the log are not dropped again.
+   */
   spill(durable: LogIndex): void {
     let frontBytes = 0;
     for (const part of this.#parts.splice(0)) {
@@ -106,7 +109,7 @@ function isStored(part: Part): part is StoredRange {
   return !Array.isArray(part);
 }
 
-/** Cuts `entries` into lists of no more than a turn's worth, and of one entry at least. */
+/** Splits `entries` into lists that each fit into one turn. Each list has at least one entry. */
 function turnsOf(entries: readonly Entry[]): (readonly Entry[])[] {
   const turns = [];
   for (let start = 0, end = 0; start < entries.length; start = end) {

@@ -5,8 +5,8 @@ import { copyOf, isPromise, kindOf } from './values.ts';
 type Chunks = Iterable<unknown> | AsyncIterable<unknown>;
 
 /**
- * The state of a machine as it is now, as bytes. Calls `onError` if the machine fails to give it, or gives something else: a
- * snapshot replaces the log, so nothing is guessed.
+ * Captures the current state of a machine as bytes. Calls `onError` if `snapshot()` fails or returns something other
+ * than bytes. A snapshot replaces the log, so other values are never converted by guesswork.
  */
 export function capture(machine: StateMachine<unknown>, onError: () => void): AsyncIterable<Uint8Array> {
   try {
@@ -36,7 +36,10 @@ function chunksOf(machine: StateMachine<unknown>): Chunks {
     : chunksIn(given);
 }
 
-/** The bytes of what `snapshot()` returned. Fails with `invalid_argument`, as a node would. */
+/**
+ * Converts the return value of `snapshot()` to chunks of bytes. Fails with `invalid_argument` if a node would refuse
+ * the value.
+ */
 export function checkedChunks(given: unknown): AsyncIterable<Uint8Array> {
   return checked(chunksIn(given), () => undefined);
 }
@@ -50,14 +53,17 @@ function chunksIn(given: unknown): Chunks {
   }
   if (typeof given === 'object' && given !== null) {
     if (Symbol.asyncIterator in given) return given as AsyncIterable<unknown>;
-    // A generator would otherwise look at a later state.
+    // All chunks are read now, because a generator that ran later would see a later state.
     if (Symbol.iterator in given && !(given instanceof Map))
       return Array.from(given as Iterable<unknown>, (chunk) => copyOf(bytesOf(chunk)));
   }
   throw mistake(kindOf(given), encoding(given));
 }
 
-/** Runs the body of an `async *snapshot()` up to its first chunk now, while the state is that of the snapshot's index. */
+/**
+ * Runs the body of an `async *snapshot()` up to its first chunk immediately, while the state still matches the
+ * snapshot's index.
+ */
 function begun(chunks: AsyncGenerator): AsyncIterable<unknown> {
   const first = chunks.next().then((step) => (step.done === true ? [] : [copyOf(bytesOf(step.value))]));
   first.catch(() => undefined);

@@ -4,7 +4,7 @@ import type { NodeOptions, NodeWarning } from './types.ts';
 import { isPromise, kindOf } from './values.ts';
 
 type Options = NodeOptions<unknown>;
-/** Returns what was expected, or null if the value will do. */
+/** Returns a description of the expected value, or null if the value is acceptable. */
 type Check = (value: unknown) => string | null;
 
 const optional =
@@ -24,7 +24,8 @@ const port =
 const oneOf = (...values: readonly unknown[]): Check =>
   optional(values.map((value) => JSON.stringify(value)).join(' or '), (value) => values.includes(value));
 
-// Digits in a string, as from the environment, are compared and subtracted like the number.
+// A numeric string, such as an environment variable, is accepted, because it behaves like a number in comparisons and
+// subtractions.
 const amount = optional('a number of 0 or more', (value) => Number(value) >= 0);
 const count = optional(
   'a whole number of 0 or more',
@@ -71,7 +72,10 @@ const CHECKS: Readonly<Record<keyof Options, Check>> = {
   callbackErrors: oneOf('warn', 'fail'),
 };
 
-/** Fails with `invalid_argument` where an option is of a kind that cannot work. Returns what is merely suspicious. */
+/**
+ * Fails with `invalid_argument` if an option has a value that cannot work. Returns warnings for options that are merely
+ * suspicious.
+ */
 export function checkOptions(options: Options): NodeWarning[] {
   if (kindOf(options) !== 'object') throw invalid(`expected an object of options, got ${kindOf(options)}`);
   for (const [name, check] of Object.entries(CHECKS)) {
@@ -81,13 +85,14 @@ export function checkOptions(options: Options): NodeWarning[] {
       typeof value === 'number' || typeof value === 'string' ? `${kindOf(value)} ${value}` : kindOf(value);
     if (expected !== null) throw invalid(`expected ${name} to be ${expected}, got ${got}`);
   }
-  // Every function has an `apply`.
+  // Every function inherits an `apply` method, so a class or function could be mistaken for a state machine.
   if (typeof options.stateMachine === 'function' && !Object.hasOwn(options.stateMachine, 'apply'))
     throw invalid(
       'expected stateMachine to be an object, got a class or function: call it, with `new` if it is a class',
     );
   const messages = Object.keys(options).flatMap((name) => {
-    // `{ ...storage }` brings other members along, so only near misses are reported.
+    // Spreading an object, as in `{ ...storage }`, adds unrelated properties, so only names that resemble a known
+    // option are reported.
     const meant = Object.hasOwn(CHECKS, name)
       ? undefined
       : Object.keys(CHECKS).find((known) => isNear(name, known));

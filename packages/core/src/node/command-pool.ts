@@ -5,12 +5,15 @@ import { copyOf } from './values.ts';
 const BLOCK_BYTES = 64 * 1024;
 const MAX_POOLED_BYTES = BLOCK_BYTES / 8;
 
-/** Copies commands into shared blocks: an allocation for each would cost more than all else that a proposal does. */
+/**
+ * Copies commands into shared blocks. A separate allocation for each command would cost more than the whole rest of a
+ * proposal.
+ */
 export class CommandPool {
   #block = new ArrayBuffer(0);
   #used = 0;
 
-  /** The copy of a `Buffer` is one too, as a state machine may use its methods. */
+  /** The copy of a `Buffer` is a `Buffer` too, because a state machine may use the methods of `Buffer`. */
   copy(command: Uint8Array): Uint8Array {
     const { length } = command;
     if (length > MAX_POOLED_BYTES) return copyOf(command);

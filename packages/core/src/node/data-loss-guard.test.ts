@@ -41,9 +41,9 @@ async function withWrite(options: Partial<NodeOptions<string>> = {}) {
   return { cluster, leader, holder, late, copy, warnings, run, loseLeader, expectWriteSurvives };
 }
 
-describe('a member that returns under its id', () => {
+describe('a member that loses its data and rejoins with the same id', () => {
   it.each(['an empty', 'an older'])(
-    'with %s disk is told by a heartbeat, and elects no node that lacks a write',
+    'learns of the loss from a heartbeat if it has %s disk, and votes for no node that lacks an acknowledged write',
     async (kind) => {
       const { cluster, holder, copy, warnings, loseLeader, expectWriteSurvives } = await withWrite();
       if (kind === 'an empty') await cluster.start(holder.id);
@@ -60,7 +60,7 @@ describe('a member that returns under its id', () => {
     },
   );
 
-  it('is noticed by the leader, and still elects a node that has everything', async () => {
+  it('is detected by the leader, and can still elect a node that has all entries', async () => {
     const { cluster, leader, holder, late, warnings, loseLeader } = await withWrite();
     cluster.hub.cut.clear();
     await cluster.start(holder.id);
@@ -74,7 +74,7 @@ describe('a member that returns under its id', () => {
     await cluster.until(() => cluster.member(holder.id).machine.text === 'awxy');
   });
 
-  it('reports a vote with an empty log, and the former leader the conflict that follows', async () => {
+  it('warns when it votes with an empty log, and the former leader then reports the resulting conflict', async () => {
     const { cluster, leader, holder, late, warnings } = await withWrite();
     cluster.hub.cut.clear();
     cluster.hub.cut.add(leader.id);
@@ -88,7 +88,7 @@ describe('a member that returns under its id', () => {
   it.each([
     ['keeps what it is told was committed', true],
     ['ignores a committed position that its log does not hold', false],
-  ])('does not outvote a restarted former leader, which %s', async (_, isHeld) => {
+  ])('can elect another leader, and the restarted former leader then %s', async (_, isHeld) => {
     const options: { committed?: LogPosition } = {};
     const { cluster, leader, holder, late, warnings, run, loseLeader } = await withWrite(options);
     const { term, commit } = leader.node.status();
@@ -102,7 +102,7 @@ describe('a member that returns under its id', () => {
     expect(cluster.member(leader.id).node.inspect().termAt(commit) === term).toBe(isHeld);
   });
 
-  it('abstains with an empty log where it is told to', async () => {
+  it('abstains while its log is empty if voteWhenEmpty is false', async () => {
     const { cluster, holder, warnings, run, loseLeader, expectWriteSurvives } = await withWrite({
       voteWhenEmpty: false,
     });

@@ -8,7 +8,10 @@ import type { NodeOptions, NodeWarning } from './types.ts';
 
 const REMEDY =
   'Remove the member and add it under a new id with `voters: []`, or use startReplica of @seaworthy/replica, which rejoins safely';
-/** A few rejections may be old ones that the network delayed or repeated. */
+/**
+ * The number of rejections that are needed as evidence of data loss. A few may just be old messages that the network
+ * delayed or duplicated.
+ */
 const LEAST_REJECTIONS = 8;
 
 interface Position {
@@ -26,9 +29,9 @@ interface Rejections {
 }
 
 /**
- * Guards against a member that returns under its id with an empty or older disk. Raft assumes that this never happens: the vote
- * of such a member can elect a leader that lacks committed entries (Raft §5.4.1). The guard only reports, and drops messages,
- * which the protocol tolerates at any time.
+ * Guards against a member that rejoins under the same id with an empty or older disk. Raft assumes that this never
+ * happens, because the vote of such a member can elect a leader that lacks committed entries (Raft §5.4.1). The guard
+ * only reports problems and drops messages, and the protocol tolerates dropped messages at any time.
  */
 export class DataLossGuard {
   readonly #raft: Raft;
@@ -39,7 +42,7 @@ export class DataLossGuard {
   /** The highest commit index that a leader has reported, and that leader's term. */
   #commit = 0;
   #commitTerm = 0;
-  /** The last term whose leader counted on entries that this node does not have. */
+  /** The last term in which a leader relied on this node for entries that this node does not have. */
   #lostInTerm = 0;
   #conflictTerm = 0;
   #hasReportedEmpty = false;
@@ -59,8 +62,8 @@ export class DataLossGuard {
   }
 
   /**
-   * Whether a message may reach the protocol: not if it could help to elect a node that lacks committed entries. Where no disk
-   * was lost, such a node cannot win, so no election is prevented.
+   * Whether a message may reach the protocol. It is dropped if it could help to elect a node that lacks committed
+   * entries. If no disk was lost, such a node cannot win anyway, so no legitimate election is prevented.
    */
   admits(from: NodeId, message: Message): boolean {
     if (message.type === 'pre-vote-response' || message.type === 'vote-response')
@@ -76,7 +79,7 @@ export class DataLossGuard {
     return false;
   }
 
-  /** Looks at a step that the protocol has taken. */
+  /** Inspects a step that the protocol has taken for signs of data loss. */
   look(input: Input, effects: readonly Effect[]): void {
     if (input.type !== 'receive' && input.type !== 'snapshot-offered') return;
     const { from } = input;
@@ -102,7 +105,10 @@ export class DataLossGuard {
     return { index: last, term: this.#raft.termAt(last) ?? 0 };
   }
 
-  /** A log with an entry of a later term holds all that was committed before (leader completeness, Raft §5.4.3). */
+  /**
+   * Whether a log that ends at this position lacks committed entries. A log with an entry of a later term contains
+   * everything that was committed in earlier terms (leader completeness, Raft §5.4.3).
+   */
   #lacksCommitted({ term, index }: Position): boolean {
     return term < this.#lostInTerm || (term <= this.#commitTerm && index < this.#commit);
   }
@@ -113,7 +119,10 @@ export class DataLossGuard {
     this.#commitTerm = term;
   }
 
-  /** A heartbeat never commits more than its receiver has acknowledged, so this is proof. */
+  /**
+   * A heartbeat's commit index never exceeds the index that its receiver has acknowledged. A commit index beyond the
+   * end of this node's log therefore proves that entries were lost.
+   */
   #noteLoss(leader: NodeId, term: number, commit: number): void {
     const { id, last, lost } = this.#raft.view();
     // The store has reported damage, and the protocol already restricts the vote in that case.

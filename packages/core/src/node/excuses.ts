@@ -1,7 +1,7 @@
 import { RaftError } from '../errors.ts';
 import type { NodeId } from '../raft/types.ts';
 
-/** The peers whose silence is expected, and so is not taken for a failure. */
+/** The peers whose silence is expected, and is therefore not treated as a failure. */
 export class Excuses {
   readonly #until = new Map<NodeId, number>();
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { logIndex, term } from '../raft/types.ts';
 import { ForwardedProposals } from './forwarded-proposals.ts';
 
-it('answers both proposals if two leaders have given them the same index', () => {
+it('two forwarded proposals are both settled if two leaders have given them the same index', () => {
   const forwarded = new ForwardedProposals<string>();
   const outcomes: string[] = [];
   for (const [id, name] of ['first', 'second'].entries()) {

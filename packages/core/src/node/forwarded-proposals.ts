@@ -4,7 +4,10 @@ import type { SettleProposal } from './pending-proposals.ts';
 
 interface Asked<Result> {
   readonly settles: readonly SettleProposal<Result>[];
-  /** The index that this node had applied when it forwarded the commands. The leader can only put them after it. */
+  /**
+   * The index that this node had applied when it forwarded the commands. The leader can append the commands only after
+   * that index.
+   */
   readonly behind: LogIndex;
 }
 
@@ -31,7 +34,7 @@ export class ForwardedProposals<Result> {
     this.#asked.set(id, { settles, behind: this.#applied });
   }
 
-  /** The leader took the commands of request `id` as entries of `term` from `first` on. */
+  /** Records that the leader appended the commands of request `id` as entries of `term`, starting at index `first`. */
   appended(id: number, first: LogIndex, term: Term, applied: LogIndex): void {
     for (const [offset, settle] of this.#take(id).entries()) {
       const index = (first + offset) as LogIndex;
@@ -62,9 +65,10 @@ export class ForwardedProposals<Result> {
   }
 
   /**
-   * Call when everything up to `last` has been applied. A caller that still waits for an entry up to `last` was passed
-   * over. So was a caller that waits for a later entry of an earlier term than `last`. Terms never decrease along a
-   * log, and every future leader holds `last`, so no leader can hold that entry (Raft §5.4).
+   * Call this when everything up to `last` has been applied. It fails each caller that still waits for an entry up to
+   * `last`. It also fails each caller that waits for an entry with a later index but an earlier term than `last`. No
+   * leader can hold such an entry, because terms never decrease along a log, and every future leader holds `last` (Raft
+   * §5.4).
    */
   passed(last: LogPosition, bySnapshot: boolean): void {
     this.#applied = last.index;
@@ -90,7 +94,8 @@ export class ForwardedProposals<Result> {
   }
 
   #expect(index: LogIndex, expected: Expected<Result>): void {
-    // An earlier leader may have given the same index to another command. A later leader could still commit that one.
+    // An earlier leader may have given the same index to another command. The outcome of that command is unknown,
+    // because a later leader could still commit it.
     const earlier = this.#expected.get(index);
     this.#expected.set(index, expected);
     earlier?.settle({ ok: false, error: unknownOutcome() });

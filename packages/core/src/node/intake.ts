@@ -18,7 +18,10 @@ export type Success<Settle extends (outcome: never) => void> = Extract<
   { readonly ok: true }
 >;
 
-/** Checks the calls of `propose` and `read`, and gathers them. Without a callback, each returns a promise. */
+/**
+ * Validates the calls of `propose` and `read`, and collects them into batches. A call without a callback returns a
+ * promise.
+ */
 export class Intake<Result> {
   readonly #clock: Clock;
   readonly #maxCommandBytes: number;

@@ -3,7 +3,9 @@ import { warnProcess } from '../system/warnings.ts';
 import type { NodeEvent } from './types.ts';
 import { asError, kindOf } from './values.ts';
 
-/** Calls the listeners and callbacks of a node's user, so that what they throw does not interrupt the node's own work. */
+/**
+ * Calls the application's listeners and callbacks, and keeps their exceptions from interrupting the node's own work.
+ */
 export class Listeners {
   readonly #listeners = new Set<(event: NodeEvent) => void>();
   readonly #fail: ((error: unknown) => void) | null;
@@ -30,7 +32,8 @@ export class Listeners {
       try {
         listener(event);
       } catch (error) {
-        // The node has ended, and throwing is how a program may end with it.
+        // The node has already ended. The error is rethrown, because a program may throw here in order to exit with the
+        // node.
         if (event.type === 'failed' || event.type === 'stopped') throw error;
         this.#listenerThrew(event, error);
       }
@@ -51,7 +54,10 @@ export class Listeners {
     };
   }
 
-  /** Not an event, at which the listener might throw again; and only once, as it might throw at every one. */
+  /**
+   * Reports a listener's error as a process warning. An event is not used, because the listener might throw on it
+   * again. The warning is given only once, because the listener might throw on every event.
+   */
   #listenerThrew({ type }: NodeEvent, thrown: unknown): void {
     if (this.#fail !== null) return this.#fail(thrown);
     if (this.#hasReportedListener) return;
@@ -61,7 +67,7 @@ export class Listeners {
   }
 }
 
-/** Throws at the call, as a wrong callback would otherwise fail later, inside the node. */
+/** Throws immediately, because an invalid callback would otherwise fail later, inside the node. */
 function expectFunction(what: string, value: unknown): void {
   if (typeof value !== 'function')
     throw new RaftError('invalid_argument', `expected a function as ${what}, got ${kindOf(value)}`);

@@ -21,12 +21,18 @@ export class MembershipWaiters {
     return new Promise((resolve, reject) => this.#waiters.push({ membership, resolve, reject }));
   }
 
-  /** Another change, which builds upon the one before, takes its place: a caller that wanted only that one will not see it. */
+  /**
+   * Rejects the waiting callers because a new change, which builds on the previous change, replaces it. The membership
+   * that those callers requested will not be reached.
+   */
   supersede(): void {
     this.abandon(new RaftError('superseded', 'another membership change replaced this one'));
   }
 
-  /** Settles all waiters once a configuration is committed that is on the way to nothing else. */
+  /**
+   * Settles all waiters once a final configuration is committed, that is, one that is not joint and has no further
+   * target.
+   */
   look({ configuration, configurationIndex, commit }: RaftView): void {
     if (this.isEmpty || configurationIndex > commit) return;
     if (isJoint(configuration) || configuration.target !== null) return;

@@ -5,10 +5,13 @@ import type { RaftView } from '../raft/view.ts';
 
 /** A node's counters since its start, and the current lengths of its queues. */
 export interface NodeMetrics {
-  /** Commands that this node took into its log as leader, passed on to it or not, and bytes of them. */
+  /**
+   * The number and total size of the commands that this node appended as leader, including commands that were forwarded
+   * to it.
+   */
   readonly proposed: number;
   readonly proposedBytes: number;
-  /** Batches of commands that were refused, and that were passed on to the leader. */
+  /** The batches of commands that were refused, and the batches that were forwarded to the leader. */
   readonly proposalsRefused: number;
   readonly proposalsForwarded: number;
   /** Batches of linearizable reads that were confirmed, and that were refused. */
@@ -21,10 +24,10 @@ export interface NodeMetrics {
   readonly messagesReceived: Readonly<Partial<Record<Message['type'], number>>>;
   /** The number of messages that were received and ignored, by reason. */
   readonly ignored: Readonly<Partial<Record<IgnoredReason, number>>>;
-  /** Writes handed to the log store, and entries in them. */
+  /** The number of writes handed to the log store, and the number of entries in those writes. */
   readonly writes: number;
   readonly entriesWritten: number;
-  /** Entries read back from the log store for followers that are late. */
+  /** Entries read back from the log store for lagging followers. */
   readonly entriesLoaded: number;
   readonly truncations: number;
   readonly entriesCommitted: number;
@@ -35,7 +38,10 @@ export interface NodeMetrics {
   readonly snapshotsInstalled: number;
   /** The approximate size of the log entries in memory, in bytes. */
   readonly logMemoryBytes: number;
-  /** Bytes of commands that wait for their commit, on a leader, and that are committed and not applied. */
+  /**
+   * The size of the commands that wait to be committed (on a leader), and of the commands that are committed but not
+   * yet applied.
+   */
   readonly uncommittedBytes: number;
   readonly unappliedBytes: number;
 }

@@ -19,7 +19,7 @@ const ignore = (): void => undefined;
 
 afterEach(() => vi.restoreAllMocks());
 
-/** A cluster of one. `methods` replace those of its state machine. */
+/** A cluster of one node. `methods` override the methods of its state machine. */
 async function single(methods: object = {}, options: object = {}) {
   const clock = new VirtualClock();
   const id = nodeId('a');
@@ -72,7 +72,7 @@ describe('snapshot()', () => {
           yield await Promise.resolve('abc');
         })(),
     ],
-  ])('that returns %s is named, and the log is kept', async (kind, snapshot) => {
+  ])('that returns %s causes an error that says so, and the log is kept', async (kind, snapshot) => {
     const { node, events, write, restart } = await single({ snapshot }, { keepEntries: 0 });
     await write('abc');
     expect(await node.takeSnapshot()).toBe(false);
@@ -106,7 +106,7 @@ describe('snapshot()', () => {
     expect((await restart()).machine.text).toBe('abc');
   });
 
-  it('sees the state of its call as an async generator, however late it is read', async () => {
+  it('as an async generator sees the state at the time of the call, however late its chunks are read', async () => {
     const machine = new TextMachine();
     machine.snapshot = async function* () {
       yield await Promise.resolve(bytes(machine.text));
@@ -118,7 +118,7 @@ describe('snapshot()', () => {
     expect(machine.text).toBe('then');
   });
 
-  it('is not called where restore() is missing', async () => {
+  it('is not called if restore() is missing', async () => {
     const { node, events, write } = await single({ restore: undefined });
     await write('abc');
     expect(await node.takeSnapshot()).toBe(false);
@@ -134,13 +134,13 @@ describe('a stored snapshot of 0 bytes', () => {
     return first;
   }
 
-  it('is replaced by the log, while that is whole', async () => {
+  it('is ignored, and the state is rebuilt from the log, if the log is complete', async () => {
     const { machine, events } = await (await stored(1_000)).restart();
     expect(machine.text).toBe('abc');
     expect(events[1]).toMatchObject({ code: 'empty_snapshot', message: saying(/rebuilt from the log/) });
   });
 
-  it('is reported otherwise', async () => {
+  it('is reported if the log is no longer complete', async () => {
     const first = await stored(0);
     expect((await first.restart()).events[1]).toMatchObject({ code: 'empty_snapshot' });
     const restore = async (chunks: AsyncIterable<Uint8Array>): Promise<void> => {
@@ -173,7 +173,7 @@ it.each([
 });
 
 it.each([ignore, () => 1, () => 'x', () => [1, 2]])(
-  'an apply() without one result for each command is named: %#',
+  'a node fails with a clear error if apply() does not return one result for each command: case %#',
   async (apply) => {
     const { events, write } = await single({ apply });
     expect(await write('a')).toMatchObject({ ok: false });
@@ -185,7 +185,7 @@ it.each([ignore, () => 1, () => 'x', () => [1, 2]])(
 );
 
 describe('a caller', () => {
-  it('gets a promise without a callback', async () => {
+  it('gets a promise if it passes no callback', async () => {
     const { node, settled } = await single();
     expect(await settled(node.propose(bytes('a')))).toEqual({ ok: true, index: 2, result: 'a' });
     expect(await settled(node.read())).toEqual({ ok: true, applied: 2 });
@@ -205,7 +205,7 @@ describe('a caller', () => {
     expect(await write('c')).toMatchObject({ result: 'abc' });
   });
 
-  it('does not stop the node by wrong arguments, nor by throwing', async () => {
+  it('cannot stop the node by passing invalid arguments or by throwing', async () => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(ignore);
     const { node, events, write } = await single();
     const fail = (): never => {
@@ -235,7 +235,7 @@ describe('a caller', () => {
     expect(warned).toHaveBeenCalledOnce();
   });
 
-  it('may have the node fail when a callback throws, and hears of a failure without a listener', async () => {
+  it('can make the node fail when a callback throws, and gets a process warning of the failure if it has no listener', async () => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(ignore);
     const { node, until } = await single({}, { onEvent: undefined, callbackErrors: 'fail' });
     node.read(() => void JSON.parse(''));
@@ -256,7 +256,7 @@ describe('an option', () => {
       snapshotBytesPerSecond: 0,
       onEvent: {},
     }),
-  )('is refused by name: %s', async (name, value) => {
+  )('with an invalid value is refused with an error that names it: %s', async (name, value) => {
     await expect(single({}, { [name]: value })).rejects.toMatchObject({
       code: 'invalid_argument',
       message: saying(RegExp(name)),

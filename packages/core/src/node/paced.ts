@@ -1,6 +1,6 @@
 import type { Clock } from '../ports/clock.ts';
 
-/** Passes chunks on no faster than `bytesPerSecond`, measured from the first one. */
+/** Passes chunks on at no more than `bytesPerSecond`, measured from the first chunk. */
 export async function* paced(
   chunks: AsyncIterable<Uint8Array>,
   bytesPerSecond: number,

@@ -2,7 +2,7 @@ import { membersOf } from '../raft/configuration.ts';
 import type { RaftView } from '../raft/raft.ts';
 import type { Configuration, NodeId } from '../raft/types.ts';
 
-/** All members but `id`, each with its address where the configuration has one. */
+/** All members except `id`, each with its address if the configuration has one. */
 export function peersOf(id: NodeId, configuration: Configuration): Map<NodeId, string | null> {
   const { addresses } = configuration;
   const others = membersOf(configuration).filter((member) => member !== id);

@@ -9,7 +9,7 @@ export class PendingProposals<Result> {
   #waiting: SettleProposal<Result>[] = [];
   /** How many of {@link #waiting} are settled already. */
   #settled = 0;
-  /** The log index of the first one that is not. */
+  /** The log index of the first proposal that is not settled yet. */
   #next = 0;
 
   get count(): number {
@@ -17,7 +17,7 @@ export class PendingProposals<Result> {
   }
 
   add(first: LogIndex, settles: readonly SettleProposal<Result>[]): void {
-    // Other entries may lie between this node's proposals. The earlier proposals are then tracked separately.
+    // Other entries may lie between this node's proposals. Each such entry gets a placeholder.
     while (this.count > 0 && first !== this.#next + this.count) {
       this.#waiting.push(skip);
     }
@@ -29,7 +29,7 @@ export class PendingProposals<Result> {
     for (const settle of settles) this.#waiting.push(settle);
   }
 
-  /** Settles the proposals that wait for `entry`, and for entries before it that were no commands. */
+  /** Settles the proposal that waits for this entry, and skips the placeholders before it. */
   applied({ index }: Entry, result: Result): void {
     if (this.count === 0 || index < this.#next) return;
     const offset = index - this.#next;
@@ -52,5 +52,5 @@ export class PendingProposals<Result> {
 }
 
 function skip(): void {
-  // Stands for an entry that no local proposal waits for.
+  // A placeholder for an entry that no local proposal waits for.
 }

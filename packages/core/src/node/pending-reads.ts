@@ -7,7 +7,10 @@ export type SettleRead = (outcome: ReadOutcome) => void;
 interface Batch {
   readonly id: number;
   readonly settles: readonly SettleRead[];
-  /** Set once leadership is confirmed: the state must have applied this much. */
+  /**
+   * The index that the state machine must have applied before the reads are served. It is set once leadership is
+   * confirmed.
+   */
   index: LogIndex | null;
 }
 

@@ -4,11 +4,11 @@ import type { NodeEvent, PeerStatus } from './types.ts';
 
 type Progress = NodeEvent & { readonly type: 'progress' };
 
-/** Notices from one look to the next how far a node has come. */
+/** Detects changes in a node's progress between two calls of `look`. */
 export class ProgressWatch {
   #seen: Progress | null = null;
 
-  /** An event, if anything is different from the last look. */
+  /** Returns an event if the progress has changed since the last call, and otherwise null. */
   look(view: RaftView, applied: LogIndex): NodeEvent | null {
     if (this.#seen !== null && isAsBefore(this.#seen, view, applied)) return null;
     const { commit, last } = view;

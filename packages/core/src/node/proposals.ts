@@ -6,7 +6,7 @@ import { ForwardedProposals } from './forwarded-proposals.ts';
 import { PendingProposals, type SettleProposal } from './pending-proposals.ts';
 import { refusal, stopped } from './refusals.ts';
 
-/** What the proposals of a node need of it. */
+/** The parts of a node that {@link Proposals} uses. */
 export interface ProposalHost {
   step(input: Input): readonly Effect[];
   isHalted(): boolean;
@@ -63,7 +63,7 @@ export class Proposals<Result> {
     this.#forwarded.applied(entry, result);
   }
 
-  /** Everything up to `last` is applied, be it entry by entry or by a snapshot. */
+  /** Records that everything up to `last` has been applied, either entry by entry or through a snapshot. */
   passed(last: LogPosition, bySnapshot: boolean): void {
     this.#forwarded.passed(last, bySnapshot);
   }

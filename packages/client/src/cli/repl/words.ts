@@ -9,7 +9,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\',
   '"': '"',
 };
-/** Only ASCII separates words: a no-break space is part of a value. */
+/** Only ASCII whitespace separates words. A no-break space is part of a value. */
 const BLANK = /[ \t\r\n\f\v]/;
 /** The beginning of a Windows path: a drive, a server, a variable, or dots. */
 const WINDOWS_PATH = /(?:\b[A-Za-z]:|^\\|%\w+%|^\.\.?)\\/;
@@ -21,10 +21,10 @@ interface Word {
 }
 
 /**
- * Takes a line apart. Blanks separate words. A JSON object or array, and `'…'`, are taken as they
- * are. Within `"…"` the escapes \n \t \r \0 \\ \" are known. Elsewhere a backslash escapes a blank,
- * a quotation mark or a backslash, and is otherwise itself. A word with two readings is refused or,
- * where a shell's reading is the likely one, reported to `warn`.
+ * Splits a line into words at whitespace. A JSON object or array, and text in `'…'`, are taken literally. Within `"…"`,
+ * the escapes \n \t \r \0 \\ \" are recognized. Elsewhere a backslash escapes whitespace, a quotation mark or a
+ * backslash, and is literal before any other character. An ambiguous word is refused, unless a shell's interpretation
+ * is probably the intended one; the word is then reported to `warn`.
  */
 export function splitWords(line: string, warn: (message: string) => void = () => undefined): string[] {
   const words: string[] = [];
@@ -102,7 +102,10 @@ function readWord(line: string, start: number, warn: (message: string) => void):
   return { text, end };
 }
 
-/** Whether a quoted part may be a path whose backslashes became escapes, or ends in a doubled quotation mark, as in SQL. */
+/**
+ * Whether a quoted part is ambiguous. It may be a Windows path whose backslashes were read as escapes, or it may end in
+ * a doubled quotation mark, which is an escape in SQL.
+ */
 function hasOtherReading(line: string, start: number, { text, end }: Word): boolean {
   const typed = line.slice(start + 1, end - 1);
   const hasControlEscape = typed !== text && /\\[ntr0]/.test(typed.replaceAll('\\\\', ''));

@@ -8,7 +8,10 @@ import { join } from 'node:path';
  */
 export const MARKER_DESCRIPTOR = 19;
 
-/** An empty, deleted file that a command inherits open. Processes that clear their environment still have it. */
+/**
+ * An empty, deleted file that a command inherits as an open descriptor. It identifies the command's descendants even if
+ * they clear their environment.
+ */
 export interface MarkerFile {
   /** The caller closes it once the command has been started. */
   readonly descriptor: number;
@@ -16,7 +19,7 @@ export interface MarkerFile {
   readonly link: string;
 }
 
-/** Null where the system has no `/proc`, or no temporary directory that can be written. */
+/** Returns null if the system has no `/proc`, or no writable temporary directory. */
 export function openMarkerFile(name: string): MarkerFile | null {
   const path = join(tmpdir(), name);
   let descriptor: number | undefined;
@@ -34,7 +37,7 @@ export function hasMarkerFile(id: number, { link }: MarkerFile): boolean {
   try {
     return readlinkSync(`/proc/${id}/fd/${MARKER_DESCRIPTOR}`) === link;
   } catch {
-    // The process has no such descriptor, is another user's, or has ended.
+    // The process has no such descriptor, belongs to another user, or has ended.
     return false;
   }
 }

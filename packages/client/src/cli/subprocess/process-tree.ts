@@ -23,7 +23,7 @@ export class ProcessTree {
   readonly #marker: MarkerFile | null;
   readonly #root: number;
 
-  /** `variable` is `NAME=value`, and in the environment of no other process. */
+  /** `variable` has the form `NAME=value`. No process outside the tree may have it in its environment. */
   constructor(root: number, variable: string, marker: MarkerFile | null) {
     this.#marker = marker;
     this.#variable = variable;
@@ -60,7 +60,7 @@ export class ProcessTree {
       // The environment reads as empty for a moment during exec.
       if (environment === '') return false;
     } catch {
-      // It is another user's, or has ended.
+      // The process belongs to another user, or has ended.
     }
     this.#others.set(id, start);
     return false;

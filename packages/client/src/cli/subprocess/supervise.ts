@@ -44,7 +44,7 @@ export interface SuperviseOptions {
   /** When aborted, the command and its descendants are terminated. */
   readonly lost: AbortSignal;
   /**
-   * Receives a function that forwards signals. `hasArrived`: the terminal has already sent the
+   * Receives a function that forwards signals to the command. `hasArrived` means that the terminal has already sent the
    * signal to the command.
    */
   readonly onStart: (forward: (signal: NodeJS.Signals, hasArrived?: boolean) => void) => void;
@@ -52,12 +52,11 @@ export interface SuperviseOptions {
 }
 
 /**
- * Process supervision for `seaworthy lock`: no descendant of the command may still run when the
- * lock is released.
+ * Process supervision for `seaworthy lock`: no descendant of the command may still run when the lock is released.
  *
- * Runs the command until it and all its descendants have exited, and returns its exit code (128 +
- * the number of a fatal signal). Descendants that outlive a signalled command are terminated;
- * others are awaited. Throws {@link SpawnError}.
+ * Runs the command until it and all its descendants have exited, and returns its exit code (128 + the signal's number
+ * if a signal killed it). If the command was sent a signal, descendants that outlive it are terminated. Otherwise this
+ * function waits for them. Throws {@link SpawnError}.
  */
 export async function supervise(
   command: string,
@@ -83,15 +82,15 @@ export async function supervise(
   }
   const send = (signal: NodeJS.Signals): void => {
     if (isWindows) {
-      // The id of a command that has ended may be another program's.
+      // Once the command has ended, its process id may belong to another program.
       if (child.pid !== undefined && child.exitCode === null && child.signalCode === null)
         killWindowsTree(child.pid);
       child.kill();
     } else if (ownsTerminal) child.kill(signal);
     else if (child.pid !== undefined) kill(-child.pid, signal);
   };
-  // Killing a shell leaves its children running, and a separate process group would lose the
-  // terminal; so descendants are tracked.
+  // Killing a shell leaves its children running. A separate process group could be killed as a whole, but it would lose
+  // the terminal. So the descendants are tracked individually.
   const tree = new ProcessTree(child.pid ?? 0, `${OWNER_VARIABLE}=${owner}`, marker);
   const sendAll = (signal: NodeJS.Signals): void => {
     const ids = tree.scan();
@@ -141,6 +140,6 @@ function kill(id: number, signal: NodeJS.Signals): void {
   try {
     process.kill(id, signal);
   } catch {
-    // It has ended already.
+    // The process has already ended.
   }
 }

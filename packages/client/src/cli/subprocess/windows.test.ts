@@ -9,7 +9,7 @@ function launch(command: string, ...args: string[]): Launch {
   return windowsLaunch({ command, args, env }, (path) => FILES.includes(path));
 }
 
-it.each(['npm', 'npm.cmd', 'C:/my node/npm'])('runs the batch file %s with its arguments as text', (name) => {
+it.each(['npm', 'npm.cmd', 'C:/my node/npm'])('windowsLaunch runs the batch file %s through cmd.exe, and passes its arguments literally', (name) => {
   expect(launch(name, 'test', '', '"a&b"', '%OS%', 'C:\\a\\')).toMatchObject({
     command: expect.stringMatching(/System32\\cmd\.exe$/) as string,
     args: ['/d', '/v:off', '/s', '/c', '"%LOCKED_COMMAND_LINE%"'],
@@ -17,10 +17,10 @@ it.each(['npm', 'npm.cmd', 'C:/my node/npm'])('runs the batch file %s with its a
   });
 });
 
-it.each(['git', 'missing'])('starts %s without a shell', (command) => {
+it.each(['git', 'missing'])('windowsLaunch starts the command %s without a shell', (command) => {
   expect(launch(command, 'a\nb')).toEqual({ command, args: ['a\nb'], env });
 });
 
-it('refuses a line break for a batch file', () => {
+it('windowsLaunch refuses a line break in an argument of a batch file', () => {
   expect(() => launch('npm', 'a\nb')).toThrow('cannot contain a line break');
 });

@@ -24,7 +24,8 @@ export function windowsLaunch(launch: Launch, exists: (path: string) => boolean 
   if (file === undefined || !/\.(?:bat|cmd)$/i.test(file)) return launch;
   if (launch.args.some((arg) => /[\r\n]/.test(arg)))
     throw new RangeError('it is a batch file, whose arguments cannot contain a line break');
-  // Quotes do not protect `%`. But cmd.exe expands variables only once, so the line is passed in one.
+  // Quotes do not stop cmd.exe from expanding `%`. But it expands variables only once, so the whole command line is
+  // passed in an environment variable.
   return {
     command: systemProgram('cmd.exe'),
     args: ['/d', '/v:off', '/s', '/c', `"%${LINE_VARIABLE}%"`],
@@ -49,7 +50,10 @@ function candidates({ command, env }: Launch): readonly string[] {
   );
 }
 
-/** A doubled quote keeps cmd.exe within quotes. The program that gets the line halves backslashes before a quote. */
+/**
+ * Quotes an argument. A quotation mark is doubled, so that cmd.exe does not leave the quoted text. Backslashes before a
+ * quotation mark are doubled too, because the receiving program halves them.
+ */
 function quote(arg: string): string {
   if (/^[\w./:@+-]+$/.test(arg)) return arg;
   return `"${arg.replaceAll(/\\+(?="|$)/g, '$&$&').replaceAll('"', '""')}"`;

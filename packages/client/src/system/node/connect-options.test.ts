@@ -6,7 +6,7 @@ it.each([
   ['granted', true],
   ['prompt', false],
   ['denied', false],
-])("if Deno's access to all hosts is %s, the client looks names up itself: %s", (state, hasLookup) => {
+])("if Deno's permission for all hosts is %s, whether the client resolves host names itself is %s", (state, hasLookup) => {
   vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state }) } });
   onTestFinished(() => void vi.unstubAllGlobals());
   expect('lookup' in connectOptions({})('ws://localhost', new AbortController().signal)).toBe(hasLookup);

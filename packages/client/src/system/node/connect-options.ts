@@ -9,12 +9,16 @@ import { AddressChooser } from '../address-chooser.ts';
 import { realClock } from './real-clock.ts';
 
 /**
- * Node.js gives up each address of a host name but the last after 250 ms. A distant server would be reached only at
- * its last address, which may be of a family that this machine cannot route.
+ * By default, Node.js abandons each address of a host name after 250 ms, except the last address. A distant server
+ * could then be reached only at its last address, which may be of an IP version that this machine cannot route. So each
+ * attempt gets more time.
  */
 const ATTEMPT_MS = 500;
 
-/** Bun's WebSocket ignores `lookup`, and checks no name in a certificate if given an address. Its `http` crashes with one. */
+/**
+ * Bun cannot use the option `lookup`. Its WebSocket ignores the option, and does not check the name in a certificate if
+ * it is given an IP address instead. Its `http` module crashes if the option is set.
+ */
 const HAS_LOOKUP = process.versions['bun'] === undefined;
 
 interface DenoGlobal {
@@ -47,7 +51,8 @@ export function connectOptions(
     const chooser = choosers.get(readiness.host) ?? new AddressChooser(clock);
     choosers.set(readiness.host, chooser);
     const chosen = await chooser.choose(addresses, (at, over) => isReady(readiness, at, tls, over), signal);
-    // If none has answered, the connection itself finds the error that is worth reporting.
+    // If no address has answered, all of them are returned, so that the connection attempt itself produces a meaningful
+    // error.
     return chosen === undefined ? addresses : [chosen];
   };
   return (url, signal) => ({
@@ -61,7 +66,10 @@ export function connectOptions(
   });
 }
 
-/** Asynchronous, as `dns.lookup` is: a connection that fails at once must find the listeners of its errors in place. */
+/**
+ * The callback is deferred, as in `dns.lookup`. Otherwise a connection that fails at once would emit its error before
+ * the listeners are attached.
+ */
 function lookupOf(addresses: LookupAddress[]): LookupFunction {
   const { address, family } = addresses[0] as LookupAddress;
   return (_hostname, { all }, done) =>

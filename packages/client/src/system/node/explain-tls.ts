@@ -1,6 +1,6 @@
 /**
- * OpenSSL's reasons for an answer that is not a TLS record; they differ between its versions. If a write meets the
- * failure, Node.js gives only the code `EPROTO`, so the message has to be read.
+ * OpenSSL's error reasons for an answer that is not a TLS record. They differ between OpenSSL versions. If the failure
+ * occurs during a write, Node.js gives only the code `EPROTO`, so the message must be matched instead.
  */
 const NOT_TLS = /wrong[ _]version[ _]number|packet[ _]length[ _]too[ _]long/i;
 

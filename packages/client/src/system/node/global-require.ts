@@ -1,7 +1,8 @@
 /*
- * `ws` is CommonJS. In an ES module that esbuild has bundled, it loads Node's modules through a global `require`, and
- * fails without one. This module provides one; its importer imports `ws` next and then removes it. Modules without
- * `await` are evaluated in one go, so no other code sees it.
+ * `ws` is CommonJS. In an ES module that esbuild has bundled, `ws` loads Node's modules through a global `require`, and
+ * fails if there is none. This module defines that global. The importer of this module imports `ws` next, and then
+ * removes the global again. Modules without a top-level `await` are evaluated without interruption, so no other code
+ * sees the global.
  */
 import { createRequire, isBuiltin } from 'node:module';
 

@@ -3,7 +3,7 @@ import { realClock } from './real-clock.ts';
 import { jsonRequests } from './request-json.ts';
 import { webSockets } from './web-socket.ts';
 
-/** Node.js, and Bun and Deno, which have its modules. */
+/** The platform for Node.js, and for Bun and Deno, which provide Node's modules. */
 export const platform: Platform = {
   clock: realClock(),
   warn: (code, text) => process.emitWarning(text, { code }),

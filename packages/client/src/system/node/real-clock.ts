@@ -5,20 +5,23 @@ import { scheduler } from 'node:timers/promises';
 import type { ClientClock } from '../ports.ts';
 
 /**
- * A clock that a test's fake timers do not affect. The servers' time keeps running, so leases must still be renewed. A
- * callback that fake timers drop when they are reset would also stop the client for good.
+ * A clock that a test's fake timers do not affect. Time keeps running on the servers, so leases must still be renewed.
+ * Fake timers also drop their pending callbacks when they are reset, which would stop the client permanently.
  */
 export function realClock(): ClientClock {
   const isFaked = [timers.setTimeout, timers.setImmediate, globalThis.performance].some(isFake);
   return isFaked ? schedulerClock() : timersClock();
 }
 
-/** The fakes of Sinon, which Jest and Vitest use, refer to their clock. Those of `node:test` are bound methods. */
+/**
+ * Sinon's fake timers, which Jest and Vitest use, have a `clock` property. The fake timers of `node:test` are bound
+ * methods.
+ */
 function isFake(source: object): boolean {
   return 'clock' in source || (typeof source === 'function' && source.name.startsWith('bound '));
 }
 
-/** Keeps the functions that Node.js has now, before a test can replace them. */
+/** Captures Node's timer functions now, before a test can replace them. */
 function timersClock(): ClientClock {
   const { setTimeout, clearTimeout, setImmediate } = timers;
   return {
@@ -31,7 +34,10 @@ function timersClock(): ClientClock {
   };
 }
 
-/** Slower, but made of what fake timers leave alone: the uptime, and the prototype of the scheduler. */
+/**
+ * A slower clock, built from the functions that fake timers do not replace: the process's uptime, and the prototype of
+ * the scheduler.
+ */
 function schedulerClock(): ClientClock {
   const wait =
     (Object.getPrototypeOf(scheduler) as Partial<typeof scheduler>).wait ?? scheduler.wait.bind(scheduler);

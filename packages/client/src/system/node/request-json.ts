@@ -17,7 +17,7 @@ export function jsonRequests(security: Security): RequestJson {
   const optionsFor = connectOptions(tls);
   const agents = new WeakMap<AbortSignal, HttpAgent>();
   const agentOf = ({ url, connection }: JsonRequest): HttpAgent | false => {
-    // A connection of its own, so that nothing stays open afterwards.
+    // The request gets its own connection, so that nothing stays open afterwards.
     if (connection === undefined || connection.aborted) return false;
     const known = agents.get(connection);
     if (known !== undefined) return known;

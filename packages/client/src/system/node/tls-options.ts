@@ -2,7 +2,7 @@ import type { SecureContextOptions } from 'node:tls';
 
 import type { ClientTlsOptions } from '../security.ts';
 
-/** The client's TLS options as Node.js takes them. */
+/** The client's TLS options in the form that Node.js expects. */
 export function tlsOptionsOf({ ca, cert, key }: ClientTlsOptions): SecureContextOptions {
   const given = Object.entries({ ca, cert, key }).filter(([, value]) => value !== undefined);
   const tls = Object.fromEntries(
@@ -11,7 +11,7 @@ export function tlsOptionsOf({ ca, cert, key }: ClientTlsOptions): SecureContext
       typeof value === 'string' ? value : Buffer.from(value as Uint8Array),
     ]),
   );
-  // An intermediate authority in `ca` is trusted without its root, as the servers do.
+  // An intermediate authority in `ca` is trusted even without its root. The servers follow the same rule.
   const trust = ca === undefined ? {} : { allowPartialTrustChain: true };
   return { ...tls, ...trust };
 }

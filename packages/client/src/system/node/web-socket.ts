@@ -11,7 +11,7 @@ import { tlsOptionsOf } from './tls-options.ts';
 
 removeGlobalRequire();
 
-/** The largest message taken from a server; answers to many reads share one. */
+/** The largest message that the client accepts from a server. One message may carry the answers to many reads. */
 const MAX_MESSAGE_BYTES = 67_108_864;
 /**
  * A server that does not answer the closing handshake within this many milliseconds is
@@ -20,13 +20,13 @@ const MAX_MESSAGE_BYTES = 67_108_864;
 const CLOSE_MS = 500;
 /** The server closes a connection that has been silent for 45 s. */
 const PONG_MS = 10_000;
-/** Bun's replacement of `ws` hides the connection under a WebSocket, as a browser does. */
+/** Bun's replacement for `ws` does not expose the stream underlying a WebSocket, just as a browser does not. */
 const HAS_STREAM = process.versions['bun'] === undefined;
 
 /** Opens WebSockets with `ws`. */
 export function webSockets(clock: Pick<ClientClock, 'schedule'>, { tls, headers }: Security): ConnectSocket {
   const options = tlsOptionsOf(tls);
-  // Bun puts its own module in the place of `ws`, and Bun 1.3 reads these options only from `tls`.
+  // Bun replaces `ws` with its own module, and Bun 1.3 reads these options only from `tls`.
   const security = { ...options, tls: options, headers };
   const optionsFor = connectOptions(options);
   return (url, handlers) => {
@@ -100,7 +100,10 @@ function explain(cause: Error): Error {
   });
 }
 
-/** The server's pings wait behind a long answer, so the client sends pongs unasked meanwhile (RFC 6455 §5.5.3). */
+/**
+ * The server's pings are delayed behind a long answer, so the client sends unsolicited pongs in the meantime (RFC 6455
+ * §5.5.3).
+ */
 function delayedPongs(socket: WebSocket, clock: Pick<ClientClock, 'schedule'>): () => void {
   let cancel: Cancel | undefined;
   socket.once('close', () => cancel?.());
@@ -112,7 +115,10 @@ function delayedPongs(socket: WebSocket, clock: Pick<ClientClock, 'schedule'>): 
   };
 }
 
-/** Reports the bytes that complete no message: a part of a long one, or the pong by which a server confirms an upload. */
+/**
+ * Calls `onProgress` when bytes arrive that do not complete a message. They are either part of a long message, or a
+ * pong with which the server confirms the progress of an upload.
+ */
 function watchBytes(socket: WebSocket, onProgress: () => void): void {
   let isComplete = false;
   for (const event of ['message', 'ping']) socket.on(event, () => (isComplete = true));
@@ -120,12 +126,13 @@ function watchBytes(socket: WebSocket, onProgress: () => void): void {
     if (!isComplete) onProgress();
     isComplete = false;
   };
-  // Once the socket is open, the listener of its parser comes first.
+  // The listener is added only once the socket is open, so that it runs after the listener of the WebSocket's parser.
   socket.once('upgrade', ({ socket: stream }) => socket.once('open', () => stream.on('data', onData)));
 }
 
 /**
- * Plain bytes, because the rest of the client relies on `slice` to copy, which `Buffer`'s does not.
+ * Converts to a plain `Uint8Array`. The rest of the client relies on `slice` making a copy, and the `slice` of a
+ * `Buffer` does not.
  */
 function bytesOf(data: RawData): Uint8Array {
   if (Array.isArray(data)) return bytesOf(Buffer.concat(data));

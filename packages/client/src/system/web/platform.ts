@@ -17,7 +17,7 @@ export const platform: Platform = {
       const timer = setTimeout(run, delayMs);
       return () => clearTimeout(timer);
     },
-    // No timer: a browser delays those of a hidden tab by a second or more.
+    // A timer is not used, because browsers delay the timers of a hidden tab by a second or more.
     defer: (run) => queueMicrotask(run),
   },
   // eslint-disable-next-line no-console -- the only place for warnings here

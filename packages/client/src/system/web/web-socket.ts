@@ -7,7 +7,7 @@ import type { Security } from '../security.ts';
 interface StandardWebSocket {
   binaryType: string;
   readonly readyState: number;
-  /** Some edge runtimes do not count. */
+  /** Some edge runtimes do not provide this count. */
   readonly bufferedAmount?: number;
   send(data: Uint8Array): void;
   close(): void;
@@ -42,15 +42,16 @@ export function webSockets(clock: ClientClock, { tls, headers: { authorization }
     try {
       return adapt(new WebSocket(url, protocols), handlers, clock, () => declineCertificate(url));
     } catch (error) {
-      // A page that was loaded over TLS may not open a connection without.
+      // For example, a page that was loaded over TLS may not open an unencrypted connection.
       return failed(new Error(messageOf(error), { cause: error }), handlers, clock);
     }
   };
 }
 
 /**
- * Chromium cancels a WebSocket whose server asks for a client certificate, as a node with `ca.crt` does, unless an
- * earlier request has settled which one to present. This request settles on none, so that the next attempt gets through.
+ * Chromium cancels a WebSocket whose server asks for a client certificate, unless an earlier request has decided which
+ * certificate to present. A node with `ca.crt` asks for one. This request makes Chromium decide to present no
+ * certificate, so that the next attempt succeeds.
  */
 function declineCertificate(url: string): void {
   if ((globalThis as WebGlobals).location === undefined || !url.startsWith('wss:')) return;
