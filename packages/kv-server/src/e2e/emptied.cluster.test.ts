@@ -13,7 +13,7 @@ import {
 } from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
-/** A cluster that the tests leave as they found it. */
+/** A cluster that the tests share. Each test leaves it in the state in which it found it. */
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;
@@ -38,7 +38,7 @@ describe('a node whose disk was emptied', () => {
     await n2.empty();
     n2.start(...list);
     n3.start(...list);
-    // While n3 is still starting, n2 logs another reason.
+    // While n3 is still starting, n2 logs a different reason for waiting.
     await n2.says(/is trying to join the cluster.*a majority of the voters n1, n2, n3/);
     expect(await n2.status()).toBeNull();
     n1.start(...list);
@@ -72,8 +72,8 @@ describe('a node whose disk was emptied', () => {
     await n2.kill();
     await n2.empty();
     n2.start();
-    // On a machine so slow that no peer connects in time, the node bootstraps alone and then yields to the
-    // leader's claim.
+    // If the machine is so slow that no peer connects in time, the node first forms a cluster of its own. It exits when
+    // the leader then reports it as a member of the existing cluster.
     expect(await n2.refusal()).toMatch(
       /was started without other members, but n.* have it as a member.*--cluster|of a separate cluster, but n.* leads another cluster/,
     );
@@ -102,7 +102,7 @@ describe('a node whose disk was emptied', () => {
     await writer.confirm(...nodes);
   });
 
-  it('points to recover if two of three disks were emptied, and joins the recovered cluster', async () => {
+  it('suggests the command "recover" if two of three disks were emptied, and then joins the recovered cluster', async () => {
     const [n1, n2, n3] = nodes;
     await writer.confirm(n3);
     for (const node of nodes) await node.kill();
@@ -114,7 +114,7 @@ describe('a node whose disk was emptied', () => {
     await n3.stop();
     expect(await n3.run('recover', n3.directory, '--yes')).toContain(`--join ${n3.peers}`);
     n3.start(...list);
-    // Their list is that of the old cluster.
+    // The --cluster list of n1 and n2 still describes the old cluster.
     for (const node of [n1, n2]) expect(await node.refusal()).toContain(`--join ${n3.peers}`);
     await startAll([n1, n2], '--join', n3.peers);
     await writer.write();

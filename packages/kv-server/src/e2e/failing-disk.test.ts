@@ -11,7 +11,7 @@ import { NodeMonitor } from '../health/node-monitor.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 
-/** A disk that syncs until a test says otherwise. */
+/** A disk that works normally until a test changes its `mode`. */
 class Disk extends MemoryLogStore {
   mode: 'works' | 'fails' | 'hangs' | 'fills up' = 'works';
 
@@ -136,7 +136,7 @@ describe('a leader whose disk fills up', () => {
 });
 
 describe('a disk that hangs', () => {
-  it('fails the liveness check, although the process still answers', async () => {
+  it('makes the liveness check fail, although the process still responds', async () => {
     const clock = new VirtualClock();
     const disk = new Disk();
     const log = new MonitoredLogStore(disk, clock);

@@ -19,7 +19,7 @@ afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
 describe('a growing cluster', () => {
-  it('refuses to grow from one node to three through a longer --cluster list, and points to --join', async () => {
+  it('refuses to grow from one node to three through a longer --cluster list, and suggests --join', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
@@ -43,7 +43,7 @@ describe('a growing cluster', () => {
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.write();
     await writer.confirm(...nodes);
-    // From now on the list is right.
+    // The longer --cluster list now matches the members, so the nodes accept it.
     for (const node of nodes) await node.kill();
     await startAll(nodes, ...list);
     await writer.write();
@@ -68,7 +68,7 @@ describe('a growing cluster', () => {
     expect(unstarted.map(({ peerAddress }) => peerAddress)).toEqual([n2.peers, n3.peers, n4.peers]);
     const { status } = await change(n1, 'DELETE', `/v1/members/${unstarted[2]?.id}`);
     expect(status).toBe(200);
-    // Use each of the ways in which a node can be started.
+    // Start one node with --cluster and the other with --wait-to-be-added.
     n2.start(...cluster(n1, n2));
     n3.start('--wait-to-be-added');
     for (const node of [n2, n3]) await node.ready();
@@ -78,7 +78,7 @@ describe('a growing cluster', () => {
       'n2 voter',
       'n3 learner',
     ]);
-    // They are the members that were added.
+    // The started nodes have taken the places of the members that were added earlier.
     const suffixes = members.map(({ id }) => id.slice(-8));
     for (const { id } of unstarted.slice(0, 2)) expect(suffixes).toContain(id.slice(-8));
     await writer.write();
@@ -111,12 +111,12 @@ describe('a growing cluster', () => {
     expect(again.body['error']).toMatch(/n2\S* at .* is already a member/);
     await writer.write();
     await writer.confirm(n1, n2);
-    // The same from the other side: the wrong port behind --join.
+    // A joining node also explains the problem if --join names the wrong port.
     const [n3] = await processCluster.machines('n3');
     n3.start('--join', n1.clients);
     expect(await n3.says(/waits for a member of the cluster/)).toContain(n1.clients);
     await n3.kill();
-    // Data of another cluster.
+    // A node that has the data of another cluster cannot join.
     await other.stop();
     other.start('--join', n1.peers);
     const elsewhere = await other.refusal();

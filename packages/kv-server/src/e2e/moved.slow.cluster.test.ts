@@ -22,7 +22,7 @@ afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
 describe('nodes whose addresses changed', () => {
-  it('find each other when one has moved and the others keep the old list, and when all have moved and have a new list', async () => {
+  it('find each other both when one node has moved and the others keep the old --cluster list, and when all nodes have moved and get a new list', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);
@@ -34,7 +34,7 @@ describe('nodes whose addresses changed', () => {
     n2.start(...cluster(...nodes));
     await untilVoters(n2, 'n1', 'n2', 'n3');
     await writer.write();
-    // The others still have the old list, and are started again with it.
+    // Restart the other nodes with the old list.
     for (const node of [n1, n3]) {
       await node.kill();
       node.start(...old);
@@ -50,7 +50,7 @@ describe('nodes whose addresses changed', () => {
     await writer.confirm(...nodes);
   });
 
-  it('find each other by a DNS name that is updated late, although another cluster has taken their old addresses', async () => {
+  it('find each other through a DNS name, even if the name is updated late and another cluster has taken their old addresses', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const byName = ['--cluster', DNS_NAME, '--expect', '3'];
@@ -71,7 +71,7 @@ describe('nodes whose addresses changed', () => {
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.confirm(...nodes);
     await untilVoters(strangers[0], 'n1', 'n2');
-    // Each now comes back at the address of another one.
+    // Each node now restarts at the previous address of another node.
     for (const node of [...strangers, ...nodes]) await node.stop();
     [n1.peers, n2.peers, n3.peers] = [n2.peers, n3.peers, n1.peers];
     await startAll(nodes, ...byName);

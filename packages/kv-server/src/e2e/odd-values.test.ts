@@ -6,11 +6,11 @@ import { GATEWAY_PATHS } from '../api/etcd/gateway.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { startAlone } from '../testing/server-cluster.ts';
 
-/** All of them are base64 as well. */
+/** Each of these strings is also valid base64. */
 const TEXTS = ['', 'AA==', 'YQ==', 'Yg==', '/w==', 'root', 'x'.repeat(132), 'x'.repeat(5_000)];
 const NUMBERS = [0, 0, 1, 2, -1, 2 ** 31, 9e9, Number.MAX_SAFE_INTEGER];
 const LONG_NUMBERS = [...NUMBERS, '9223372036854775807', '-9223372036854775808'];
-/** These wait, call other hosts, or would lock the test out. */
+/** The routes that are not tested, because they block, contact other hosts, or would lock the test out. */
 const LEFT_OUT = /watch|observe|campaign|lock\/lock|cluster|transfer|auth\/enable/;
 const ROUNDS = share(15);
 
@@ -91,7 +91,7 @@ it('the server answers requests with empty, long and extreme values, and can rea
       const headers = { 'content-type': 'application/json' };
       const response = await fetch(server.clientUrl + path, { method, headers, body });
       const answer = await response.text();
-      // etcd gives status 500 to refusals of its elections, too.
+      // Status 500 is allowed only for refused election requests, which etcd also answers with that status.
       if (response.status >= 500)
         expect.soft(answer, `${path} ${body?.slice(0, 300)}`).toContain('election: no');
     }

@@ -22,7 +22,7 @@ beforeAll(async () => {
 afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
-/** From now on the name leads to these machines. */
+/** Makes the DNS name resolve to these machines. */
 async function publish(...machines: readonly Machine[]): Promise<void> {
   await publishIn(processCluster.directory, machines);
 }
@@ -52,7 +52,7 @@ describe('nodes under one DNS name, with --expect 3', () => {
     for (const node of nodes) await node.kill();
     for (const node of first) await node.empty();
     await startAll(first, ...BY_NAME);
-    // Each has found the other two, and names only the silent addresses.
+    // Each of the three nodes has found the other two, so its log message names only the addresses that do not respond.
     for (const node of first)
       await node.program.until('a log message that names only the silent addresses', ({ records }) =>
         records

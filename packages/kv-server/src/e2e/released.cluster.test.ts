@@ -8,8 +8,8 @@ import { Writer } from '../testing/background-writer.ts';
 import { cluster, ProcessCluster, untilVoters, type Machine } from '../testing/process-cluster.ts';
 
 /**
- * The files that build 0fd5ceb stored, by path. n1 was the leader, accepted old-0 to old-9, and was killed. n2 and
- * n3 accepted the rest, with n3 as the leader. No log records who the members are.
+ * The files that build 0fd5ceb stored, by path. n1 was the leader, accepted the writes old-0 to old-9, and was then
+ * killed. n2 and n3 accepted the remaining writes, with n3 as the leader. None of the logs records who the members are.
  */
 const DATA = new URL('released-0fd5ceb.test.json.gz', import.meta.url);
 const KEYS = 20;
@@ -55,7 +55,8 @@ describe('data that was written by build 0fd5ceb', () => {
     const list = cluster(...nodes);
     n2.start();
     expect(await n2.refusal()).toMatch(/contains data of a cluster with n3 .*list all members in --cluster/);
-    // n1 last voted for itself, as a single node does, and the other nodes are down.
+    // n1 is able to start alone: the other nodes are down, and its last vote was for itself, just like that of a
+    // single-node cluster.
     n1.start();
     await new Writer(n1).write();
     for (const node of [n2, n3]) node.start(...list);

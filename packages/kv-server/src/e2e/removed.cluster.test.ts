@@ -40,8 +40,8 @@ describe('a member that is removed', () => {
     await writer.confirm(first, second);
     leader.start(...list);
     expect(await leader.refusal()).toMatch(/was removed from its cluster.*empty directory and --join/);
-    // Either remaining node may be the leader now. Once the other is killed, the leader refuses the removal for a
-    // while, until it steps down.
+    // Either remaining node may be the leader now. After the follower is killed, the leader refuses its own removal. It
+    // can give that answer only for a while, until it steps down.
     const { leader: transferee, followers: others } = await findLeader(first, second);
     const [away] = others as [Machine];
     await away.kill();
@@ -62,7 +62,7 @@ describe('a member that is removed', () => {
     const { followers, leader } = await findLeader(...nodes);
     const [away, other] = followers as [Machine, Machine];
     await away.kill();
-    // No other member may be removed: one of the two remaining voters would be down.
+    // The running follower cannot be removed, because one of the two remaining voters would then be down.
     const risky = await change(leader, 'DELETE', `/v1/members/${other.name}`);
     expect(risky).toMatchObject({ status: 409, body: { code: 'quorum_at_risk' } });
     expect(risky.body['error']).toMatch(/does not respond\. Restart or remove it first/);

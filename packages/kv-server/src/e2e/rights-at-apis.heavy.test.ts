@@ -26,7 +26,10 @@ import type { KvServer } from '../server/kv-server.ts';
 import { NEEDS } from '../testing/access-needs.ts';
 import { ServerCluster } from '../testing/server-cluster.ts';
 
-/** The rights needed on the key `a`, which has the lease 7. `root`: only the role root suffices. */
+/**
+ * The rights that a request needs on the key `a`, which is attached to lease 7. The value `root` means that the request
+ * needs the role root.
+ */
 type Needs = readonly ('read' | 'write')[] | 'root';
 type Case<Request> = readonly [name: string, request: Request, needs: Needs];
 type Code = 'ok' | 'permission_denied' | 'unauthenticated';
@@ -60,7 +63,7 @@ async function asRoot(method: string, path: string, body?: unknown): Promise<voi
   expect([path, status < 300 || status === 404]).toEqual([path, true]);
 }
 
-/** The user `u` has these rights on `a`, and all on `b`. */
+/** Gives the user `u` the listed rights on the prefix `a`, and all rights on the prefix `b`. */
 async function grant(rights: readonly ('read' | 'write')[]): Promise<void> {
   const permissions = rights.map((access) => ({ prefix: 'a', access }));
   await asRoot('POST', '/v1/roles', {
@@ -98,8 +101,8 @@ afterAll(async () => {
 });
 
 /**
- * Checks that each request is refused without credentials or without one of its rights, and allowed with all
- * of them.
+ * Checks that each request is refused without credentials, is refused if one of the required rights is missing, and is
+ * allowed with all of those rights.
  */
 function check<Request>(
   cases: readonly Case<Request>[],
@@ -159,7 +162,7 @@ describe('access control in the HTTP API', () => {
     ['get /v1/backups/{id}/{number}', ['/v1/backups/x/1'], 'root'],
     ['delete /v1/backups/{id}', ['/v1/backups/x'], 'root'],
   ];
-  /** Open to all; see docs/operating/access.md. */
+  /** The routes that need no authentication. See docs/operating/access.md. */
   const OPEN =
     /^get \/(?:livez|readyz|metrics|openapi\.json|v1\/(?:status|members(?:\/\{id\}\/status)?|access))$/;
   const methods = new Map(CASES.map(([name, request]) => [request, name.split(' ')[0] as string]));
@@ -209,7 +212,7 @@ describe('access control in the line protocol', () => {
   const names = new Map(CASES.map(([name, request]) => [request, name]));
 
   it('is tested for every operation', () => {
-    // They are about the connection alone.
+    // These operations affect only the connection itself.
     const others = ['login', 'unwatch'];
     expect([...LINE_OPERATIONS.keys()].sort()).toEqual([...names.values(), ...others].sort());
   });
@@ -248,7 +251,7 @@ describe('access control in the native protocol', () => {
 
 describe("access control in etcd's API", () => {
   interface EtcdRequest {
-    /** Behind `/v3/`. */
+    /** The part of the path after `/v3/`. */
     readonly path: string;
     readonly method: string;
     readonly body: object;
@@ -439,7 +442,7 @@ describe("access control in etcd's API", () => {
     auth('role/grant', 'RoleGrantPermission', messages.roleGrantRequest, { name: 'x', perm: { key: KEY } }),
     auth('role/revoke', 'RoleRevokePermission', messages.roleRevokeRequest, { role: 'x', key: KEY }),
   ];
-  /** These need no authentication: they log in, or report only the server's state. */
+  /** These methods need no authentication, because they either log in or report only the server's state. */
   const OPEN = ['Authenticate', 'AuthStatus', 'AuthEnable', 'MemberList', 'Status'];
 
   it('is tested for every method that is not public', () => {
@@ -499,7 +502,7 @@ function codeIn(code: string | undefined): Code {
   return code === 'unauthenticated' || code === 'permission_denied' ? code : 'ok';
 }
 
-it('the server refuses a permission with an empty end, which would grant every key', async () => {
+it('the server refuses a permission whose range has an empty end, because it would grant access to every key', async () => {
   const role = { name: 'unset', permissions: [{ to: '', access: 'read' }] };
   expect(await call('POST', '/v1/roles', role, basic('root'))).toBe(400);
 });

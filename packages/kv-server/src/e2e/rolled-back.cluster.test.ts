@@ -49,7 +49,7 @@ async function startThree(...flags: readonly string[]) {
 
 describe('a disk that was rolled back to a copy taken while its node was running', () => {
   it.each(isFullSweep() ? ['follower', 'leader'] : ['follower'])(
-    'is detected by a restarted follower and refused, if the disk belongs to a %s',
+    'is detected by a restarted follower, and its node is refused, if that node was a %s',
     async (role) => {
       const { nodes, list, writer, leader, witness, copy, ...three } = await startThree();
       const [victim, third] = role === 'leader' ? [leader, three.victim] : [three.victim, leader];
@@ -61,7 +61,7 @@ describe('a disk that was rolled back to a copy taken while its node was running
       await Promise.all(nodes.map((each) => each.kill()));
       await victim.restoreFrom(copy);
 
-      // The node finds no peer at its start, and learns of the rollback in the first handshake.
+      // The node reaches no peer when it starts, so it learns of the rollback only in its first handshake.
       await victim.start(...list).says(/serving/);
       witness.start(...list);
       expect(await victim.refusal()).toMatch(/old copy of the directory was restored/);
@@ -81,7 +81,7 @@ describe('a disk that was rolled back to a copy taken while its node was running
     ['entries', []],
     ['a snapshot', ['--snapshot-every-entries', '10', '--keep-entries', '0']],
   ])(
-    "makes the former leader exit if no peer detected the rollback, and that leader's log is not replaced by %s",
+    "makes the former leader exit if no peer detected the rollback, instead of letting %s overwrite that leader's log",
     async (_, flags) => {
       const { list, writer, leader, victim, witness, copy } = await startThree(...flags);
       await witness.stop();

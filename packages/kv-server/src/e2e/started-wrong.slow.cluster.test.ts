@@ -71,7 +71,7 @@ describe('mistakes in starting nodes', () => {
     await writers[1].confirm(n2);
   });
 
-  it('a node that is started on its data under a new name, as in a new container, exits and points to --node-id', async () => {
+  it('a node that is started on its data under a new name, as in a new container, exits and suggests --node-id', async () => {
     const [old, renamed] = await processCluster.machines('3f2a9c', '9be04d');
     await old.start().ready();
     await old.stop();
@@ -89,7 +89,7 @@ describe('mistakes in starting nodes', () => {
     );
   });
 
-  it('nodes that are started in any order and long after each other form one cluster once all are running', async () => {
+  it('nodes that are started in any order, with long delays in between, form one cluster once all of them are running', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
@@ -120,7 +120,7 @@ describe('mistakes in starting nodes', () => {
     expect(await twin.refusal()).toMatch(
       /n2 is already a running member at .*; give the new node a --node-id other than n2/,
     );
-    // Or with the list of the others, and its own address in it.
+    // The second node is also refused if it uses the cluster's --cluster list with its own address substituted.
     twin.start(...cluster(n1, twin, nodes[2]));
     expect(await twin.refusal()).toMatch(
       /n2 is already a running member at .*; give the new node a --node-id other than n2/,
@@ -134,7 +134,7 @@ describe('mistakes in starting nodes', () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n2');
     const [n1, n2, twin] = nodes;
     const [n3] = await processCluster.machines('n3');
-    // The third was copied from the second, and its --node-id forgotten.
+    // The third node's configuration was copied from the second node, and the operator forgot to change --node-id.
     const list = ['--cluster', `n1=${n1.peers},n2=${n2.peers},n3=${twin.peers}`];
     await startAll(nodes, ...list);
     expect(await n1.says(/another node answers/)).toContain(
@@ -160,14 +160,15 @@ describe('mistakes in starting nodes', () => {
     await untilVoters(n4, 'n1', 'n2', 'n3', 'n4', 'n5');
     const all = [...nodes, n4, n5];
     for (const node of all) await node.kill();
-    // Only these two have the new list. The others are a majority of the old one.
+    // Only n4 and n5 will get the new --cluster list. The other three nodes restart first, with the old list, and could
+    // form a majority of it.
     await startAll(nodes, ...old);
     const { leader } = await findLeader(...nodes);
     expect((await leader.status())?.voters.map(nameOf).sort()).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
     await startAll([n4, n5], ...cluster(...all));
     await writer.write();
     await writer.confirm(...all);
-    // One of the first three is removed, while every `--cluster` still names it.
+    // Remove one of the three original nodes, although every `--cluster` list still names it.
     expect(await change(n4, 'DELETE', '/v1/members/n2')).toMatchObject({ status: 200 });
     expect(await n2.program.exited()).toBe(0);
     const left = [n1, n3, n4, n5];

@@ -48,7 +48,7 @@ async function retiredIn(pod: Machine): Promise<readonly string[]> {
 }
 
 describe.concurrent('the pods of a StatefulSet', () => {
-  it('adjust the members to the replicas during writes, even if the leader or a dead pod is scaled away', async (context) => {
+  it('adjust the membership to the number of replicas while clients write, even if scaling down removes the leader or a dead pod', async (context) => {
     const set = await openSet(context);
     const [first, , , fourth, fifth] = set.pods;
     await set.scale(3);
@@ -72,7 +72,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await writer.confirm(first);
   });
 
-  it('delay a stop that would cost the majority while one pod hangs, and remain members when scaled to zero', async (context) => {
+  it('delay stopping while another pod hangs and the majority would be lost, and remain members when scaled to zero', async (context) => {
     const set = await openSet(context);
     const [hanging, healthy, updated] = set.pods;
     await set.scale(3);
@@ -129,7 +129,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await writer.confirm(...set.pods);
   });
 
-  it('form no second cluster if a pod crashes after a recovery was requested on it while the cluster was working', async (context) => {
+  it('form no second cluster if a recovery was requested on a pod of a working cluster, and that pod then crashes', async (context) => {
     const set = await openSet(context);
     const [first, , mistaken] = set.pods;
     await set.scale(3);
@@ -146,9 +146,9 @@ describe.concurrent('the pods of a StatefulSet', () => {
 });
 
 describe('a leader that is stopped with --shutdown-delay-ms', () => {
-  it('fails no request of plain HTTP clients, and closes their connections', async (context) => {
+  it('lets all requests of plain HTTP clients succeed, and closes their connections', async (context) => {
     const set = await openSet(context);
-    // On a busy machine, an election that nothing asked for would fail requests.
+    // Use a long election timeout. On a busy machine, a spurious election would otherwise make requests fail.
     await set.scale(3, '--shutdown-delay-ms', '1500', '--election-timeout-ms', '2000');
     const pods = set.pods.slice(0, 3);
     await Promise.all(pods.map((pod) => pod.ready()));
@@ -157,7 +157,7 @@ describe('a leader that is stopped with --shutdown-delay-ms', () => {
     const failures: string[] = [];
     let answers = 0;
     let isOver = false;
-    /** A client behind a Service: it keeps its connection until the server ends it. */
+    /** A client that connects through a Kubernetes Service. It keeps its connection until the server closes it. */
     const client = async (pod: Machine): Promise<void> => {
       for (let n = 0; !isOver; n++) {
         const { status, isClosed } = await send(agent, pod, n % 4 === 3 ? 'GET' : 'PUT');

@@ -25,7 +25,7 @@ describe('two clusters that were created separately', () => {
     await here[1].stop();
     await there[1].stop();
     const before = [there[1].peers, there[1].clients];
-    // An operator copies the command of the other cluster's n2.
+    // By mistake, an operator starts this node with the command line of the other cluster's n2.
     there[1].peers = here[1].peers;
     there[1].clients = here[1].clients;
     there[1].start(...lists[0]);

@@ -41,7 +41,7 @@ function setUp() {
     onWarning: ({ code, message }) => told.push(`${code}: ${message}`),
   });
   const wrong = async (): Promise<string[]> => {
-    // Disk space that one check measures is used by the next.
+    // Run two checks, because the disk space that one check measures is only evaluated by the next check.
     for (let looks = 0; looks < 2; looks++) {
       clock.advance(5_000);
       await Promise.resolve();
@@ -107,7 +107,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   ],
   ['small-member', ({ smallMembers }) => smallMembers.push('n4 has too little memory'), /n4 .*remove it/],
   ['lost-writes', ({ conflicts }) => conflicts.set('n2', 31), /from index 31 .*n2 has them/],
-])('%s is reported once with its remedy, and once when it ends', async (name, begin, remedy) => {
+])('the condition %s is reported once with its remedy when it begins, and once when it ends', async (name, begin, remedy) => {
   const all = setUp();
   const { told, wrong, disk, space, memory, stateMachine, certificate, clock } = all;
   expect(await wrong()).toEqual([]);
@@ -130,7 +130,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   expect(told).toHaveLength(2);
 });
 
-it('does not flap around a threshold', async () => {
+it('a condition does not flap when a measurement fluctuates around its threshold', async () => {
   const { stateMachine, told, wrong, conditions } = setUp();
   for (const used of [79, 80, 79, 76, 81]) {
     stateMachine.store.quotaUsedBytes = used;

@@ -20,7 +20,7 @@ import { residentBytes } from '../util/used-bytes.ts';
 export interface Condition {
   readonly name: string;
   readonly ok: boolean;
-  /** The observation and its remedy, or `well`. */
+  /** A description of the problem and its remedy, or the text `well` if there is no problem. */
   readonly detail: string;
 }
 
@@ -35,38 +35,47 @@ export interface ConditionsOptions {
   readonly stateMachine: Pick<KvStateMachine, 'liveBytes' | 'quotaBytes' | 'alarms'> & {
     readonly store: Pick<KeyValueStore, 'quotaUsedBytes' | 'quotaCountsOverhead'>;
   };
-  /** Knows what the process may use. Default: the limit of its container, if it has one. */
+  /**
+   * Provides the amount of memory that the process may use. By default, the limit of its container applies, if there is
+   * one.
+   */
   readonly headroom?: Headroom;
   /** Null while the storage is not open. */
   readonly disk: () => Disk | null;
   /** Free and total disk space, in bytes; null if unknown. */
   readonly space: () => Promise<DiskSpace | null>;
-  /** A part of the data directory that was deleted; null if none was. */
+  /** Finds a part of the data directory that was deleted. Resolves with null if nothing is missing. */
   readonly findMissing?: () => Promise<string | null>;
   /** Why lines of the audit log are being lost; null if they are not. */
   readonly auditFailure?: (() => string | null) | undefined;
-  /** What is wrong if a listed node belongs to another cluster; otherwise null. */
+  /** Describes the problem if one of the listed nodes belongs to another cluster. Returns null otherwise. */
   readonly rival?: () => string | null;
   readonly certificates: readonly Pick<Certificates, 'expiry' | 'revocationsEndAt' | 'trouble'>[];
   readonly digests: Pick<DigestMonitor, 'diverged'>;
-  /** What is wrong with each member that is too small for the data. */
+  /** A description of the problem for each member that is too small to hold the data. */
   readonly smallMembers: () => readonly string[];
-  /** The members that have committed entries which the cluster has replaced, each with the first such index. */
+  /**
+   * The members that committed entries which the cluster has since replaced. Each member is mapped to the index of the
+   * first replaced entry.
+   */
   readonly conflicts: () => ReadonlyMap<string, number>;
   readonly onWarning: (warning: Warning) => void;
-  /** Default: those of this process and of its container. */
+  /** The memory usage and its limits. By default, they are taken from this process and its container. */
   readonly memory?: () => readonly Share[];
 }
 
 const CHECK_MS = 5_000;
 const DAY_MS = 86_400_000;
-/** Hysteresis: a condition begins at the first share of a limit, and ends only below the second. */
+/**
+ * Hysteresis: a condition begins when the usage reaches the share `NEARLY` of its limit, and ends only when the usage
+ * falls below `ENOUGH_AGAIN`.
+ */
 const NEARLY = 0.8;
 const ENOUGH_AGAIN = 0.75;
-/** A disk is nearly full when less than a tenth of it is free, and that is also less than 4 GiB. */
+/** A disk is nearly full when its free space is below both a tenth of its size and 4 GiB. */
 const SMALL_SHARE = 0.1;
 const MUCH_SPACE = 4 * 2 ** 30;
-/** What the log may need at any time; the next snapshot comes on top. */
+/** The free disk space that the log may need at any time. The next snapshot needs additional space. */
 const LOG_SPACE = 256 * 2 ** 20;
 const SPACE_AGAIN = 1.25;
 const SLOW_SYNC_MS = 100;
@@ -76,7 +85,10 @@ const JUMP_MS = 1_000;
 const JUMP_REPORTED_MS = 600_000;
 const CERTIFICATE_DAYS = 21;
 
-/** Returns the problem with its remedy, or null. `wasWrong` allows hysteresis, which prevents flapping. */
+/**
+ * Returns a description of the problem and its remedy, or null if there is no problem. `wasWrong` tells whether the
+ * previous check found the problem, so that a check can use hysteresis to prevent flapping.
+ */
 type ConditionCheck = (wasWrong: boolean) => string | null;
 
 /**
@@ -87,7 +99,7 @@ export class Conditions {
   readonly #checks: ReadonlyMap<string, ConditionCheck>;
   readonly #wrong = new Map<string, string>();
   readonly #cancel: Cancel;
-  /** By how much the clock's time of day is ahead of its monotonic time. */
+  /** The offset of the wall clock from the monotonic clock. */
   #lead: number;
   #space: DiskSpace | null = null;
   #missing: string | null = null;
@@ -128,7 +140,7 @@ export class Conditions {
     this.#cancel();
   }
 
-  /** The result is used by the next check. */
+  /** Examines the disk in the background. The next check uses the result. */
   #examineDisk(): void {
     this.#options.space().then(
       (space) => (this.#space = space),
@@ -271,7 +283,10 @@ function inWords({ used, limit }: Share): string {
 /** A limit above this is more than any machine has, and means that there is no limit. */
 const NO_LIMIT = 2 ** 50;
 
-/** A server without `memoryBytes` has no sampler, but is still killed at the limit of its container. */
+/**
+ * The memory usage of the process and of its heap, with their limits. A server without the option `memoryBytes` does
+ * not sample its memory. It is still killed at the limit of its container, so that limit is used instead.
+ */
 function memoryOfProcess({ headroom }: ConditionsOptions): readonly Share[] {
   const limit =
     headroom !== undefined && headroom.limitBytes < Infinity ? headroom.limitBytes : memoryLimit();

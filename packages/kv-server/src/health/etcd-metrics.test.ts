@@ -7,14 +7,14 @@ import { expect, it, onTestFinished } from 'vitest';
 import { putRequest, watchRequest } from '../api/etcd/messages.ts';
 import { startAlone } from '../testing/server-cluster.ts';
 
-it('counts a duration in the first bucket whose bound is not below it', () => {
+it('a histogram counts a duration in the first bucket whose upper bound is at least that duration', () => {
   const histogram = new Histogram(doubling(0.001, 3));
   for (const ms of [0, 1, 1.5, 4, 4000]) histogram.observe(ms);
   expect(histogram.counts).toEqual([2, 1, 1, 1]);
   expect(histogram.sumSeconds).toBeCloseTo(4.0065, 6);
 });
 
-it('measures calls over gRPC and the gateway by method and code, and the syncs that they cause', async () => {
+it('the server counts gRPC and gateway calls by method and status code, and measures the disk syncs that they cause', async () => {
   const server = await startAlone();
   const client = connect(server.clientUrl);
   onTestFinished(server.end);

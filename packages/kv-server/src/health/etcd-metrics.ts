@@ -8,7 +8,7 @@ import type { MethodMeter } from './grpc-meter.ts';
 import type { NodeMonitor } from './node-monitor.ts';
 import type { PeerTraffic } from './peer-meter.ts';
 
-/** The sources that the metrics with etcd's names are read from at each scrape. */
+/** The sources from which the etcd-compatible metrics are read at each scrape. */
 export interface EtcdMetricSources {
   /** Null while the node recovers. */
   readonly status: () => NodeStatus | null;
@@ -45,12 +45,12 @@ function observeServer(registry: MetricRegistry, { status, monitor, service }: E
     addGauge(registry, `etcd_server_${name}`, help, read);
   const count = (name: string, help: string, read: () => number): void =>
     addCounter(registry, `etcd_server_${name}`, help, read);
-  // Without a Raft node, report 0 instead of omitting the metric, because a node that waits for its cluster must
-  // raise the alert.
+  // If there is no Raft node yet, report 0 instead of omitting the metric. A node that is waiting for its cluster must
+  // trigger the alert about a missing leader.
   gauge('has_leader', '1 if this node knows a leader', () => Number((status()?.leader ?? null) !== null));
   gauge('is_leader', '1 if this node is the leader', () => Number(status()?.role === 'leader'));
   count('leader_changes_seen', 'As seaworthy_raft_leader_changes_total', () => monitor.leaderChanges.count);
-  // Gauges in etcd too, despite their names.
+  // Despite the suffix `_total`, these two metrics are gauges in etcd too.
   gauge('proposals_committed_total', 'As seaworthy_raft_commit_index', () => status()?.commit);
   gauge('proposals_applied_total', 'As seaworthy_raft_applied_index', () => status()?.applied);
   gauge('proposals_pending', 'Writes that wait for their commit', () => service.proposals.pending);
@@ -58,11 +58,11 @@ function observeServer(registry: MetricRegistry, { status, monitor, service }: E
 }
 
 function observeStorage(registry: MetricRegistry, { monitor, stateMachine }: EtcdMetricSources): void {
-  // Both metrics have the same value, because the quota counts no free space that a defragmentation could give
-  // back.
+  // Both metrics have the same value. They differ in etcd by the free space that a defragmentation could reclaim, but
+  // our quota counts no such space.
   for (const name of ['etcd_mvcc_db_total_size_in_bytes', 'etcd_mvcc_db_total_size_in_use_in_bytes'])
     addGauge(registry, name, 'As seaworthy_quota_used_bytes', () => stateMachine.store.quotaUsedBytes);
-  // Absent instead of 0, because alerts divide by it.
+  // Without a quota, this metric is omitted instead of being 0, because alerts divide by it.
   addGauge(
     registry,
     'etcd_server_quota_backend_bytes',

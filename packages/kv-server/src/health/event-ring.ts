@@ -1,15 +1,15 @@
 import type { NodeEvent } from '@seaworthy/core';
 
-/** Events kept, so that a viewer that connects late still sees what happened. */
+/** The number of events that are kept, so that a viewer that connects late still sees what happened. */
 const KEPT = 2_000;
 /** Event types that are too frequent, or of no use to operators. */
 const LEFT_OUT: ReadonlySet<NodeEvent['type']> = new Set<NodeEvent['type']>(['progress', 'ignored']);
 
 /** @internal Something that happened on a node; it can be written as JSON. */
 export interface SeenEvent {
-  /** Counts from 1 since the node's process began. */
+  /** The event's sequence number. Numbering starts at 1 when the node's process starts. */
   readonly number: number;
-  /** Milliseconds since 1970, by the clock of its machine. */
+  /** Milliseconds since 1970, by the clock of the node's machine. */
   readonly at: number;
   readonly event: NodeEvent;
 }
@@ -36,7 +36,10 @@ export class EventRing {
   }
 }
 
-/** Copies an error's name and message, which JSON would drop. */
+/**
+ * Makes an event safe to serialize: if it has an error, copies the error's name and message, which JSON would otherwise
+ * drop.
+ */
 function plain(event: NodeEvent): NodeEvent {
   if (!('error' in event)) return event;
   const { name, message } = event.error;

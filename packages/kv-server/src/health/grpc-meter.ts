@@ -4,7 +4,7 @@ import { Histogram } from '@seaworthy/replica/internal';
 const HANDLING_BOUNDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 const BIDIRECTIONAL = ['/etcdserverpb.Watch/Watch', '/etcdserverpb.Lease/LeaseKeepAlive'];
 
-/** What the meter needs to know of a method. */
+/** The properties of a gRPC method that the meter needs. */
 interface MethodKind {
   readonly kind: 'unary' | 'stream';
   readonly isLongRunning?: boolean;
@@ -14,12 +14,18 @@ interface MethodKind {
 export class MethodMeter {
   readonly labels: Readonly<Record<string, string>>;
   started = 0;
-  /** Finished calls by status code. The usual failure starts at 0, because `rate` misses the first sample of a series. */
+  /**
+   * The number of finished calls for each status code. The most common failure code is listed from the start with a
+   * count of 0, because Prometheus's `rate` misses the first sample of a new series.
+   */
   readonly handled = new Map([
     ['ok', 0],
     ['unavailable', 0],
   ]);
-  /** Null for streams and for calls that wait on purpose, such as for a lock: their duration is no latency. */
+  /**
+   * The durations of the calls. Null for streams and for calls that wait on purpose, such as lock requests, because
+   * their duration is not a measure of latency.
+   */
   readonly handling: Histogram | null;
   receivedBytes = 0;
   sentBytes = 0;
@@ -31,18 +37,22 @@ export class MethodMeter {
     this.handling = kind === 'unary' && !isLongRunning ? new Histogram(HANDLING_BOUNDS) : null;
   }
 
-  /** A call has ended with the status `code`, after `ms`. */
+  /** Records a call that ended with the status `code` after `ms` milliseconds. */
   end(code: string, ms: number): void {
     this.handled.set(code, (this.handled.get(code) ?? 0) + 1);
     this.handling?.observe(ms);
   }
 }
 
-/** Counts gRPC calls by method. A method is listed from its first call on, which keeps a scrape small. */
+/**
+ * Counts gRPC calls by method. A method appears in the metrics only after its first call, which keeps scrapes small.
+ */
 export class GrpcMeter {
   readonly #methods = new Map<string, MethodMeter>();
 
-  /** Lists one method of each kind that etcd's dashboard asks for, so that an idle node shows 0 there. */
+  /**
+   * Registers one method of each kind that etcd's dashboard queries, so that the dashboard shows 0 for an idle node.
+   */
   constructor() {
     this.#meterOf('/etcdserverpb.KV/Range', { kind: 'unary' });
     for (const path of BIDIRECTIONAL) this.#meterOf(path, { kind: 'stream' });
@@ -52,7 +62,10 @@ export class GrpcMeter {
     return [...this.#methods.values()];
   }
 
-  /** Counts the start of a call. `path` must be that of an existing method, or clients could add series at will. */
+  /**
+   * Counts the start of a call. `path` must name an existing method, because clients could otherwise create any number
+   * of time series.
+   */
   begin(path: string, method: MethodKind): MethodMeter {
     const meter = this.#meterOf(path, method);
     meter.started++;

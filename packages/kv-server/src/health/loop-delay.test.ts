@@ -21,7 +21,7 @@ function setUp() {
   return { timers, ms, schedule, clock: delay.clock, take };
 }
 
-it('shows how late timers have fired since the last scrape, and sets none itself', () => {
+it('LoopDelay reports how late timers have fired since the last scrape, and sets no timers of its own', () => {
   const { timers, ms, schedule, clock, take } = setUp();
   for (const pausedMs of [2, 300, 2]) {
     const cancel = clock.schedule(100, ignore);
@@ -36,7 +36,7 @@ it('shows how late timers have fired since the last scrape, and sets none itself
   expect(schedule).toHaveBeenCalledTimes(3);
 });
 
-it('counts a timer that is cancelled when it is overdue', () => {
+it('LoopDelay counts the delay of an overdue timer that is cancelled before it fires', () => {
   const { ms, clock, take } = setUp();
   const cancel = clock.schedule(100, ignore);
   ms.paused += 300;
@@ -47,7 +47,7 @@ it('counts a timer that is cancelled when it is overdue', () => {
 it.each([
   [300, 200],
   [90, 0],
-])('shows %i ms of work between two heartbeats of a follower as %i ms', (workMs, expected) => {
+])('LoopDelay reports %i ms of work between two heartbeats of a follower as a delay of %i ms', (workMs, expected) => {
   const { ms, clock, take } = setUp();
   for (let beat = 0; beat < 5; beat++) {
     ms.active += workMs;

@@ -6,13 +6,15 @@ const DEFAULT_HEARTBEAT_MS = 100;
 const MICROS_PER_MS = 1000;
 
 /**
- * Measures the delay of the event loop with the timers that a node has anyway, because a sampling timer would wake
- * an idle process. A sample is how late a timer fires. A follower's timers rarely fire, but each heartbeat sets a
- * timer. So if the loop is busy for longer than a heartbeat and no timer is set or fires, the excess counts as
- * delay too.
+ * Measures the delay of the event loop. It uses the timers that a node sets anyway, because a dedicated sampling timer
+ * would wake an idle process. Each sample is the amount by which a timer fires late.
+ *
+ * A follower's timers rarely fire, but the follower sets a timer for each heartbeat that it receives. So if the loop is
+ * busy for longer than a heartbeat interval, and no timer is set or fires in that time, the excess also counts as
+ * delay.
  */
 export class LoopDelay {
-  /** The given clock, with its timers observed. */
+  /** A wrapper of the given clock that measures how late its timers fire. */
   readonly clock: Clock;
   readonly #heartbeatMs: number;
   readonly #activeMs: () => number;
@@ -20,7 +22,10 @@ export class LoopDelay {
   #micros: RecordableHistogram | null = null;
   #lastActiveMs = 0;
 
-  /** `activeMs` is the total time in which the loop has not waited for events. Tests replace it. */
+  /**
+   * `activeMs` returns the total time for which the event loop has been busy rather than waiting for events. Tests
+   * replace it.
+   */
   constructor(
     clock: Clock,
     heartbeatMs: number = DEFAULT_HEARTBEAT_MS,
@@ -37,7 +42,10 @@ export class LoopDelay {
     };
   }
 
-  /** The delay at each of `quantiles` since the last call, in milliseconds. The first call starts the measurement, and has none. */
+  /**
+   * Returns the delay at each of `quantiles` since the last call, in milliseconds. The first call only starts the
+   * measurement, and returns an empty map.
+   */
   take(quantiles: readonly number[]): ReadonlyMap<number, number> {
     this.#sampleWork();
     const micros = this.#micros;
@@ -78,7 +86,7 @@ export class LoopDelay {
     return this.#lastActiveMs - before - this.#heartbeatMs;
   }
 
-  /** The histogram takes only positive integers. */
+  /** Records a delay of at least one microsecond, because the histogram accepts only positive integers. */
   #record(ms: number): void {
     this.#micros?.record(Math.max(1, Math.round(ms * MICROS_PER_MS)));
   }

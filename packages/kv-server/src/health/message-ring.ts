@@ -11,7 +11,7 @@ export interface SeenMessage {
   readonly term: number;
   /** Only in a response to a vote request. */
   readonly granted?: boolean;
-  /** How many entries travel in it. */
+  /** The number of log entries in the message. */
   readonly entries?: number;
   /** The number of messages of its kind that this sample represents, including itself. */
   readonly of: number;
@@ -32,7 +32,7 @@ export function isOfElection({ type }: Pick<SeenMessage, 'type'>): boolean {
 const KEPT = 1_000;
 /** Other messages are sampled: one per type and peer in this interval. */
 const SPACING_MS = 50;
-/** Sampling continues for this long after the last read. */
+/** Sampling continues for this long after a viewer last read the messages. */
 const WATCHED_MS = 3_000;
 
 /** A bounded buffer of recently sent Raft messages. While no viewer reads it, only elections are recorded. */
@@ -43,7 +43,7 @@ export class MessageRing {
   #watchedUntil = 0;
   readonly #lately = new Map<string, { readonly at: number; passed: number }>();
 
-  /** `nextNumber` numbers the messages. */
+  /** `nextNumber` provides the sequence number of each message. */
   constructor(clock: Clock, nextNumber: () => number) {
     this.#clock = clock;
     this.#nextNumber = nextNumber;

@@ -5,7 +5,10 @@ import { PeerMeter } from './peer-meter.ts';
 
 const SYNC_BOUNDS = doubling(0.001, 14);
 
-/** The measurements that are recorded as they happen, because a scrape could not read them from any state. */
+/**
+ * The measurements that must be recorded when an event happens, because they cannot be derived from the server's state
+ * at the time of a scrape.
+ */
 export class Meters {
   readonly grpc = new GrpcMeter();
   readonly peers = new PeerMeter();

@@ -4,7 +4,7 @@ import { TimedLogStore } from '@seaworthy/replica/internal';
 import { tracesIn } from '../machine/entries/traces.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 
-/** A timed log store that also records the writes of entries that belong to traces. */
+/** A log store that measures its latency, and also records in traces the writes of traced entries. */
 export class MonitoredLogStore extends TimedLogStore {
   readonly #tracer: Tracer | null;
 

@@ -21,11 +21,16 @@ import type { MonitoredLogStore } from './monitored-log-store.ts';
 import type { ReadMonitor } from './read-monitor.ts';
 import type { Check, NodeLocation, ServerStatus } from './status.ts';
 
-/** A write that is not durable after this long means that the disk hangs. */
+/** The disk is considered to hang if a write is still not durable after this long. */
 const STALLED_MS = 30_000;
-/** A node is not ready once a write has waited this long, which is when its clients time out. */
+/**
+ * A node is no longer ready once a write has waited for the disk this long, because its clients time out at that point.
+ */
 const SLOW_WRITE_MS = 5_000;
-/** A node waits this long for the feature level, which cannot rise while a member is down. */
+/**
+ * How long a starting node waits for the feature level to rise before it reports itself ready. The wait is limited
+ * because the level cannot rise while a member is down.
+ */
 const LEVEL_WAIT_MS = 5_000;
 const NO_READS =
   'linearizable reads get no answer: this node is behind the leader or cannot reach it, or a disk hangs';
@@ -50,7 +55,7 @@ export class NodeMonitor {
   disk: () => Disk | null = () => null;
   /** Set while the server runs. */
   conditions: Conditions | null = null;
-  /** The comparison of this server's state with those of the other members. */
+  /** Compares this server's state with the state of the other members. */
   digests: DigestMonitor | null = null;
   /** Set while periodic scrubbing is on. */
   scrubber: () => Scrubber | null = () => null;
@@ -72,13 +77,13 @@ export class NodeMonitor {
   readonly meters = new Meters();
   /** Open client connections. Set once the APIs are open. */
   connections = (): number => 0;
-  /** The members whose memory sets the quota. */
+  /** The members whose memory size determines the quota. */
   quotaSetBy = (): string[] => [];
   /** Whether clients are refused until the user root exists. */
   awaitsRoot = (): boolean => false;
   /** Whether the feature level is about to rise. */
   isLevelDue = (): boolean => false;
-  /** When this process started; distinguishes its restarts. */
+  /** The time at which this process started. It distinguishes the process from earlier runs of the same node. */
   readonly boot: number;
 
   constructor(options: NodeMonitorOptions) {
@@ -94,7 +99,7 @@ export class NodeMonitor {
     this.leaderChanges.see(event);
   }
 
-  /** Which node this is, of which cluster, and in which term. */
+  /** The name of this node, its cluster, and the current term. */
   get location(): NodeLocation {
     const identity = this.membership?.memberIdentity?.identity ?? '';
     return {
@@ -137,8 +142,9 @@ export class NodeMonitor {
   }
 
   /**
-   * The status with a digest of the state, which is computed incrementally without blocking. Calls that
-   * arrive during one computation share the next. Null before the node has recovered.
+   * Returns the status together with a digest of the state. The digest is computed incrementally, without blocking the
+   * event loop. Calls that arrive during a computation share the next computation. The result is null until the node
+   * has recovered.
    */
   statusWithHash(scheduler: Scheduler = this.#options.clock): Promise<ServerStatus | null> {
     this.#nextDigest ??= this.#digest.then(async () => {
@@ -167,7 +173,10 @@ export class NodeMonitor {
     return this.reads?.isServing !== false && this.#checkDisk(SLOW_WRITE_MS).ok;
   }
 
-  /** A full disk passes: a restart would free no space, and readiness has a check of its own for it. */
+  /**
+   * Checks whether the disk hangs. A full disk passes this check, because a restart would not free any space. Readiness
+   * has a separate check for a full disk.
+   */
   #checkDisk(limitMs: number): Check {
     if (this.#isFull) return { name: 'disk', ok: true, detail: FULL };
     const stalledMs = Math.round(this.log?.stalledMs ?? 0);
@@ -176,7 +185,10 @@ export class NodeMonitor {
     return { name: 'disk', ok: stalledMs < limitMs, detail };
   }
 
-  /** Fails only at the start, so that the members stay ready when the last step of an upgrade lets the level rise. */
+  /**
+   * Checks that the feature level is not about to rise. The check can fail only while the node is starting. Running
+   * members therefore stay ready when the last step of an upgrade allows the level to rise.
+   */
   #checkLevel(hasLeader: boolean): Check {
     const isStarting = !this.#hasSettledLevel && (this.reads?.sinceFirstMs ?? 0) < LEVEL_WAIT_MS;
     const isDue = hasLeader && isStarting && this.isLevelDue();
@@ -202,7 +214,8 @@ export class NodeMonitor {
     const isCaughtUp = this.membership?.isCaughtUp ?? true;
     const waitsFor = this.node === null ? null : (this.membership?.waitsFor ?? null);
     const why = waitsFor === null ? '' : `; this node ${waitsFor}`;
-    // Without a leader, only the check `leader` fails, so that excluding that one check is enough.
+    // Without a leader, only the check named `leader` fails. An operator who wants to ignore a missing leader therefore
+    // needs to exclude only that check.
     const lacksReads = leader !== null && this.reads?.isServing === false;
     return [
       { name: 'recovered', ok: this.node !== null, detail: this.node === null ? this.activity : 'yes' },

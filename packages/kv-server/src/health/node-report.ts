@@ -10,23 +10,26 @@ export interface NodeReport {
   readonly boot: number;
   readonly status: ServerStatus;
   readonly learners: readonly string[];
-  /** The log as runs of one term, each with its first index, from the oldest entry left. */
+  /**
+   * The log as runs of entries with the same term, starting at the oldest entry that is still kept. Each run is given
+   * by its first index and its term.
+   */
   readonly terms: readonly (readonly [first: number, term: number])[];
-  /** The elapsed fraction of its election timeout, from 0 to 1. */
+  /** The elapsed fraction of the node's election timeout, from 0 to 1. */
   readonly impatience: number;
-  /** Requests since the start. */
+  /** The number of requests since the node started. */
   readonly requests: number;
-  /** Missing where the node is of an earlier release. */
+  /** Absent if the node runs an earlier release. */
   readonly writes?: Readonly<WritesDone>;
   /** Open connections of clients. */
   readonly connections: number;
   /** Bytes of keys and values. */
   readonly liveBytes: number;
-  /** Absent in a report of an earlier release, whose quota counts `liveBytes`. */
+  /** Absent if the node runs an earlier release. In such a release, the quota applies to `liveBytes`. */
   readonly quotaUsedBytes?: number;
-  /** 0: no limit. */
+  /** The quota in bytes, or 0 if there is no limit. */
   readonly quotaBytes: number;
-  /** Conditions that need an operator. */
+  /** The conditions that need an operator's attention. */
   readonly conditions: readonly Condition[];
   readonly events: readonly SeenEvent[];
   readonly messages: readonly SeenMessage[];

@@ -10,7 +10,7 @@ interface Traffic {
   readonly roundTrips: Histogram;
 }
 
-/** What was exchanged with one peer since it became one. */
+/** The traffic with one node since it became a peer. */
 export interface PeerTraffic extends Readonly<Traffic> {
   readonly peer: NodeId;
   readonly messagesDropped: number;
@@ -21,7 +21,10 @@ export class PeerMeter {
   readonly #traffic = new Map<NodeId, Traffic>();
   #transport: WebSocketTransport | null = null;
 
-  /** Begins to count. A custom transport reports nothing. */
+  /**
+   * Starts counting the traffic of a transport. Nothing is counted for a custom transport, because it does not report
+   * its traffic.
+   */
   attach(transport: Transport): void {
     if (!('observeTraffic' in transport)) return;
     this.#transport = transport as WebSocketTransport;
@@ -35,7 +38,7 @@ export class PeerMeter {
     });
   }
 
-  /** The current peers only, so that the series of a removed member end. */
+  /** The traffic of the current peers only, so that the time series of a removed member disappear. */
   get peers(): readonly PeerTraffic[] {
     const links = this.#transport?.links() ?? [];
     return links.map(({ peer, messagesDropped }) => ({ ...this.#trafficOf(peer), peer, messagesDropped }));

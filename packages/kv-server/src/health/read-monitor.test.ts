@@ -16,7 +16,10 @@ beforeEach(() => {
   monitor = new ReadMonitor(node, clock);
 });
 
-/** Whether the node serves after each of `seconds`, if it answers reads every `period` seconds. */
+/**
+ * Advances the clock by `seconds`, while the node answers reads only every `period` seconds. Returns the values that
+ * `isServing` had after each second.
+ */
 function servingWith(period: number, seconds: number): Set<boolean> {
   const seen = new Set<boolean>();
   for (let second = 1; second <= seconds; second++) {
@@ -28,20 +31,20 @@ function servingWith(period: number, seconds: number): Set<boolean> {
   return seen;
 }
 
-it('serves from the first read on, and while reads are merely slow', () => {
+it('a node counts as serving from its first successful read on, even while reads are slow', () => {
   expect(monitor.isServing).toBe(false);
   clock.runDeferred();
   expect(servingWith(4, 60)).toEqual(new Set([true]));
 });
 
-it('does not serve while reads take longer than clients wait, even at the moment that one succeeds', () => {
+it('a node does not count as serving while reads take longer than clients wait, even at the moment when a read succeeds', () => {
   clock.runDeferred();
   servingWith(Infinity, 6);
   expect(servingWith(8, 64)).toEqual(new Set([false]));
   expect(servingWith(1, 3)).toEqual(new Set([true]));
 });
 
-it('does not serve while reads are refused, and serves as soon as a leader answers', () => {
+it('a node does not count as serving while reads are refused, and serves again as soon as a leader answers', () => {
   clock.runDeferred();
   node.error = notLeader('n2');
   expect([...servingWith(1, 6)]).toEqual([true, false]);
@@ -51,7 +54,7 @@ it('does not serve while reads are refused, and serves as soon as a leader answe
   expect(monitor.isServing).toBe(true);
 });
 
-it.each([1, 2, 3])('serves through a pause of reads below five seconds that begins after %i s', (seconds) => {
+it.each([1, 2, 3])('a node still counts as serving during the first five seconds of a pause in reads that begins after %i s', (seconds) => {
   clock.runDeferred();
   servingWith(1, seconds);
   expect(servingWith(Infinity, 5)).toEqual(new Set([true]));

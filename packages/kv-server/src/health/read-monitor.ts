@@ -6,20 +6,23 @@ import type { KvNode } from '../service/kv-node.ts';
 const CHECK_MS = 1_000;
 /** A node is stalled after this many checks without a successful read. Clients time out after 5 s. */
 const STALLED_CHECKS = 5;
-/** Hysteresis: only a read that takes fewer checks than this ends a stall. */
+/** Hysteresis: a stall ends only when a read completes within fewer than this many checks. */
 const PROMPT_CHECKS = 2;
 
 /**
- * Finds out whether a node serves, by a linearizable read each second. A node may know its leader and yet answer
- * nothing: its disk hangs, it is far behind or installs a snapshot, or its messages are lost. The read bypasses the
- * queues of clients, and time is counted in checks, so that neither load nor a pause of the process looks like a stall.
+ * Determines whether a node is serving, by making a linearizable read every second. A node may know its leader and
+ * still answer no requests. For example, its disk may hang, it may be far behind or installing a snapshot, or its
+ * messages may be lost.
+ *
+ * The read bypasses the queues of client requests, so high load does not look like a stall. Time is counted in checks,
+ * so a pause of the whole process does not look like a stall either.
  */
 export class ReadMonitor {
   readonly #node: Pick<KvNode, 'read'>;
   readonly #cancel: Cancel;
   readonly #unsubscribe: () => void;
   #checks = 0;
-  /** The checks at which the first and the latest read succeeded. */
+  /** The number of checks that had run when the first read and the latest read succeeded. */
   #firstAt: number | null = null;
   #latestAt = 0;
   #isReading = false;
@@ -57,7 +60,10 @@ export class ReadMonitor {
     this.#read(false);
   }
 
-  /** `hasNewLeader`: a read that is still open went to another leader, and is not waited for. */
+  /**
+   * Starts a read, unless an earlier read is still pending. If `hasNewLeader` is set, the pending read was sent to the
+   * previous leader, so a new read starts without waiting for it.
+   */
   #read(hasNewLeader: boolean): void {
     if (this.#isReading && !hasNewLeader) return;
     const begunAt = this.#checks;

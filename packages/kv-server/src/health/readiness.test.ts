@@ -22,7 +22,7 @@ describe('readiness', () => {
     monitor.reads = { isServing: true, sinceFirstMs: 0 };
   });
 
-  it('fails on a node that knows its leader and answers no reads', () => {
+  it('fails on a node that knows its leader but answers no reads', () => {
     monitor.reads = { isServing: false, sinceFirstMs: 60_000 };
     expect([failing(), monitor.isServing]).toEqual([['reads'], false]);
   });
@@ -38,14 +38,14 @@ describe('readiness', () => {
     expect([failing(), monitor.isServing]).toEqual([['disk'], false]);
   });
 
-  it('waits for the feature level at the start, but not for ever', () => {
+  it('fails at startup while the feature level is about to rise, but only for a limited time', () => {
     monitor.isLevelDue = () => true;
     expect(failing()).toEqual(['feature-level']);
     monitor.reads = { isServing: true, sinceFirstMs: 5000 };
     expect(failing()).toEqual([]);
   });
 
-  it('lasts when the last member is upgraded', () => {
+  it('is not lost when the upgrade of the last member lets the feature level rise', () => {
     expect(failing()).toEqual([]);
     monitor.isLevelDue = () => true;
     expect(failing()).toEqual([]);
@@ -55,12 +55,12 @@ describe('readiness', () => {
 describe('the feature level', () => {
   const settings = INITIAL_SETTINGS;
 
-  it('is due unless a member runs an older release', () => {
+  it('is due to rise unless a member runs an older release', () => {
     expect(isLevelDue({ level: 2, settings }, NEWEST_LEVEL, settings)).toBe(true);
     expect(isLevelDue({ level: 2, settings }, 2, settings)).toBe(false);
   });
 
-  it('is due until the settings that need it are in force', () => {
+  it('still counts as due until the settings that need the new level are in force', () => {
     const own = { ...settings, maxTransactionKeys: 50_000 };
     expect(isLevelDue({ level: NEWEST_LEVEL, settings }, NEWEST_LEVEL, own)).toBe(true);
     expect(isLevelDue({ level: NEWEST_LEVEL, settings: own }, NEWEST_LEVEL, own)).toBe(false);

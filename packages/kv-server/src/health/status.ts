@@ -65,7 +65,7 @@ export type ServerStatus = Readonly<z.infer<typeof statusAnswer>>;
 export interface Check {
   readonly name: string;
   readonly ok: boolean;
-  /** The observation, in words. */
+  /** A description of what the check found. */
   readonly detail: string;
 }
 

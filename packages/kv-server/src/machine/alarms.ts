@@ -11,7 +11,10 @@ export const MAX_ALARMS = 256;
 
 export const alarmSchema = z.strictObject({
   kind: z.enum(['NOSPACE', 'CORRUPT']),
-  /** The member that the alarm names, as etcd's 64-bit id in decimal. It affects all members alike. */
+  /**
+   * The member that the alarm names, as etcd's 64-bit id in decimal. The alarm nevertheless affects all members
+   * equally.
+   */
   member: z.string().regex(/^\d{1,20}$/),
 });
 
@@ -22,7 +25,10 @@ const NO_SPACE = refusal('quota_exceeded', `the alarm NOSPACE refuses puts and n
 const CORRUPT = refusal('store_corrupt', `the alarm CORRUPT refuses all changes ${DISARM}`);
 
 const STORING: ReadonlySet<Operation | Action['do']> = new Set(['put', 'append', 'cas', 'add', 'grant']);
-/** Renewals are in neither set: an alarm must not end the locks that are held. */
+/**
+ * The operations that remove data. Lease renewals are neither here nor in `STORING`, because an alarm must not make the
+ * locks that clients hold expire.
+ */
 const REMOVING: ReadonlySet<Operation | Action['do']> = new Set(['delete', 'revoke', 'compact']);
 
 /** The alarms that an operator has activated, as in etcd. They refuse writes until they are disarmed. */
@@ -33,7 +39,7 @@ export class Alarms {
     this.#all = all;
   }
 
-  /** In the order of their activation. The list never changes; it is replaced. */
+  /** The active alarms, in the order of their activation. The list is never modified, but replaced as a whole. */
   get all(): readonly Alarm[] {
     return this.#all;
   }
@@ -52,14 +58,17 @@ export class Alarms {
     this.#all = isActive ? [...others, { kind, member }] : others;
   }
 
-  /** The reply to an operation that an alarm refuses; else null. */
+  /** The refusal of an operation that an active alarm forbids, or null if the operation is allowed. */
   whyRefused(operation: Operation | Action['do']): Reply | null {
     if (this.#all.length === 0) return null;
     if (STORING.has(operation)) return this.has('CORRUPT') ? CORRUPT : NO_SPACE;
     return REMOVING.has(operation) && this.has('CORRUPT') ? CORRUPT : null;
   }
 
-  /** {@link whyRefused} for the actions of all branches, whichever would be taken. */
+  /**
+   * Applies {@link whyRefused} to the actions of all branches of a transaction, regardless of which branch would be
+   * taken.
+   */
   whyTransactionRefused(transaction: Transaction): Reply | null {
     if (this.#all.length === 0) return null;
     for (const action of [...transaction.then, ...transaction.else]) {

@@ -2,19 +2,19 @@
 import { createHash } from 'node:crypto';
 
 /**
- * V8 hashes a string of 16 KiB or more only by its length, so a `Map` of many such strings would take quadratic
- * time. Twice this length is still below that threshold.
+ * The longest key that is used directly as the key of a `Map`. V8 hashes a string of 16 KiB or more only by its length,
+ * so a `Map` with many such strings would take quadratic time. Even twice this limit is still below V8's threshold.
  */
 export const MAX_MAP_KEY_BYTES = 8_000;
 
-/** A string of one character per byte; byte strings are ordered as their strings are. */
+/** Converts bytes to a string with one character per byte. The strings sort in the same order as the bytes. */
 export function keyToString(bytes: Uint8Array): string {
   return asBuffer(bytes).toString('latin1');
 }
 
 /**
- * The string that represents a key in a `Map`. It is {@link keyToString} or, for a long key, a digest that cannot
- * equal such a string.
+ * The string that represents a key in a `Map`. For a short key, it is the result of {@link keyToString}. For a long
+ * key, it is a digest that cannot equal the string of any short key.
  */
 export function mapKeyOf(bytes: Uint8Array): string {
   if (bytes.length <= MAX_MAP_KEY_BYTES) return keyToString(bytes);

@@ -3,7 +3,7 @@
  * refuse the same commands, so all need the same values.
  */
 export interface Capacities {
-  /** For each of users, roles, tokens and logins. */
+  /** The maximum number of users, of roles, of tokens and of logins. */
   readonly names?: number;
   readonly alarms?: number;
   readonly leases?: number;

@@ -5,7 +5,7 @@ import type { KeyValueStore } from './keys/key-value-store.ts';
 import { refusalOf, tooLarge } from './replies.ts';
 import { lastVersion, quotaExceeded } from './transactions/transactions.ts';
 
-/** Applies a command that changes a single key, where a value may have `valueBytes`. */
+/** Applies a command that changes a single key. `valueBytes` is the maximum size of a value. */
 export function changeKey(store: KeyValueStore, command: CommandReader, valueBytes: number): Reply {
   if (command.valueLength > valueBytes) return tooLarge(command.valueLength, valueBytes);
   const outcome = change(store, command, valueBytes);

@@ -12,7 +12,10 @@ import { describe, expect, it } from 'vitest';
 import { KvStateMachine } from './kv-state-machine.ts';
 import { encodeSettings } from './entries/settings.ts';
 
-/** Chooses commands of every kind, whose keys, sessions, sequences and limits meet again and again. */
+/**
+ * Generates random commands of every kind. The commands often reuse keys, sessions and sequence numbers, and often run
+ * into limits.
+ */
 class Client {
   readonly #random: Random;
   #time = 0;
@@ -29,7 +32,7 @@ class Client {
     if (request.op === 'open-session') this.#opened.push(index);
     const data = encodeCommand(request, this.#mark());
     this.#time += this.#below(40);
-    // The clocks of leaders differ: time in the log may go back.
+    // The clocks of different leaders disagree, so the timestamps in the log may go backwards.
     stampTime(data, Math.max(0, this.#time - this.#below(30)));
     return data;
   }

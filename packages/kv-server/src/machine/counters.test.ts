@@ -25,7 +25,7 @@ async function restored(chunks: AsyncIterable<Uint8Array>): Promise<KvStateMachi
 }
 
 describe('an overlong number', () => {
-  /** A number that takes one byte, and that no other byte of these transactions equals. */
+  /** A number that is encoded as one byte. No other byte of these transactions has this value. */
   const MARK = 77;
   const overlong = (body: Uint8Array): Uint8Array =>
     Uint8Array.from(
@@ -40,7 +40,7 @@ describe('an overlong number', () => {
     ['a limit', [{ ...get, limit: MARK, revision: 0 }]],
     ['a compaction', [{ do: 'compact', revision: MARK }]],
     ['a renewal', [{ do: 'renew', lease: MARK }]],
-  ] as const)('as %s is refused, and does no harm in a log', async (_, actions) => {
+  ] as const)('is refused as %s, and does no harm if it is already in a log', async (_, actions) => {
     const body = overlong(bodyOf(put('a'), ...actions));
     expect(() => decodeTransaction(body)).toThrow(WireError);
     const replica = new Replica(4);
@@ -52,7 +52,7 @@ describe('an overlong number', () => {
     expect((await restored(replica.machine.snapshot())).hash()).toBe(replica.machine.hash());
   });
 
-  it('in a snapshot gives the same state as in the log', async () => {
+  it('gives the same state whether it is read from a snapshot or from the log', async () => {
     const replica = new Replica(4);
     replica.transact(overlong(bodyOf({ do: 'grant', lease: MARK, ttlMs: MARK }, put('k', '', MARK))));
     const snapshot = editedSnapshot(replica.machine, (records) => {
@@ -80,7 +80,7 @@ describe('the version of a key', () => {
     return replica;
   }
 
-  it('continues beyond 32 bits, in answers and snapshots too', async () => {
+  it('continues beyond 32 bits, including in answers and snapshots', async () => {
     const replica = replicaAt(2 ** 32 - 1);
     replica.do(put('k'));
     replica.do(put('k'));
@@ -88,7 +88,7 @@ describe('the version of a key', () => {
     expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: 2 ** 32 + 1 } } });
   });
 
-  it('causes a refusal at its maximum, after which the key can still be deleted', () => {
+  it('makes writes to the key fail once it reaches its maximum, but the key can still be deleted', () => {
     const replica = replicaAt(MAX_VERSION);
     const answer = encodeAnswer(replica.machine.get(KEY));
     expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: MAX_VERSION } } });
@@ -100,7 +100,7 @@ describe('the version of a key', () => {
     ]);
   });
 
-  it('that wrapped in a snapshot reads as a deletion', async () => {
+  it('marks the key as deleted if it has wrapped around to 0 in a snapshot', async () => {
     const replica = replicaAt(2 ** 32 - 1);
     replica.do(put('k', 'v'));
     const snapshot = editedSnapshot(replica.machine, (records) => records.at(-1)?.body.writeDoubleLE(0, 16));
@@ -108,8 +108,9 @@ describe('the version of a key', () => {
   });
 });
 
-it('keeps records on so many pages that their locations need more than 32 bits', () => {
-  // Each large record has a page to itself. The pages that only take up numbers share their memory.
+it('the store can read records whose locations need more than 32 bits because there are so many pages', () => {
+  // Each large record gets a page of its own. The filler pages only serve to use up page numbers, so they all share one
+  // buffer.
   const value = new Uint8Array(65_600);
   const shared = new ArrayBuffer(65_664);
   const records = new RecordPages(Infinity);

@@ -24,7 +24,7 @@ function setUp() {
   return { store, leases, keys, revoke };
 }
 
-it.each(['expires', 'is revoked'])('a lease that %s lists its keys once, and drops them together', (how) => {
+it.each(['expires', 'is revoked'])('when a lease %s, its keys are listed once and are not removed from the lease one by one', (how) => {
   const { store, leases, keys, revoke } = setUp();
   const [listed, deleted] = [vi.spyOn(keys, Symbol.iterator), vi.spyOn(keys, 'delete')];
   if (how === 'expires') endLeases(leases, store, 10, NEWEST_LEVEL);
@@ -42,7 +42,7 @@ it('a lease keeps its keys when its revocation is rolled back', () => {
   expect(store.bytesWithOverhead).toBe(before);
 });
 
-it('the store finds the next leases to end without visiting all that are due', () => {
+it('the store finds the next leases to expire without visiting all leases that are due', () => {
   const leases = new Leases();
   const seen = new Set<number>();
   for (let id = 5_000; id > 0; id--) {

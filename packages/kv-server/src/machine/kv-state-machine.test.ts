@@ -107,7 +107,7 @@ describe('the data model', () => {
     expect(replica.machine.revision).toBe(1);
   });
 
-  it('compares and sets, with null for an absent key', () => {
+  it('supports compare-and-set, where an expected value of null means that the key must be absent', () => {
     const replica = new Replica();
     expect(replica.run(cas('a', null, '1'))).toMatchObject({ answer: { succeeded: true, revision: 1 } });
     expect(replica.run(cas('a', null, '2'))).toMatchObject({ answer: { succeeded: false } });
@@ -135,7 +135,7 @@ describe('the data model', () => {
     expect(replica.machine.revision).toBe(2);
   });
 
-  it('does not keep alive the frame in which a value arrived', () => {
+  it('does not keep a reference to the frame in which a value arrived', () => {
     const replica = new Replica();
     const command = encodeCommand(put('a', 'small'));
     const frame = new Uint8Array(1_000_000);
@@ -188,7 +188,7 @@ describe('the session table', () => {
     ['a comparison with nothing', cas('absent', 'x', 'y')],
     ['a comparison that failed', cas('present', 'x', 'y')],
     ['a refusal', put('a', 'x'.repeat(99))],
-  ])('remembers %s, also in a snapshot', async (_what, request) => {
+  ])('remembers %s, including across a snapshot', async (_what, request) => {
     const replica = new Replica();
     replica.machine.apply([replica.entry(encodeSettings({ ...INITIAL_SETTINGS, valueBytes: 50 }))]);
     replica.run(put('present', 'value'));
@@ -208,19 +208,20 @@ describe('the session table', () => {
     expect(valueOf(replica, 'a')).toBe('312');
   });
 
-  it('forgets the answers below the floor, and does not apply those commands again', () => {
+  it('forgets the answers that the client has acknowledged, and does not apply those commands again', () => {
     const replica = new Replica();
     const session = replica.openSession();
     replica.run(append('a', '1'), mark(session, 1));
     replica.run(append('a', '2'), mark(session, 2, 2));
     expect(codeOf(replica.run(append('a', '1'), mark(session, 1)))).toBe('session_expired');
     expect(codeOf(replica.run(append('a', '2'), mark(session, 2, 2)))).toBe('ok');
-    // A floor far above, as a hostile client may send it, costs nothing.
+    // A hostile client may send a huge `floor`, the sequence number below which it acknowledges all answers. That must
+    // cost the server nothing.
     expect(codeOf(replica.run(append('a', '3'), mark(session, 4_294_967_295, 4_294_967_295)))).toBe('ok');
     expect(valueOf(replica, 'a')).toBe('123');
   });
 
-  it('refuses invalid sequence numbers and floors', () => {
+  it('refuses invalid sequence numbers and invalid acknowledgements', () => {
     const replica = new Replica();
     const session = replica.openSession();
     expect(codeOf(replica.run(put('a', '1'), mark(session, 0)))).toBe('invalid_request');
@@ -236,7 +237,7 @@ describe('the session table', () => {
     const ttl = INITIAL_SETTINGS.sessionTtlMs;
     replica.run(put('a', '1'), NO_SESSION, 1000 + ttl);
     expect(codeOf(replica.run(put('a', '2'), mark(late, 1), 1000 + ttl))).toBe('ok');
-    // Log time never goes back, whatever a new leader stamps.
+    // Log time never goes backwards, whatever timestamp a new leader writes.
     expect(codeOf(replica.run(put('a', '3'), mark(early, 1), 5))).toBe('ok');
     replica.run(put('a', '4'), mark(early, 2), 1000 + 2 * ttl);
     replica.run(put('a', '5'), NO_SESSION, 1001 + 2 * ttl);
@@ -253,7 +254,7 @@ describe('the session table', () => {
     expect(codeOf(replica.run(put('a', '1'), mark(session, 1)))).toBe('session_expired');
   });
 
-  it('bounds the number of sessions, and of answers in each', () => {
+  it('limits the number of sessions, and the number of answers in each session', () => {
     const replica = new Replica();
     const settings = { ...INITIAL_SETTINGS, maxSessions: 2, maxSessionAnswers: 2 };
     replica.machine.apply([replica.entry(encodeSettings(settings))]);
@@ -268,7 +269,7 @@ describe('the session table', () => {
     expect(valueOf(replica, 'a')).toBe('3');
   });
 
-  it('bounds the bytes of the answers', () => {
+  it('limits the total size of the answers in a session', () => {
     const replica = new Replica();
     replica.machine.apply([
       replica.entry(encodeSettings({ ...INITIAL_SETTINGS, maxSessionAnswerBytes: 10 })),

@@ -49,8 +49,8 @@ import { Transactions } from './transactions/transactions.ts';
 export type Replies = readonly Reply[];
 
 /**
- * The replicated key-value store: the same log gives the same state and the same answers on every node. It knows no
- * clock; time is what the leaders wrote into the log.
+ * The replicated key-value store. The same log produces the same state and the same answers on every node. The state
+ * machine never reads a clock, and uses only the timestamps that leaders wrote into the log.
  */
 export class KvStateMachine implements StateMachine<Replies> {
   readonly #secret: HashSecret;
@@ -70,22 +70,28 @@ export class KvStateMachine implements StateMachine<Replies> {
   #logTime = 0;
   #lastIndex = 0;
   #floor = 0;
-  /** A new session's id minus the index of its entry. */
+  /** The id of a new session is this base plus the index of the entry that opens the session. */
   #sessionBase = 0;
   /** Called after keys have changed. */
   onChange: () => void = () => undefined;
-  /** Called when the log tells all replicas to put their keys in order, which may take long; ranges need it. */
+  /**
+   * Called when a log entry tells all replicas to build the sorted index of their keys. Range requests need that index,
+   * and building it may take a long time.
+   */
   onOrder: () => void = () => undefined;
-  /** @internal Called at an entry at which all replicas digest their state. */
+  /** @internal Called at a checkpoint, which is an entry at which all replicas compute a digest of their state. */
   onCheckpoint: (index: number) => void = () => undefined;
 
   /** @internal Called after entries were applied. */
   onApplied: () => void = () => undefined;
   /** @internal The bytes of the entries that this process has applied. */
   appliedBytes = 0;
-  /** @internal The entries that leave a member idle. */
+  /**
+   * @internal Identifies the entries that servers write on their own. A member that applies only such entries counts as
+   * idle.
+   */
   readonly housekeeping: typeof HOUSEKEEPING = HOUSEKEEPING;
-  /** @internal Only simulations set them, before the first entry is applied. */
+  /** @internal Lowered limits. Only simulations set them, and only before the first entry is applied. */
   capacities: Capacities = {};
 
   /**
@@ -119,7 +125,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#sessions.size;
   }
 
-  /** The newest time in the log, in milliseconds; it says nothing about the time of day. */
+  /** The newest timestamp in the log, in milliseconds. It is unrelated to the time of day. */
   get logTime(): number {
     return this.#logTime;
   }
@@ -173,12 +179,12 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#leases;
   }
 
-  /** The user for whom a session was opened; undefined where there is no such session. */
+  /** The user for whom a session was opened, or undefined if there is no such session. */
   ownerOf(session: number): string | null | undefined {
     return this.#sessions.get(session)?.owner;
   }
 
-  /** @internal Whether a session remembers its answer to a write, which is therefore never applied again. */
+  /** @internal Whether a session remembers its answer to a write. If so, the write is never applied again. */
   hasAnswered(session: number, sequence: number): boolean {
     return this.#sessions.get(session)?.answerTo(sequence) !== undefined;
   }
@@ -220,12 +226,15 @@ export class KvStateMachine implements StateMachine<Replies> {
     return this.#lastIndex;
   }
 
-  /** @internal The floor of the latest succession (restore or recovery); 0 if there was none. */
+  /**
+   * @internal The lower bound for revisions and ids that the latest restore or recovery has set, or 0 if there was
+   * neither.
+   */
   get floor(): number {
     return this.#floor;
   }
 
-  /** @internal No revision, lease id or session id that this state has given out is higher. */
+  /** @internal An upper bound of all revisions, lease ids and session ids that this state has issued. */
   get highestNumber(): number {
     return Math.max(this.revision, this.#leases.chosen, this.#sessionBase + this.#lastIndex);
   }
@@ -267,12 +276,18 @@ export class KvStateMachine implements StateMachine<Replies> {
     });
   }
 
-  /** A digest of the whole state; nodes that applied the same log have the same. Takes time in proportion to the state. */
+  /**
+   * A digest of the whole state. Nodes that applied the same log get the same digest. Takes time in proportion to the
+   * size of the state.
+   */
   hash(): string {
     return finishHash(this.hashing());
   }
 
-  /** {@link hash} of the state as it is now, whatever is applied meanwhile: in pieces of a millisecond or two. */
+  /**
+   * Computes {@link hash} incrementally, in steps of one or two milliseconds. The result describes the state at the
+   * time of this call, even if more entries are applied meanwhile.
+   */
   hashing(): Generator<void, string, undefined> {
     return hashState(this.#capture());
   }
@@ -338,7 +353,10 @@ export class KvStateMachine implements StateMachine<Replies> {
     return reply;
   }
 
-  /** This runs at least once for each log entry. Running it for each put would make every put slower. */
+  /**
+   * Enforces the memory limits of the sessions' answers and of the history. This runs at least once for each log entry,
+   * but not after each put, because that would slow down every put.
+   */
   #limitMemory(): void {
     this.#sessions.limitAnswers(this.#settings.maxAnswerMemoryBytes ?? Infinity);
     if (this.#level > 1) limitHistory(this.#store, this.#settings);
@@ -421,9 +439,10 @@ export class KvStateMachine implements StateMachine<Replies> {
     const floor = floorAbove(this.highestNumber, wanted);
     this.#applyLevel(index, SUCCESSION_LEVEL);
     this.succeed(floor - 1, true);
-    // Revisions up to the floor of an earlier succession are committed, too.
+    // Revisions up to the lower bound that an earlier succession has set are also known to be committed, so they keep
+    // their numbers.
     if (committed !== null) renumber(this.#store, Math.max(committed, this.#floor), revision);
-    // A revision without changes, so that a watch can begin at the first revision that a read returns.
+    // Add a revision without changes, so that a watch can begin at the first revision that a read returns.
     this.#store.passRevision();
     this.#leases.inherit(floor);
     this.#sessionBase = floor - index;

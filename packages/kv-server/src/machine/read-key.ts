@@ -2,7 +2,10 @@ import type { Answer } from '@seaworthy/client/wire';
 
 import type { KeyValueStore } from './keys/key-value-store.ts';
 
-/** The answer to a `get`. Its field `session` carries the lease plus one, because older servers send 0 for any lease. */
+/**
+ * The answer to a `get`. Its field `session` is reused for the key's lease id plus one. The offset is needed because
+ * older servers always send 0 in that field, whatever lease the key has.
+ */
 export function readKey(store: KeyValueStore, key: Uint8Array): Answer {
   const location = store.currentLocationOf(key);
   const { revision } = store;

@@ -21,9 +21,9 @@ export function refusal(code: ErrorCode, message: string, details?: RefusalDetai
 }
 
 /**
- * The reply to the entry at `index`, which cannot be decoded. The APIs reject malformed commands, so it comes from another
- * release. The first release refused such an entry and continued, so replicas at feature level 1 must do the same; later
- * ones throw.
+ * Handles the entry at `index`, which cannot be decoded. The APIs reject malformed commands, so such an entry must come
+ * from another release. The first release refused such an entry and continued, so at feature level 1 this function
+ * returns a refusal too. At higher levels, it throws.
  */
 export function unreadable(index: number, level: number, error: unknown): Reply {
   if (!(error instanceof WireError)) throw error;
@@ -41,7 +41,7 @@ export function tooLarge(bytes: number, limit: number): Reply {
   return refusal('value_too_large', `the value would have ${bytes} bytes; the maximum is ${limit}`);
 }
 
-/** The reply to a command that returns nothing, or only the session that it has opened. */
+/** The reply to a command that returns no data, except for the id of a session that the command has opened. */
 export function success(revision: number, session = 0): Reply {
   return { ok: true, answer: { succeeded: true, revision, current: null, session } };
 }

@@ -47,17 +47,18 @@ export function isLoggedInByPassword(): boolean {
   return authorization?.startsWith('Basic ') === true;
 }
 
-/** Reloads the page, so that nothing that the user was allowed to read stays in it. */
+/** Logs out by reloading the page, so that none of the data that the user was allowed to read remains on it. */
 export function logOut(): void {
   location.reload();
 }
 
-/** Paths are relative, so that the page works behind a prefix. */
+/** Sends a request to the server. Paths are relative, so that the page also works under a proxy's path prefix. */
 export async function send(path: string, options: RequestInit = {}): Promise<Response> {
   const headers = new Headers(options.headers);
   if (authorization !== null && !headers.has('authorization')) headers.set('authorization', authorization);
   if (typeof options.body === 'string') headers.set('content-type', 'application/json');
-  // Have the server forward the request: the page may not follow a redirect to another origin.
+  // Ask the server to forward the request instead of redirecting it, because the page is not allowed to follow a
+  // redirect to another origin.
   if (options.method !== undefined) headers.set('seaworthy-pass-on', 'true');
   // Without `omit`, a 401 would open the browser's own password dialog.
   const response = await fetch(path, { ...options, headers, credentials: 'omit' });
@@ -94,7 +95,7 @@ export async function textsOf(path: string, signal: AbortSignal): Promise<Readab
 /** The timeout for opening a WebSocket. */
 const OPEN_MS = 3_000;
 
-/** The messages of a WebSocket. Rejects if it cannot be opened, as behind some proxies. */
+/** The messages of a WebSocket. Rejects if the WebSocket cannot be opened, which happens behind some proxies. */
 async function listen(path: string, signal: AbortSignal): Promise<ReadableStream<string>> {
   const url = new URL(path, location.href);
   url.protocol = url.protocol.replace('http', 'ws');

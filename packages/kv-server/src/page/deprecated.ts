@@ -1,4 +1,4 @@
-// Released names that have a successor. They keep working.
+// Names that were released and have since been replaced. They keep working.
 import { requestJson } from './api.ts';
 import { summaryOf, type ClusterSummary } from './headline.ts';
 import type { NodeSample } from './recording.ts';

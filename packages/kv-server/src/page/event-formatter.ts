@@ -25,7 +25,7 @@ export class EventFormatter {
       case 'snapshot-installed':
         return `received a snapshot up to ${event.index} from ${event.from}`;
       case 'configuration':
-        // Followers report the same configuration a moment later.
+        // Report only the leader's event, because followers report the same configuration a moment later.
         return this.#leading.has(node) ? formatMembers(event.configuration) : null;
       case 'removed':
         return 'is not a member any more';

@@ -1,10 +1,10 @@
-/** A time of day, with its milliseconds where they matter. */
+/** Formats a time of day, with milliseconds if `isExact` is set. */
 export function timeOfDay(at: number, isExact = false): string {
   const text = new Date(at).toTimeString().slice(0, 8);
   return isExact ? `${text}.${String(Math.floor(at) % 1_000).padStart(3, '0')}` : text;
 }
 
-/** A length of time, as people say it. */
+/** Formats a duration, rounded to seconds, minutes or hours. */
 export function ago(milliseconds: number): string {
   const seconds = Math.max(0, Math.round(milliseconds / 1_000));
   if (seconds < 90) return `${seconds} s`;

@@ -20,13 +20,16 @@ export interface ClusterSummary {
   readonly spare: number;
 }
 
-/** A member's name in a frame. A chaos run keeps a node's name when it joins again with a new id. */
+/**
+ * The name under which a frame lists the member `id`. The two can differ, because in a chaos run a node keeps its name
+ * when it rejoins with a new id.
+ */
 export function nameIn(nodes: Frame['nodes'], id: string): string {
   const named = [...nodes].find(([, { look }]) => look?.status.node === id)?.[0];
   return named ?? (nodes.get(id)?.look ? `former ${id}` : id);
 }
 
-/** Finds the leader and the remaining fault tolerance. Nodes go by their names in the frame. */
+/** Finds the leader and the remaining fault tolerance. Nodes are identified by their names in the frame. */
 export function summaryOf({ nodes, at }: Frame): ClusterSummary {
   const up = [...nodes].filter(([, sample]) => sample.look !== null && !isSilent(sample, at));
   const statuses = up.flatMap(([, { look }]) => (look === null ? [] : [look.status]));
@@ -45,7 +48,7 @@ export function summaryOf({ nodes, at }: Frame): ClusterSummary {
   const leader = votersUp >= majority ? leading : undefined;
   return {
     leader: leader === undefined ? null : nameIn(nodes, leader.node),
-    // A candidate may be in a later term, which this leader does not lead.
+    // Prefer the leader's own term. A candidate may already be in a later term, in which this node is not the leader.
     term: leader?.term ?? Math.max(0, ...statuses.map(({ term }) => term)),
     voters,
     up: names,

@@ -6,12 +6,15 @@ export interface Sent extends SeenMessage {
   readonly from: string;
 }
 
-/** Beyond this, old messages are dropped, election messages last. */
+/**
+ * The most messages that are kept for each node. Beyond this number, old messages are dropped, and election messages
+ * are dropped last.
+ */
 const MAX_PER_NODE = 8_000;
 
 /** The sampled Raft messages between nodes. */
 export class MessageLog {
-  /** By sender, the oldest first. */
+  /** The messages of each sender, oldest first. */
   readonly #sent = new Map<string, readonly Sent[]>();
   readonly #newest = new Map<string, SeenMessage>();
 
@@ -24,7 +27,7 @@ export class MessageLog {
     const last = updates.at(-1);
     if (last === undefined) return;
     this.#newest.set(from, last);
-    // Clocks may have been set back.
+    // Sort the messages, because the sender's clock may have been set back.
     const all = [...(this.#sent.get(from) ?? []), ...updates.map((message) => ({ ...message, from }))].sort(
       (a, b) => a.at - b.at,
     );

@@ -1,16 +1,16 @@
 const wakers = new Set<() => void>();
 
-/** Ends the pause of every {@link poll}, as after a write. */
+/** Makes every {@link poll} start its next round at once, for example after a write. */
 export function refresh(): void {
   for (const wake of [...wakers]) wake();
 }
 
-/** The pause of a hidden tab, which reads nothing. */
+/** The pause between rounds while the tab is hidden. A hidden tab sends no requests. */
 const HIDDEN_MS = 1_000;
 
 /**
- * Repeats `round` until `end`. A round resolves with the pause that follows it, or with null to stop. Rounds never
- * overlap, so requests do not pile up at a slow server.
+ * Repeats `round` until `end` is aborted. A round resolves with the length of the pause that should follow it, or with
+ * null to stop. Rounds never overlap, so requests do not pile up at a slow server.
  */
 export async function poll(
   round: (isFirst: boolean) => Promise<number | null>,

@@ -20,9 +20,11 @@ import { etcdCall, jsonTransaction } from '../../testing/extremes/other-commands
 import { queryOfAll, rowsIn, VIEWS, type Row } from '../../testing/extremes/views.ts';
 
 /*
- * Commands with extreme and ill-formed fields go to a server through each API. Each is refused, or else the state can be applied by
- * another replica, snapshotted, backed up, restored, and read and watched through every API with equal results.
- * `npx nx run kv-server:extremes` runs many seeds; SEAWORTHY_SEEDS=7..7 repeats one.
+ * These tests send commands with extreme and malformed fields to a server through each API. The server may refuse a
+ * command. If it accepts the command, then another replica must be able to apply it, and the resulting state must
+ * survive a snapshot, a backup and a restore. Reads and watches must return equal results through every API.
+ *
+ * `npx nx run kv-server:extremes` runs many seeds, and SEAWORTHY_SEEDS=7..7 repeats a single seed.
  */
 const DEFAULT_SEEDS = process.env['MODE'] === 'long' ? '1..200' : '1';
 const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env['SEAWORTHY_SEEDS'] ?? DEFAULT_SEEDS)
@@ -33,7 +35,10 @@ const ROUNDS = 3;
 const COMMANDS = 120;
 const HOST = '127.0.0.1';
 
-/** Sends one command, and returns the server's complaint if it failed for a reason of its own. */
+/**
+ * Sends one random command. Returns a description of the failure if the server reports an internal error, and null
+ * otherwise.
+ */
 async function send(apis: Apis, random: SeededRandom, native: NativeCommands): Promise<string | null> {
   const api = random.pick([
     'native',
@@ -64,7 +69,10 @@ async function send(apis: Apis, random: SeededRandom, native: NativeCommands): P
   return failed ? `${api} ${method} ${gatewayJson(draft)}` : null;
 }
 
-/** Compares the keys now, and all changes that are still known, through all APIs. Returns the number of changes. */
+/**
+ * Checks that all APIs return the same current keys, and the same changes from the remaining history. Returns the
+ * number of changes.
+ */
 async function compareViews(apis: Apis, machine: KvStateMachine): Promise<number> {
   const last = await apis.native(encodeCommand({ op: 'put', key: Buffer.from('last'), value: Buffer.of() }));
   if (!last.ok) throw new Error(last.refusal.message);
@@ -83,7 +91,7 @@ async function compareViews(apis: Apis, machine: KvStateMachine): Promise<number
   return expected?.changes.length ?? 0;
 }
 
-/** Records what the server applies, as another replica would get it. */
+/** Records the log entries that the server applies, as another replica would receive them. */
 function recordLog(): {
   readonly entries: Entry[];
   readonly machine: () => KvStateMachine;
@@ -113,7 +121,7 @@ async function backUp(apis: Apis, file: string): Promise<void> {
   expect(rowsIn(copy.query(queryOfAll(0)))).toEqual(await VIEWS.native.list(apis, revision));
 }
 
-/** Runs a server on a directory, and ends with a backup of it. */
+/** Runs a server on a data directory, and finally takes a backup of the server. */
 async function exercise(random: SeededRandom, dataDirectory: string, backup: string): Promise<void> {
   const log = recordLog();
   const port = await freePort();

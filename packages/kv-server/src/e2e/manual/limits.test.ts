@@ -38,7 +38,10 @@ function quantitiesIn(text: string): number[] {
 
 const flag = (name: OptionName): number => Number(factsOf(configurationSchema.shape[name]).default);
 
-/** The quantities of each row of the page. Null: the row describes a heuristic, not a constant. */
+/**
+ * The expected quantities for each row of the manual's page. Null marks a row that describes a heuristic instead of a
+ * constant.
+ */
 const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   key: [DEFAULT_LIMITS.keyBytes],
   value: [flag('max-value-bytes')],

@@ -15,7 +15,7 @@ interface RawClient extends AsyncDisposable {
   receive(): Promise<Buffer>;
 }
 
-/** A connection to a new server that uses none of the client's code. */
+/** Starts a server and connects to it, without using any code of the client library. */
 async function connectRaw(): Promise<RawClient> {
   const cluster = await startTestCluster();
   const socket = new WebSocket(`${cluster.endpoints[0]?.replace('http', 'ws')}/v1/native`, 'seaworthy.v1');
@@ -35,7 +35,7 @@ async function connectRaw(): Promise<RawClient> {
 
 const hex = (text: string): Buffer => Buffer.from(text.replaceAll(/#.*|\s/g, ''), 'hex');
 
-/** Sends a command that is laid out as the page says, and returns its reply without the item header. */
+/** Sends a command that is encoded as the manual's page describes, and returns the reply without its item header. */
 async function request(
   client: RawClient,
   opcode: number,
@@ -54,7 +54,7 @@ async function request(
   return (await client.receive()).subarray(9);
 }
 
-/** The numbers in the first column of a table, by the names in another. */
+/** Reads a table of the page, and maps the names in the last of `columns` to the numbers in the first column. */
 function numbersByName(columns: readonly string[]): Record<string, number> {
   const rows = page.rows(...columns);
   return Object.fromEntries(
@@ -116,7 +116,8 @@ describe("the manual's page on the native protocol", () => {
 
   it('gives the tag, the fields and the result of every action', async () => {
     await using client = await connectRaw();
-    // The fields of each action and of its result, in an order in which each succeeds. Dots stand for the time left.
+    // The encoded fields of each action and of its result. The actions are ordered so that each of them succeeds. Dots
+    // are wildcards for the remaining time of a lease.
     const steps: Record<string, readonly [fields: string, result: string]> = {
       put: ['00 0161 0178 00', '00'],
       append: ['01 0161 0179', '01 01 01 01 01 01 00 61 78'],
@@ -150,7 +151,7 @@ describe("the manual's page on the native protocol", () => {
     expect(unknown.toString()).toContain('unknown_operation');
   });
 
-  it('numbers the fields and relations of conditions', () => {
+  it('gives the correct numbers for the fields and relations of conditions', () => {
     const fields = numbersByName(['number', 'field']);
     const relations = numbersByName(['number', 'field', 'relation']);
     for (const [aspect, field] of Object.entries(fields))

@@ -17,7 +17,7 @@ const sorted = (values: Iterable<string>): string[] => [...new Set(values)].sort
 describe("the manual's page on errors", () => {
   const page = ManualPage.read('reference/errors.md');
 
-  it('gives the status of every server code, and whether it is retryable', () => {
+  it('gives the HTTP status of every error code of the server, and says whether the error is retryable', () => {
     const listed = page.rows('code').map((row) => row.slice(0, 3).join(' '));
     const actual = [...ERROR_CODES, ...MEMBER_ERROR_CODES, ...API_ERROR_CODES].map((code) => {
       const { status, retryable } = new HttpError(code, '');
@@ -87,7 +87,8 @@ describe("the manual's page on seaworthy-server", () => {
     expect(rows.map(({ command }) => command)).toEqual(commands.map(([, name]) => name));
     // The flags of `run` have their own page and test.
     for (const { command, flags } of rows.filter((row) => row.command !== 'run')) {
-      // A flag is defined in the usage line or at the start of an indented line; the prose also names flags of `run`.
+      // Count only the flags in the usage line or at the start of an indented line, because the prose of the help text
+      // also mentions flags of `run`.
       const defined = (await outputOf(command, '--help')).match(/^Usage:.*|^ +--[a-z-]+/gm) ?? [];
       const actual = defined.join(' ').match(/--(?!help)[a-z-]+/g) ?? [];
       expect([command, flags]).toEqual([command, sorted(actual)]);

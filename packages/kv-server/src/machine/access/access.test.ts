@@ -8,7 +8,7 @@ const add = (id: string, password?: string) =>
   ({ do: 'add-token', id, ttlMs: 1_000, ...token, password }) as const;
 
 function having(count: number, rest: Partial<Token> = {}): Access {
-  // Not in the order of their ids.
+  // The tokens are deliberately not listed in the order of their ids.
   const tokens = Array.from({ length: count }, (_, at) => [
     `t${count - at}`,
     { ...token, endsAt: 500, ...rest },
@@ -22,7 +22,7 @@ function having(count: number, rest: Partial<Token> = {}): Access {
   });
 }
 
-it('a new token fits once the others have expired, except when a log of level 3 is replayed', () => {
+it('a new token is accepted at the limit once the other tokens have expired, except when a log of level 3 is replayed', () => {
   const access = having(10_000);
   expect(() => access.apply(add('new'), 499, 4)).toThrow('maximum');
   expect(() => access.apply(add('new'), 500, 3)).toThrow('maximum');
@@ -30,7 +30,7 @@ it('a new token fits once the others have expired, except when a log of level 3 
   expect([...access.tokens.keys()]).toEqual(['new']);
 });
 
-it('ends the oldest login for a new one, the same on a replica that has restarted', () => {
+it('a new login at the limit evicts the oldest login, and a restarted replica evicts the same login', () => {
   const access = having(10_000, { isLogin: true });
   access.apply(add('a', 'old'), 0, 4);
   const restarted = Access.restore(access.capture());
@@ -39,7 +39,7 @@ it('ends the oldest login for a new one, the same on a replica that has restarte
   expect(JSON.stringify(restarted.capture())).toBe(JSON.stringify(access.capture()));
 });
 
-it('ends logins with their password, and keeps other tokens', () => {
+it("changing a password revokes the user's logins, but not the user's other tokens", () => {
   const access = having(1);
   access.apply(add('login', 'old'), 0, 4);
   access.apply({ do: 'set-user', name: 'ann', password: 'new' }, 0, 4);

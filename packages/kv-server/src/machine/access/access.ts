@@ -45,8 +45,8 @@ const state = z.strictObject({
 export type CapturedAccess = z.infer<typeof state>;
 
 /**
- * The limit for each of users, roles, tokens and logins, which every replica keeps in memory and in each
- * snapshot's header.
+ * The maximum number of users, of roles, of tokens and of logins. They are limited because every replica keeps them in
+ * memory and in the header of each snapshot.
  */
 const MAX_NAMES = 10_000;
 /** Below this feature level, logins count as tokens, and a new login evicts the oldest login of any user. */
@@ -65,7 +65,7 @@ export class Access {
   readonly #tokens = new Tokens();
   /** A cache of each user's effective rights, cleared when a user or role changes. */
   readonly #rights = new Map<string, Rights>();
-  /** The limit under which the current change is made. */
+  /** The limit on the number of users, roles, tokens and logins that applies to the change being applied. */
   #maxNames = MAX_NAMES;
 
   /** Throws if `captured` is not a result of {@link capture}. */
@@ -99,7 +99,7 @@ export class Access {
     return this.#isOn;
   }
 
-  /** Whether compacting, and listing and renewing leases, need rights, as they do in etcd since 3.6.9. */
+  /** Whether a user needs rights to compact the history, to list leases and to renew leases, as in etcd since 3.6.9. */
   get isStrict(): boolean {
     return this.#isStrict;
   }
@@ -130,7 +130,7 @@ export class Access {
     return this.#tokens.of(user);
   }
 
-  /** What a user may do; null where there is no such user. */
+  /** The rights of a user, or null if there is no such user. */
   rightsOf(name: string): Rights | null {
     const known = this.#rights.get(name);
     if (known !== undefined) return known;
@@ -142,7 +142,7 @@ export class Access {
     return rights;
   }
 
-  /** Makes a change at a log time, or throws {@link Refused}. */
+  /** Applies a change at the log time `now`, or throws {@link Refused}. */
   apply(
     change: Exclude<AccessChange, { do: 'open-session' | 'set-alarm' }>,
     now: number,
@@ -158,8 +158,8 @@ export class Access {
   }
 
   /**
-   * From level 5 on, an expired login stays until its slot is needed: etcd's clients keep renewing leases
-   * with it.
+   * Deletes expired tokens. From level 5 on, an expired login is kept until its slot is needed, because etcd's clients
+   * keep using it to renew their leases.
    */
   #dropExpired(now: number, level: number): void {
     if (level >= SUCCESSION_LEVEL) this.#tokens.deleteExpired(now);
@@ -167,8 +167,8 @@ export class Access {
   }
 
   /**
-   * Evicts the oldest login at the limit, so that a client that logs in for every call cannot lock out all
-   * users.
+   * Evicts the oldest login if the number of tokens has reached the limit. Otherwise, a client that logs in for every
+   * call could use up all slots and lock out all users.
    */
   #evictTokens(now: number, level: number): void {
     if (this.tokens.size >= this.#maxNames) this.#dropExpired(now, level);
@@ -222,7 +222,8 @@ export class Access {
       case 'set-role':
         return this.#setRole(change);
       case 'delete-role': {
-        // etcd's clients create the role root explicitly. Deleting it would revoke it from every user.
+        // The role root may exist here as an ordinary role, because etcd's clients create it explicitly. Deleting it
+        // would revoke it from every user, so that is refused while access control is on.
         if (change.name === ROOT && this.#isOn) requireRoot(0);
         if (!this.#roles.delete(change.name))
           throw new Refused('role_not_found', `there is no role ${change.name} that could be deleted`);
@@ -293,7 +294,7 @@ export class Access {
     this.#roles.set(name, permissions);
   }
 
-  /** Null deletes the user. */
+  /** Stores a user, or deletes the user if `user` is null. */
   #putUser(name: string, user: User | null): void {
     for (const role of this.#users.get(name)?.roles ?? []) this.#holders.get(role)?.delete(name);
     for (const role of user?.roles ?? [])
@@ -312,7 +313,7 @@ export class Access {
   }
 }
 
-/** Without a user with the role root, access could never be changed again. */
+/** Refuses a change that leaves no user with the role root, because nobody could change the access rules afterwards. */
 function requireRoot(roots: number): void {
   if (roots === 0)
     throw new Refused('root_required', `while access control is on, a user must have the role ${ROOT}`);

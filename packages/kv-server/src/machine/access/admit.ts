@@ -8,15 +8,21 @@ import { LOCKED_OUT, locksOut } from './last-root.ts';
 import { SENDER_LEVEL, type Sender } from './sender.ts';
 
 /*
- * Authorization of entries as they are applied. An entry without a sender is the server's own, or was
- * authorized before it was proposed (below `SENDER_LEVEL`). Sessions do not remember these refusals: the
- * sequence number may belong to another user.
+ * Authorizes entries when they are applied. An entry without a sender either comes from the server itself, or was
+ * authorized before it was proposed, which is how it works below `SENDER_LEVEL`. A session does not remember these
+ * refusals, because the sequence number in the refused command may belong to another user.
  */
 
-/** The proposing server did not know yet that access control is on. It will authenticate a retry. */
+/**
+ * The refusal of a command whose proposing server did not know yet that access control is on. That server will
+ * authenticate the client when it retries.
+ */
 const UNCHECKED: Reply = refusal('busy', 'access control was turned on a moment ago; try again');
 
-/** The refusal of a command in the entry at `index` that access control forbids; null if the command is allowed. */
+/**
+ * Checks a command of the entry at `index` against the access rules. Returns the refusal, or null if the command is
+ * allowed.
+ */
 export function whyCommandRefused(
   state: JudgedState,
   index: number,

@@ -5,7 +5,7 @@ import { encodeLevel, NEWEST_LEVEL } from '../entries/level.ts';
 import { KvStateMachine } from '../kv-state-machine.ts';
 import { encodeAccess } from './changes.ts';
 
-it('a replica continues after an entry with an invalid name, and stops at an entry that it does not know', () => {
+it('a replica refuses an access change with an invalid name and continues, but stops at an unknown kind of change', () => {
   const machine = new KvStateMachine();
   const apply = (data: Uint8Array) =>
     machine.apply([{ index: logIndex(machine.lastIndex + 1), term: term(1), kind: 'command', data }]).flat();

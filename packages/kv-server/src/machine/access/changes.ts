@@ -9,15 +9,18 @@ export const MAX_ROLES = 1_000;
 /** The most permissions that one role can have. */
 export const MAX_PERMISSIONS = 10_000;
 
-/** The level that knows `create-root`. */
+/** The feature level that introduced `create-root`. */
 export const CREATE_ROOT_LEVEL = 5;
-/** The level that knows the field `strict`. */
+/** The feature level that introduced the field `strict`. */
 export const STRICT_LEVEL = 6;
 
 const name = z.string().min(1).max(128);
 const base64 = z.base64();
 
-/** Keys in JSON are base64. `end` as in `KeyRange`: null for a single key, empty for all from `key` on. */
+/**
+ * A permission, with its keys encoded in base64. As in `KeyRange`, a null `end` selects a single key, and an empty
+ * `end` selects all keys from `key` on.
+ */
 export const permission = z.strictObject({
   key: base64,
   end: base64.nullable(),
@@ -25,10 +28,13 @@ export const permission = z.strictObject({
   write: z.boolean(),
 });
 
-/** A precondition: the name must not exist (`new`) or must exist (`there`). Absent: create or update. */
+/**
+ * A precondition: the name must not exist (`new`) or must exist (`there`). Without a precondition, the change creates
+ * or updates as needed.
+ */
 const when = z.enum(['new', 'there']).optional();
 
-/** Absent: the rules stay as they are. */
+/** Whether the strict rules apply. If this field is absent, the current choice is kept. */
 const strict = z.boolean().optional();
 
 /** A change of users, roles or tokens, as stored in the log. It holds only the hash of a password. */
@@ -53,11 +59,17 @@ const change = z.discriminatedUnion('do', [
     permissions: z.array(permission).max(MAX_PERMISSIONS),
   }),
   z.strictObject({ do: z.literal('delete-role'), name }),
-  /** From level 4 on. These two change one item of a list, so that changes at the same time do not undo each other. */
+  /**
+   * Available from level 4 on. This change and the next modify a single item of a list, so that concurrent changes do
+   * not undo each other.
+   */
   z.strictObject({ do: z.literal('set-user-role'), name, role: name, has: z.boolean() }),
   /** Replaces the permission for the same range; a permission that allows nothing removes it. */
   z.strictObject({ do: z.literal('set-permission'), name, permission }),
-  /** `hash`: SHA-256 of its secret. `ttlMs`: in log time; null: it does not end. */
+  /**
+   * Adds a token. `hash` is the SHA-256 of the token's secret. `ttlMs` is its lifetime in log time, or null if it never
+   * expires.
+   */
   z.strictObject({
     do: z.literal('add-token'),
     id: name,
@@ -71,7 +83,7 @@ const change = z.discriminatedUnion('do', [
   z.strictObject({ do: z.literal('delete-token'), id: name }),
   /** Opens a session that belongs to a user, so that other users cannot read its remembered answers. */
   z.strictObject({ do: z.literal('open-session'), user: name }),
-  /** From level 5 on. It counts as an access change because only root may make it. */
+  /** Activates or disarms an alarm, from level 5 on. This counts as an access change because only root may do it. */
   z.strictObject({ do: z.literal('set-alarm'), alarm: alarmSchema, isActive: z.boolean() }),
 ]);
 
@@ -87,8 +99,8 @@ const FLAGS_OFFSET = 1;
 /** Set by `stampChecked`. */
 const FLAG_CHECKED = 128;
 /**
- * Set if the proposing server accepts no client certificates, so that root needs a password or a token. The flag
- * has an effect from level 5 on.
+ * Set if the proposing server accepts no client certificates, which means that a root user needs a password or a token
+ * to log in. The flag has an effect from level 5 on.
  */
 const FLAG_NO_CERTIFICATES = 1;
 
@@ -102,7 +114,7 @@ export interface LoggedChange {
   readonly takesCertificates: boolean;
 }
 
-/** The header of a command, and JSON. */
+/** Encodes an access change as a command header followed by JSON. */
 export function encodeAccess(wanted: AccessChange, takesCertificates = true): Uint8Array {
   const head = Buffer.alloc(COMMAND_HEADER_BYTES);
   head[0] = ACCESS_OPERATION;
@@ -114,7 +126,10 @@ export function isAccessCommand(entry: Uint8Array, start = 0): boolean {
   return entry[start] === ACCESS_OPERATION;
 }
 
-/** Why a change must not enter the log, where it would stop every replica; null if it is valid. */
+/**
+ * Returns the reason why a change is invalid, or null if it is valid. An invalid change must not enter the log, because
+ * it would stop every replica.
+ */
 export function whyInvalid(wanted: AccessChange): string | null {
   const { error } = change.safeParse(wanted);
   return error === undefined ? null : inWords(error);
@@ -128,8 +143,9 @@ function inWords({ issues }: z.ZodError): string {
 }
 
 /**
- * Null if the change cannot be parsed at this level. A change that only exceeds a limit is `refused`, as existing
- * logs may contain such changes; all releases must therefore apply the same limits.
+ * Decodes an access change. Returns null if the change cannot be parsed at this level. A change that merely exceeds a
+ * limit is returned as `refused` instead, because existing logs may contain such changes. All releases must therefore
+ * apply the same limits.
  */
 export function decodeAccess(
   command: Uint8Array,

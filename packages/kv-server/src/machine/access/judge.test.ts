@@ -42,7 +42,7 @@ function checked(command: Uint8Array): Uint8Array {
   return command;
 }
 
-/** `ann` may read and write the keys that begin with `a`. */
+/** Creates a state machine in which the user `ann` may read and write the keys that begin with `a`. */
 function setUp(level = 5) {
   const machine = new KvStateMachine();
   const applyAll = (data: Uint8Array): readonly Reply[] =>
@@ -95,7 +95,7 @@ describe('the authorization of a write when it is applied', () => {
     );
   });
 
-  it('checks the keys that the lease has at that time, and does not name them in the refusal', () => {
+  it('checks the keys that are attached to a lease at that time, and does not reveal them in the refusal', () => {
     const { machine, as, ask } = setUp();
     ask(ADMIN, txn({ do: 'grant', lease: 7, ttlMs: 1_000 }, putOn('secret', 7)));
     const actions = [
@@ -155,7 +155,7 @@ describe('the authorization of an access change when it is applied', () => {
     expect(codeOf(setUp().as(sender, encodeAccess(wanted)))).toBe(code);
   });
 
-  it('refuses, from level 5 on, a change whose server did not know that access control is on', () => {
+  it('refuses a change, from level 5 on, if the server that proposed it did not know that access control is on', () => {
     const unchecked = encodeAccess({ do: 'set-user', name: 'stranger', roles: ['root'] });
     expect([5, 4].map((level) => codeOf(setUp(level).apply(unchecked)))).toEqual(['busy', 'ok']);
   });
@@ -170,12 +170,12 @@ describe('the last root user', () => {
     { do: 'delete-user', name: 'admin' },
     { do: 'set-user', name: 'admin', roles: ['a'] },
     { do: 'set-user-role', name: 'admin', role: 'root', has: false },
-  ])('cannot %j until another root user can log in', (last) => {
+  ])('is protected from the change %j until another root user can log in', (last) => {
     const { change } = setUp();
     expect(change(otherRoot, last, token('t', 'other'), last)).toEqual(['ok', 'root_required', 'ok', 'ok']);
   });
 
-  it('keeps its last token, and a login does not count as a token', () => {
+  it('cannot lose its last token while it has no password, and a login does not count as a token', () => {
     const { change } = setUp();
     const login = token('l', 'admin', { password: 'of admin' });
     expect(change(login, dropPassword)).toEqual(['ok', 'root_required']);
@@ -183,11 +183,11 @@ describe('the last root user', () => {
     expect(codes).toEqual(['ok', 'ok', 'root_required']);
   });
 
-  it('needs a credential before access control is turned on', () => {
+  it('must have a password or a token before access control can be turned on', () => {
     expect(setUp().change({ do: 'disable' }, dropPassword, { do: 'enable' }).at(-1)).toBe('root_required');
   });
 
-  it('needs no credential if it can present a certificate, or at level 4', () => {
+  it('needs no password or token if the server accepts client certificates, or if the feature level is 4', () => {
     expect(codeOf(setUp().apply(checked(encodeAccess(dropPassword, true))))).toBe('ok');
     expect(setUp(4).change(dropPassword)).toEqual(['ok']);
   });

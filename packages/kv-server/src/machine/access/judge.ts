@@ -8,9 +8,9 @@ import type { Rights } from './rights.ts';
 import type { Sender } from './sender.ts';
 
 /*
- * Authorization. The server that receives a request checks it first, to keep denied requests out of the log.
- * Every replica checks again when it applies the entry, and that result counts: rights may have changed in
- * between.
+ * Authorization. The server that receives a request checks it first, to keep denied requests out of the log. Every
+ * replica checks the request again when it applies the entry. This second check is decisive, because the rights may
+ * have changed in between.
  */
 
 /** The part of the replicated state that rights depend on. */
@@ -19,7 +19,7 @@ export interface JudgedState {
   readonly leasedKeys: Leases;
   readonly logTime: number;
   readonly level: number;
-  /** The user for whom a session was opened; undefined where there is no such session. */
+  /** The user for whom a session was opened, or undefined if there is no such session. */
   ownerOf(session: number): string | null | undefined;
 }
 
@@ -32,7 +32,8 @@ export function whyDenied(state: JudgedState, sender: Sender, command: CommandRe
   if ('code' in rights) return rights;
   const { session } = command;
   const owner = session === 0 ? undefined : state.ownerOf(session);
-  // The sender could use up the owner's sequence numbers, or read the owner's answers.
+  // Refuse the session of another user. Otherwise, the sender could use up the owner's sequence numbers, or read the
+  // owner's answers.
   if (owner !== undefined && owner !== sender.user) return noSession(session, sender);
   const missing = missingFor(rights, command, state.leasedKeys, state.access.isStrict);
   if (missing === 'root') return lacksRoot(sender.user);
@@ -41,7 +42,7 @@ export function whyDenied(state: JudgedState, sender: Sender, command: CommandRe
     : denial('permission_denied', `${sender.user} may not ${described(missing)}`);
 }
 
-/** Why a sender may not make a change of access; null if it may. */
+/** Why the sender may not make an access change, or null if the change is allowed. */
 export function whyChangeDenied(state: JudgedState, sender: Sender, change: AccessChange): ErrorReply | null {
   const rights = rightsOf(state, sender);
   if ('code' in rights) return rights;
@@ -52,8 +53,9 @@ export function whyChangeDenied(state: JudgedState, sender: Sender, change: Acce
     if (change.password !== undefined || state.level < 4) return null;
   }
   if (change.do === 'set-user' && isOwnPassword(user, change)) {
-    // The holder of a token or certificate could keep using the new password after the token or certificate is
-    // revoked. A login is different, because it was issued for the password.
+    // Users may change their own password only if they authenticated with it. Otherwise, the holder of a token or
+    // certificate could set a password, and keep using it after the token or certificate is revoked. A login token is
+    // acceptable, because it was issued in exchange for the password.
     if (by === 'password' || (by === 'token' && state.access.tokens.get(credential)?.isLogin === true))
       return null;
     return denial(
@@ -86,13 +88,14 @@ export function noSession(session: number, { user }: Sender): ErrorReply {
   return denial('session_expired', `${user} has no session ${session}`);
 }
 
-/** The rights of a sender whose credential still holds. */
+/** Returns the sender's rights, or an error if the sender's credential is no longer valid. */
 function rightsOf({ access, logTime }: JudgedState, { user, by, credential }: Sender): Rights | ErrorReply {
   if (by === 'password' && access.users.get(user)?.password !== credential) return WRONG_PASSWORD;
   if (by === 'token') {
     const token = access.tokens.get(credential);
     if (token?.user !== user) return WRONG_TOKEN;
-    // Only the server that takes a request judges the age of a login: lease renewals of etcd's clients outlive it.
+    // The expiry of a login is checked only by the server that receives the request, and not here. etcd's clients keep
+    // renewing their leases after their login has expired.
     if (token.isLogin !== true && token.endsAt !== null && token.endsAt <= logTime) return WRONG_TOKEN;
   }
   return access.rightsOf(user) ?? denial('unauthenticated', `there is no user ${user}`);

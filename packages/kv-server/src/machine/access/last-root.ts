@@ -3,7 +3,7 @@ import type { ErrorReply } from '@seaworthy/client/wire';
 import { ROOT, type Access } from './access.ts';
 import type { AccessChange } from './changes.ts';
 
-/** A password (`token` null) or a token of a user with the role root. */
+/** A credential of a user with the role root. It is the user's password if `token` is null, and otherwise a token. */
 interface RootCredential {
   readonly user: string;
   readonly token: string | null;
@@ -16,7 +16,10 @@ export const LOCKED_OUT: ErrorReply = {
   leaderUrl: null,
 };
 
-/** Whether a change at log time `now` would leave access control on, while no root user has a password or a token. */
+/**
+ * Whether, after a change at log time `now`, access control would be on but no root user would have a password or a
+ * token.
+ */
 export function locksOut(access: Access, change: AccessChange, now: number): boolean {
   if (!access.isOn) return change.do === 'enable' && rootCredentials(access, now).length === 0;
   if (!MAY_END.has(change.do)) return false;
@@ -31,7 +34,10 @@ const MAY_END: ReadonlySet<AccessChange['do']> = new Set([
   'delete-token',
 ] as const);
 
-/** Logins do not count, as they end with their password. */
+/**
+ * The passwords and unexpired tokens of all root users. Logins are not included, because they are revoked together with
+ * their password.
+ */
 function rootCredentials(access: Access, now: number): readonly RootCredential[] {
   const credentials: RootCredential[] = [];
   for (const user of access.roots) {

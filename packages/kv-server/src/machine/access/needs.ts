@@ -16,7 +16,7 @@ export type Need =
   | { readonly right: Right; readonly lease: number | 'all' }
   | 'root';
 
-/** The first right that is missing for a command; null if it may be carried out. */
+/** The first right that the user lacks for a command, or null if the command is allowed. */
 export function missingFor(
   rights: Rights,
   command: CommandReader,

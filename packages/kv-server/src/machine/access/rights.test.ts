@@ -8,10 +8,10 @@ const SHORT = BYTES.map((byte) => Buffer.of(byte));
 const longer = (keys: readonly Buffer[]): Buffer[] =>
   keys.flatMap((key) => BYTES.map((byte) => Buffer.concat([key, Buffer.of(byte)])));
 const BOUNDS = [...SHORT, ...longer(SHORT)];
-/** Wherever there is a gap between ranges of the bounds, one of these keys lies in it. */
+/** The keys to probe. Every gap between two ranges that are built from `BOUNDS` contains at least one of these keys. */
 const KEYS = [...BOUNDS, ...longer(longer(SHORT))];
 
-it('allows a range if and only if a permission covers each of its keys', () => {
+it("a user's rights allow a range if and only if each of its keys is covered by a permission", () => {
   const random = new SeededRandom(1);
   const range = () => ({
     key: random.pick(BOUNDS),

@@ -17,14 +17,14 @@ interface Interval {
   readonly to: string | null;
 }
 
-/** As bytes, or with one character per byte. */
+/** A key, either as bytes or as a string with one character per byte. */
 type Key = Uint8Array | string;
 
-/** A user's effective rights. Every replica checks every write, so a check is a binary search. */
+/** A user's effective rights. A check uses binary search, because every replica checks every write. */
 export class Rights {
   /** Whether everything is allowed. */
   readonly isRoot: boolean;
-  /** In order, and with a gap between any two. */
+  /** The allowed intervals for each right. They are sorted, and never touch or overlap. */
   readonly #intervals: Readonly<Record<Right, readonly Interval[]>>;
 
   constructor(isRoot: boolean, permissions: readonly Permission[]) {
@@ -62,7 +62,10 @@ function endsBefore({ to }: Interval, end: string | null): boolean {
   return to !== null && (end === null || to < end);
 }
 
-/** To make a string of the key would cost half as much as the put itself. */
+/**
+ * Whether `bound` is at most `key`. The bytes are compared directly, because converting the key to a string would cost
+ * half as much as the put itself.
+ */
 function isAtMost(bound: string, key: Key): boolean {
   if (typeof key === 'string') return bound <= key;
   const common = Math.min(bound.length, key.length);

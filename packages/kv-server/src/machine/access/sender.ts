@@ -1,20 +1,23 @@
 import { UnreadableEntryError } from '../entries/level.ts';
 
-/** The feature level from which entries name their senders, so that rights are judged when an entry is applied. */
+/** The feature level from which entries name their senders, so that rights can be checked when an entry is applied. */
 export const SENDER_LEVEL = 5;
 
-/** The user who sent a command, and how the server that took it has recognised the user. */
+/** The user who sent a command, and how the receiving server authenticated that user. */
 export interface Sender {
   readonly user: string;
   readonly by: 'password' | 'token' | 'certificate';
-  /** What must still hold when the command is applied: the stored hash of the password, or the id of the token. Else empty. */
+  /**
+   * The credential that must still be valid when the command is applied. It is the stored hash of the password or the
+   * id of the token, and is empty for a certificate.
+   */
   readonly credential: string;
 }
 
 /**
- * The first byte of a batch record that changes nothing and gets no reply. It names, as JSON, the sender of
- * the commands up to the next such record; an empty body marks them as the server's own. Only servers write
- * it.
+ * The first byte of a sender record, which is a record in a batch that changes nothing and gets no reply. Its JSON body
+ * names the sender of all commands up to the next sender record. An empty body marks those commands as the server's
+ * own. Only servers write sender records.
  */
 const SENDER_OPERATION = 0xf6;
 const KINDS: ReadonlySet<unknown> = new Set<Sender['by']>(['password', 'token', 'certificate']);

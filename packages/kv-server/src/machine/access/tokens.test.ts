@@ -8,7 +8,10 @@ function withUsers(): Access {
   return access;
 }
 
-/** Logins of one user, of which each two have the same time, and whose ids are not in their order. */
+/**
+ * Adds logins for one user. They come in pairs that have the same time, and their ids are not in the order of their
+ * creation.
+ */
 function logIn(access: Access, level: number, user: string, from: number, count: number): void {
   for (let at = from; at < from + count; at++) {
     const id = `${user}-${(at * 7_919) % 100_003}`;
@@ -22,14 +25,14 @@ const countOf = (access: Access, name: string): number =>
 it.each([
   [6, 300],
   [5, 0],
-])('at level %i, 12,000 logins of one user leave %i of the 300 of another', (level, left) => {
+])("at level %i, 12,000 logins of one user leave %i of another user's 300 logins in place", (level, left) => {
   const access = withUsers();
   logIn(access, level, 'service', 0, 300);
   logIn(access, level, 'probe', 300, 12_000);
   expect([countOf(access, 'service'), access.tokens.size]).toEqual([left, 10_000]);
 });
 
-it('a user who comes late gets room for logins, and other tokens evict none', () => {
+it('a user can add logins after another user has reached the limit, and a token that is not a login evicts no logins', () => {
   const access = withUsers();
   logIn(access, 6, 'probe', 0, 10_000);
   logIn(access, 6, 'service', 10_000, 300);

@@ -5,11 +5,14 @@ export interface Token {
   /** The expiry in log time; null if the token never expires. */
   readonly endsAt: number | null;
   readonly note: string;
-  /** The token was issued for a password and is revoked when that changes. Its client can log in again. */
+  /**
+   * Set for a login, which is a token that was issued in exchange for a password. A login is revoked when the password
+   * changes, and its client can then log in again.
+   */
   readonly isLogin?: true | undefined;
 }
 
-/** The tokens of all users, indexed so that a login need not look at the others. */
+/** The tokens of all users. They are indexed so that adding a login does not require a scan of all tokens. */
 export class Tokens {
   readonly #all = new Map<string, Token>();
   /** The ids of each user's logins, oldest first. */
@@ -81,7 +84,7 @@ export class Tokens {
     }
   }
 
-  /** The login that expires first, of all users. */
+  /** The login that expires first, among the logins of all users. */
   oldestLogin(): string | undefined {
     let oldest: string | undefined;
     for (const [id = ''] of this.#logins.values())
@@ -90,8 +93,8 @@ export class Tokens {
   }
 
   /**
-   * The oldest login of the user who has the most logins, counting one more for `requester`. In a tie, the
-   * requester's login is chosen.
+   * The oldest login of the user who has the most logins. The count of `requester` includes the login that is being
+   * added. In a tie, the requester's own login is chosen.
    */
   oldestLoginOfBusiestUser(requester: string): string | undefined {
     const own = this.#logins.get(requester) ?? [];
@@ -112,7 +115,10 @@ export class Tokens {
     return low;
   }
 
-  /** Ties are broken by id, as replicas that have restored a snapshot add their tokens in another order. */
+  /**
+   * Whether token `a` expires before token `b`. Ties are broken by id rather than by insertion order, because a replica
+   * that has restored a snapshot inserts its tokens in a different order.
+   */
   #isOlder(a: string, b: string): boolean {
     return this.#endOf(a) < this.#endOf(b) || (this.#endOf(a) === this.#endOf(b) && a < b);
   }

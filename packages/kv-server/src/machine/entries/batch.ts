@@ -1,6 +1,7 @@
 /**
- * The first byte of an entry that holds several commands, each as its length (4 bytes, little-endian) and its
- * bytes. Only servers write it. In a client's request, it is an unknown operation.
+ * The first byte of a batch, which is an entry that holds several commands. Each command is stored as its length (4
+ * bytes, little-endian) followed by its bytes. Only servers write batches. In a client's request, this byte counts as
+ * an unknown operation.
  */
 const BATCH_OPERATION = 0xf1;
 export const LENGTH_BYTES = 4;

@@ -1,4 +1,4 @@
-/** The feature level that knows checkpoints. */
+/** The feature level that introduced checkpoints. */
 const CHECKPOINT_LEVEL = 5;
 
 /**

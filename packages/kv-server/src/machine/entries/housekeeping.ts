@@ -4,16 +4,16 @@ import { isCheckpoint } from './checkpoint.ts';
 import { NEWEST_LEVEL } from './level.ts';
 
 /**
- * A command that carries only the time that is stamped on it. It closes session 0, which changes nothing, and all
- * releases can read it.
+ * Encodes a command whose only purpose is to carry a timestamp. The command closes session 0, which changes nothing,
+ * and which all releases can read.
  */
 export function encodeTime(): Uint8Array {
   return encodeCommand({ op: 'close-session' });
 }
 
 /**
- * Whether servers write this entry although no client does anything. Stored apply bounds rely on the answer, so it must be the
- * same in all releases.
+ * Whether this is an entry that servers write even when no client is active. The result must be the same in all
+ * releases, because the apply bounds that are stored on disk depend on it.
  */
 function isHousekeeping(entry: Uint8Array): boolean {
   return peekOperation(entry) === 'close-session' || isCheckpoint(entry, NEWEST_LEVEL);

@@ -1,14 +1,23 @@
 /**
- * The newest feature level, comparable to etcd's cluster version. A cluster runs at the highest level that
- * all members support, and uses a level's operations, settings and snapshot sections only from then on. Level
- * 1: single keys. 2: order, history, transactions, watches and leases. 3: users and their rights. 4: single
- * grants, logins, bounded lists of leases. 5: succession, watches from the compacted revision, expired logins
- * that still renew leases, overhead in the quota, a limit for answers, checkpoints, alarms. 6: strict access
- * rules, a limit of logins that is shared fairly among users, and no large changes kept at the compacted revision.
+ * The newest feature level, comparable to etcd's cluster version. A cluster runs at the highest level that all its
+ * members support. It uses the operations, settings and snapshot sections of a level only once it has reached that
+ * level.
+ *
+ * - Level 1: single keys.
+ * - Level 2: key order, history, transactions, watches and leases.
+ * - Level 3: users and their rights.
+ * - Level 4: granting a single role or permission, logins, and limits on listing leases.
+ * - Level 5: succession, watches from the compacted revision, expired logins that can still renew leases, overhead in
+ *   the quota, a limit for answers, checkpoints, and alarms.
+ * - Level 6: strict access rules, and a limit on logins that is shared fairly among users. Large changes are no longer
+ *   kept at the compacted revision.
  */
 export const NEWEST_LEVEL = 6;
 
-/** The level that knows a succession. Its entry raises the level to this, as the cluster has a single member then. */
+/**
+ * The feature level that introduced successions (see `succession.ts`). A succession entry raises the cluster to this
+ * level by itself, which is safe because the cluster has only one member at that point.
+ */
 export const SUCCESSION_LEVEL = 5;
 
 /** The level from which `apply` enforces the limits of `transactions/limits.ts`. */
@@ -38,7 +47,9 @@ export function checkLevel(index: number, level: number): void {
     );
 }
 
-/** An entry that this release does not understand. Skipping it would make this replica diverge. */
+/**
+ * The error for an entry that this release does not understand. Skipping such an entry would make this replica diverge.
+ */
 export class UnreadableEntryError extends Error {
   override readonly name = 'UnreadableEntryError';
   readonly code = 'unreadable_entry';

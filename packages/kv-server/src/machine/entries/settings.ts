@@ -4,19 +4,19 @@ import { z } from 'zod';
 const whole = (minimum: number) => z.int().min(minimum);
 
 /**
- * The settings that affect `apply`. They are replicated state: a leader configured differently proposes its
- * own, which hold from that log position on.
+ * The settings that affect `apply`. They are part of the replicated state. A leader that is configured differently
+ * proposes its own settings, which apply from that log position on.
  */
 const settingsSchema = z.strictObject({
-  /** Bytes that a value may have, also after an append. */
+  /** The maximum size of a value in bytes, including after an append. */
   valueBytes: whole(1),
-  /** A session that is not used for this long, in milliseconds of log time, ends. */
+  /** A session expires if it is not used for this many milliseconds of log time. */
   sessionTtlMs: whole(1),
   /** Beyond this many sessions, the least recently used one expires. */
   maxSessions: whole(1),
   /** The most answers that a session keeps until its client acknowledges them. */
   maxSessionAnswers: whole(1),
-  /** Bytes of values among these answers. */
+  /** The maximum total size, in bytes, of the values in the answers that a session keeps. */
   maxSessionAnswerBytes: whole(1),
   /**
    * How long old revisions stay readable, in milliseconds of log time. This field and the next two need
@@ -32,11 +32,20 @@ const settingsSchema = z.strictObject({
    * level 5.
    */
   quotaCountsOverhead: z.boolean().optional(),
-  /** Memory for the answers of all sessions. Beyond it, sessions that keep many answers expire. Absent: no limit. */
+  /**
+   * The memory limit for the answers of all sessions together. Beyond it, sessions that keep many answers expire. If
+   * this field is absent, there is no limit.
+   */
   maxAnswerMemoryBytes: whole(1).optional(),
-  /** Memory for keys and leases, of which the history borrows what they leave free. Absent: it borrows none. */
+  /**
+   * The memory for keys and leases. The history may borrow from the part that keys and leases do not use. If this field
+   * is absent, the history borrows nothing.
+   */
   historyPoolBytes: whole(0).optional(),
-  /** The keys that a transaction may compare or delete, and that a lease may have. Absent: 10,000. */
+  /**
+   * The maximum number of keys that a transaction may compare or delete, and that a lease may have. If this field is
+   * absent, the limit is 10,000.
+   */
   maxTransactionKeys: whole(1).optional(),
 });
 
@@ -46,7 +55,7 @@ export type Settings = Readonly<z.infer<typeof settingsSchema>>;
 /** The defaults for absent fields; all releases must agree on them. */
 export const INITIAL_HISTORY = { historyMs: 300_000, historyBytes: 16_777_216, quotaBytes: 0 } as const;
 
-/** The settings that replicas of a feature level know. */
+/** Reduces the settings to the fields that exist at a feature level. */
 export function settingsAt(level: number, settings: Settings): Settings {
   if (level >= 5) return settings;
   const {
@@ -62,8 +71,8 @@ export function settingsAt(level: number, settings: Settings): Settings {
 }
 
 /**
- * The settings before a log's first settings command. Different releases replay the same logs, so these
- * numbers never change.
+ * The settings that apply until the first settings command in a log. These numbers must never change, because different
+ * releases replay the same logs.
  */
 export const INITIAL_SETTINGS: Settings = {
   valueBytes: 1_048_576,
@@ -73,14 +82,17 @@ export const INITIAL_SETTINGS: Settings = {
   maxSessionAnswerBytes: 8_388_608,
 };
 
-/** What a leader proposes unless it is configured otherwise. Unlike {@link INITIAL_SETTINGS}, releases may change it. */
+/**
+ * The settings that a leader proposes unless it is configured otherwise. Unlike {@link INITIAL_SETTINGS}, they may
+ * change between releases.
+ */
 export const DEFAULT_SETTINGS: Settings & {
   readonly historyMs: number;
   readonly maxTransactionKeys: number;
 } = {
   ...INITIAL_SETTINGS,
   valueBytes: DEFAULT_LIMITS.valueBytes,
-  // Kubernetes compacts by itself, and expects revisions of up to ten minutes ago.
+  // Kubernetes compacts the history itself, and expects revisions that are up to ten minutes old to be readable.
   historyMs: 900_000,
   // Deleting this many keys stalls a member for about half of the default election timeout.
   maxTransactionKeys: 50_000,

@@ -41,7 +41,7 @@ function leaseIn({ result = new Uint8Array(0) }: Answer): { readonly lease: numb
 
 const put = (lease: number): Action => ({ do: 'put', key: KEY, value: KEY, lease, previous: false });
 
-/** A new session id, lease id and revision. */
+/** Makes the state machine issue a new session id, a new lease id and a new revision, and returns them. */
 function numbersOf(machine: KvStateMachine): readonly number[] {
   const { session } = answerOf(apply(machine, encodeCommand({ op: 'open-session' })));
   const { lease } = leaseIn(run(machine, { do: 'grant', lease: 0, ttlMs: 5_000 }));
@@ -73,7 +73,7 @@ function original(): KvStateMachine {
 }
 
 describe('a succession', () => {
-  it('issues no number that the original cluster, a sibling or an ancestor has issued', async () => {
+  it('issues no revision or id that was already issued by the original cluster or by an earlier successor', async () => {
     const backup = original();
     const first = await successorOf(backup, MONDAY);
     const second = await successorOf(backup, MONDAY + A_SECOND);
@@ -89,12 +89,12 @@ describe('a succession', () => {
     }
   });
 
-  it("continues above the data's numbers if the clock is behind them", async () => {
+  it('continues above the highest revision and ids in the data if the clock is behind them', async () => {
     const successor = await successorOf(await successorOf(original(), MONDAY), 0);
     expect(Math.min(...numbersOf(successor))).toBeGreaterThan(MONDAY + BLIND_MARGIN);
   });
 
-  it('ends sessions, and keeps the keys of a lease that can be revoked but neither renewed nor used', async () => {
+  it('ends all sessions, and keeps each lease with its keys, but the lease can only be revoked and not renewed or used', async () => {
     const successor = await successorOf(original(), MONDAY);
     expect([successor.sessions, successor.keys, successor.level]).toEqual([0, 1, 5]);
     expect(leaseIn(run(successor, { do: 'renew', lease: 1 })).ttlMs).toBe(0);
@@ -103,12 +103,12 @@ describe('a succession', () => {
     expect(successor.keys).toBe(0);
   });
 
-  it('forgets history, and lets a watch begin at its first revision', async () => {
+  it("drops the history, and lets a watch begin at the new cluster's first revision", async () => {
     const { store } = await successorOf(original(), MONDAY);
     expect([store.revision, store.changesAfter]).toEqual([MONDAY, MONDAY - 1]);
   });
 
-  it('gives new revisions, in their order, to changes that may not have been committed', async () => {
+  it('gives new revisions to changes that may not have been committed, and preserves their order', async () => {
     const machine = original();
     const write = (key: string): Reply =>
       apply(machine, encodeCommand({ op: 'put', key: Buffer.from(key), value: KEY }));
@@ -134,7 +134,7 @@ describe('a succession', () => {
     expect(stateOf('k')).toBeNull();
   });
 
-  it('keeps the revisions from before an earlier succession that no snapshot holds yet', async () => {
+  it('does not renumber the revisions from before an earlier succession that is not in a snapshot yet', async () => {
     const successor = await successorOf(await successorOf(original(), MONDAY, 0), MONDAY + A_SECOND, 0);
     expect(successor.get(KEY).current?.modRevision).toBe(MONDAY);
     expect(successor.revision).toBe(MONDAY + A_SECOND + 1);
@@ -153,7 +153,7 @@ it.each([
   [4, 3],
   [5, 2],
 ])(
-  'at level %i, a compaction at revision 3 keeps the changes after %i, also in a snapshot',
+  'at level %i, a compaction at revision 3 keeps the changes after revision %i, including in a snapshot',
   async (level, kept) => {
     const machine = new KvStateMachine();
     apply(machine, encodeLevel(level));

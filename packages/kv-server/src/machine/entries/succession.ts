@@ -1,11 +1,11 @@
 /**
- * Succession: the first entry of a cluster that `restore` or `recover` created from another cluster's data.
- * The old cluster, or an earlier successor, may have issued numbers that this data does not contain, and
- * reusing them would break fencing. Revisions, lease ids and session ids therefore continue above a floor;
- * see `floorAt` of `@seaworthy/replica`.
+ * A succession is the first entry of a cluster that `restore` or `recover` created from another cluster's data. The old
+ * cluster, or an earlier successor, may have issued revisions and ids that this data does not contain. Reusing those
+ * numbers would break fencing. Revisions, lease ids and session ids therefore continue above a lower bound, called the
+ * floor. See `floorAt` in `@seaworthy/replica`.
  */
 
-/** The warning of `restore` and `recover` when the new numbers are ahead of the clock. */
+/** The warning that `restore` and `recover` give when the new revisions are ahead of the clock. */
 export const AHEAD_OF_CLOCK: string =
   'revisions go on ahead of the clock, because the clock of this machine is behind, the store has used more than 100,000 revisions a second, or revisions were skipped. ' +
   'Until the clock has caught up, another restore or recovery of these data may repeat revisions and fencing tokens';
@@ -18,8 +18,8 @@ const ENTRY_BYTES = 17;
 export interface Succession {
   readonly floor: number;
   /**
-   * The revision up to which the log is known to have been committed; null if all of it is. Later entries may be those of a leader
-   * that was cut off, whose revisions the majority gave to other changes.
+   * The revision up to which the log is known to be committed, or null if the whole log is committed. Later entries may
+   * come from a leader that was cut off, and the majority may have given their revisions to other changes.
    */
   readonly committed: number | null;
 }

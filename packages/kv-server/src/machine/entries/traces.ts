@@ -3,9 +3,9 @@ import { decodeTrace, TRACE_BYTES, type TraceContext } from '@seaworthy/client/w
 import { isBatch } from './batch.ts';
 
 /**
- * The first byte of a command that changes nothing and gets no reply. It comes first in a batch and carries
- * the trace contexts of the batch's commands, so that every node can record spans for them. From feature
- * level 3 on.
+ * The first byte of a tracing command, which changes nothing and gets no reply. The command comes first in a batch and
+ * carries the trace contexts of the batch's other commands, so that every node can record spans for them. It is
+ * available from feature level 3 on.
  */
 const TRACES_OPERATION = 0xf4;
 /** The offset of a batch's first command. */
@@ -15,7 +15,7 @@ export function encodeTraces(contexts: readonly Uint8Array[]): Uint8Array {
   return Buffer.concat([Uint8Array.of(TRACES_OPERATION), ...contexts]);
 }
 
-/** Whether the command that begins at `start` only names traces. */
+/** Whether the command that begins at `start` is a tracing command, which carries only trace contexts. */
 export function isTraces(entry: Uint8Array, start: number): boolean {
   return entry[start] === TRACES_OPERATION;
 }

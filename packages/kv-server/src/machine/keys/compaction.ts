@@ -2,9 +2,9 @@ import { SUCCESSION_LEVEL } from '../entries/level.ts';
 import type { KeyValueStore } from './key-value-store.ts';
 
 /**
- * From this feature level on, the changes of the compacted revision itself are kept only if the keys and values
- * that they replaced have at most `MAX_KEPT_BYTES`. Otherwise, compacting at a deletion of all keys would keep the
- * whole former store in memory.
+ * From this feature level on, the changes of the compacted revision itself are kept only if the keys and values that
+ * they replaced take at most `MAX_KEPT_BYTES`. Without this limit, compacting at a revision that deleted all keys would
+ * keep the whole former contents of the store in memory.
  */
 const SMALL_REVISION_LEVEL = 6;
 const MAX_KEPT_BYTES = 16 * 1_048_576;

@@ -16,7 +16,7 @@ it('the history borrows half of the free memory, and returns it as the store fil
   expect(store.historyBytes).toBeLessThanOrEqual(5_000);
 });
 
-it('the history borrows nothing if its size is set, or while members of an earlier release are present', () => {
+it('the history borrows no memory if its size is set explicitly, or while some members run an earlier release', () => {
   const derived = settingsWithin(2 ** 31, DEFAULT_SETTINGS);
   expect(derived.historyPoolBytes).toBe(derived.quotaBytes);
   expect(settingsWithin(2 ** 31, { ...DEFAULT_SETTINGS, historyBytes: 0 })).not.toHaveProperty(

@@ -3,9 +3,12 @@ import type { KeyValueStore } from './key-value-store.ts';
 
 /* All replicas must compact at the same points, so these numbers never change within a feature level. */
 
-/** The history borrows only half of the free memory, as compacted records are freed only by later writes. */
+/** The history borrows only half of the free memory, because compacted records are not freed until later writes. */
 const BORROWED_SHARE = 0.5;
-/** Snapshots contain the history, so a longer history would slow every restart. */
+/**
+ * The most memory that the history may borrow. Snapshots contain the history, so a longer history would slow down every
+ * restart.
+ */
 const MAX_BORROWED_BYTES = 512 * 1_048_576;
 
 /**

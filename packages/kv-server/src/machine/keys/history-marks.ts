@@ -1,4 +1,7 @@
-/** Checkpoints per retention period. History may be kept one such interval longer than configured. */
+/**
+ * The number of checkpoints in each retention period. History may be kept longer than configured by up to one interval
+ * between checkpoints.
+ */
 const MARKS = 16;
 
 /** At `time`, the store was at `revision`. */
@@ -28,8 +31,8 @@ export class HistoryCheckpoints {
     let old = 0;
     while (this.#marks[0] !== undefined && now > this.#marks[0].time + maxAgeMs)
       old = (this.#marks.shift() as HistoryCheckpoint).revision;
-    // The same floating-point sums as above, so that every replica, also one restored from a snapshot, acts
-    // at the same log time.
+    // Use the same floating-point sums as above, so that all replicas act at the same log time, including a replica
+    // that was restored from a snapshot.
     const [oldest, newest] = [this.#marks[0], this.#marks.at(-1)];
     this.dueAt = Math.min((newest?.time ?? now) + maxAgeMs / MARKS, (oldest?.time ?? now) + maxAgeMs);
     return old;

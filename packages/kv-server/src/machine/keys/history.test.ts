@@ -48,7 +48,7 @@ interface Known {
 }
 type State = ReadonlyMap<string, Known>;
 
-/** All states that there ever were, by their revisions. */
+/** A reference model that keeps the state at every revision. */
 class Model {
   readonly states: State[] = [new Map()];
 
@@ -56,7 +56,7 @@ class Model {
     return this.states.length - 1;
   }
 
-  /** Makes changes at one revision; says how many there were. Null where one key would change twice. */
+  /** Applies changes at one revision. Returns null if a key would change twice. */
   change(changes: readonly { readonly name: string; readonly value: string | null }[]): State | null {
     const before = this.states.at(-1) as State;
     const state = new Map(before);

@@ -4,7 +4,7 @@ import { keyToString } from '../bytes.ts';
 import type { Journal } from './journal.ts';
 import { offsetOf, type RecordLocation, type RecordPages } from './record-pages.ts';
 
-/** The changes in a block. Sorting them takes a few milliseconds. */
+/** The number of changes in a block. Sorting that many changes takes a few milliseconds. */
 const BLOCK = 4_096;
 /** Roughly the number of comparisons that sorting needs for each change, which is also what one binary search needs. */
 const DEPTH = Math.log2(BLOCK);
@@ -16,9 +16,12 @@ const MAX_MATCHES = 64;
 interface Block {
   /** The position of the first change that is sorted. */
   readonly start: number;
-  /** Positions relative to `start`, in the order of their keys. The block may have grown since. */
+  /**
+   * The positions of the changes relative to `start`, sorted by key. The block may have gained more changes since it
+   * was sorted.
+   */
   readonly byKey: Uint16Array;
-  /** Changes that were scanned and did not match, since the block was last sorted. */
+  /** The number of changes that were scanned without matching since the block was last sorted. */
   misses: number;
 }
 
@@ -34,9 +37,9 @@ export interface FoundChanges {
 const UNSORTED = new Uint16Array(0);
 
 /**
- * Finds the changes of a range of keys in the journal. A block of changes is sorted by key once scans have wasted
- * as many comparisons on it as sorting would take. All later readers use the sorted block, wherever they begin and
- * however fast they read.
+ * Finds the changes of a range of keys in the journal. A block of changes is sorted by key once scans have wasted as
+ * many comparisons on the block as sorting it would take. All later readers use the sorted block, regardless of where
+ * they begin and how fast they read.
  */
 export class JournalIndex {
   readonly #journal: Journal;
@@ -51,7 +54,10 @@ export class JournalIndex {
     this.#records = records;
   }
 
-  /** Searches from position `from` on, at most to the end of its block. Not for use within a transaction. */
+  /**
+   * Searches from the position `from`, and stops no later than at the end of that block. Must not be called within a
+   * transaction.
+   */
   search(range: KeyRange, from: number): FoundChanges {
     const number = Math.floor(from / BLOCK);
     const [start, end] = this.#boundsOf(number);
@@ -61,7 +67,8 @@ export class JournalIndex {
     if (block === undefined) this.#blocks.set(number, (block = { start, byKey: UNSORTED, misses: 0 }));
     if (from < block.start + block.byKey.length) return this.#lookUp(block, range, from);
     const found = this.#scan(range, from, end);
-    // Watches that keep up read only the end of a block, and would gain nothing.
+    // Do not count the misses of watches that keep up with the writes. They read only the end of a block, so sorting
+    // would not help them.
     if (end - from >= from - start) block.misses += found.work - found.positions.length;
     if (block.misses >= (end - start) * DEPTH) this.#due = number;
     return found;
@@ -77,8 +84,8 @@ export class JournalIndex {
   }
 
   /**
-   * Drops the blocks from which changes were freed, because the keys of those changes cannot be read any more.
-   * `start` is the journal's start before they were freed.
+   * Drops the blocks that contain freed changes, because the keys of those changes can no longer be read. `start` is
+   * where the journal started before the changes were freed.
    */
   trim(start: number): void {
     if (this.#blocks.size === 0) return;

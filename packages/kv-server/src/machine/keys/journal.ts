@@ -1,6 +1,9 @@
 import type { CapturedChanges, RecordLocation } from './record-pages.ts';
 
-/** Entries per piece. Pieces let the oldest entries be freed, and avoid copying on growth. */
+/**
+ * The journal is stored in pieces of `PIECE` entries each. This lets the oldest entries be freed, and avoids copying
+ * when the journal grows.
+ */
 const PIECE_SHIFT = 10;
 const PIECE = 2 ** PIECE_SHIFT;
 const WORDS = 3;
@@ -8,22 +11,28 @@ const LOCATION = 0;
 const PREVIOUS = 1;
 const BYTES = 2;
 /**
- * An entry's cost besides the bytes of the previous version. All releases must compute the same cost, so this never
- * changes.
+ * The bytes that each entry counts towards the size of the history, in addition to the bytes of the key's previous
+ * version. All releases must compute the same cost, so this value never changes.
  */
 const ENTRY_COST = 24;
 
 interface Piece {
   readonly revisions: Float64Array;
   readonly words: Float64Array;
-  /** The total cost of its entries. */
+  /** The total cost of the entries in this piece. */
   cost: number;
 }
 
 /**
- * The change log behind history and watches. Each entry holds its revision, its record's location, the
- * previous record's location plus one (0: none), the key and value bytes of the previous record (0 if the key
- * did not exist), and whether it is a deletion. Positions only grow.
+ * The change log on which history and watches are based. Each entry holds:
+ *
+ * - the revision of the change;
+ * - the location of its record;
+ * - the location of the previous record plus one, or 0 if there is none;
+ * - the size of the previous record's key and value, or 0 if the key did not exist;
+ * - whether the change is a deletion.
+ *
+ * The positions of entries only grow.
  */
 export class Journal {
   #pieces: Piece[] = [];
@@ -40,7 +49,7 @@ export class Journal {
     return this.#cost;
   }
 
-  /** The total cost of the entries that are compacted and still kept. */
+  /** The total cost of the entries that have been compacted but not yet freed. */
   get passedCost(): number {
     return this.#passedCost;
   }
@@ -90,7 +99,7 @@ export class Journal {
     this.#cost += ENTRY_COST + bytes;
   }
 
-  /** Uses up a position for a change of which no history is kept. */
+  /** Uses up a position for a change that is not recorded because the store keeps no history. */
   skip(): void {
     if (this.#pieces.length > 0) throw new Error('a change is left out of the history');
     this.#base = this.#start = this.#horizon = ++this.#end;
@@ -128,7 +137,10 @@ export class Journal {
     this.#pieceAt(position).words[this.#slotOf(position) * WORDS + PREVIOUS] = previous;
   }
 
-  /** Moves the horizon past the entries up to `revision`. There may be millions, so whole pieces are passed at once. */
+  /**
+   * Moves the horizon past all entries up to `revision`. There may be millions of such entries, so whole pieces are
+   * skipped at once.
+   */
   pass(revision: number): void {
     while (this.#isUpTo(this.#horizon, revision)) {
       const at = this.#horizon;
@@ -165,7 +177,7 @@ export class Journal {
     };
   }
 
-  /** The position of the first entry of `revision` or a later one. */
+  /** The position of the first entry whose revision is at least `revision`. */
   find(revision: number): number {
     let [low, high] = [this.#start, this.#end];
     while (low < high) {

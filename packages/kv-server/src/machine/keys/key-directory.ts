@@ -5,12 +5,15 @@ import type { RecordLocation, RecordPages } from './record-pages.ts';
 
 const LISTED_AT_ONCE = 16_384;
 
-/** Locates each key's newest record: by hash for single keys, and through a lazily built order for ranges. */
+/**
+ * Locates each key's newest record. Single keys are found by hash. Ranges use a sorted index, which is built when it is
+ * first needed.
+ */
 export class KeyDirectory {
   readonly #records: RecordPages;
   readonly #index: KeyIndex;
   #order: KeyOrder | null = null;
-  /** Keys added while the order is being built; null at any other time. */
+  /** The keys that were added while the sorted index is being built. Null at any other time. */
   #late: KeyNumber[] | null = null;
   /** The incremental sort in progress, if any. */
   #work: Generator<void, KeyOrder, undefined> | null = null;
@@ -60,7 +63,7 @@ export class KeyDirectory {
     return number;
   }
 
-  /** Whether the order is being built. Until it is done, only the most recently added key may be removed. */
+  /** Whether the sorted index is being built. Until it is complete, only the most recently added key may be removed. */
   get isOrdering(): boolean {
     return this.#late !== null;
   }
@@ -95,7 +98,7 @@ export class KeyDirectory {
     return true;
   }
 
-  /** Discards the order, so that it is built again. */
+  /** Discards the sorted index, so that it is built again. */
   dropOrder(): void {
     this.#order = null;
   }

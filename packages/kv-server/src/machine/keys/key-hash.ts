@@ -1,4 +1,4 @@
-/** A 64-bit hash key that never leaves this process. */
+/** A secret 64-bit key for the hash function. It never leaves this process. */
 export type HashSecret = readonly [low: number, high: number];
 
 /** The hash runs one round for each word, and then this many final rounds. */

@@ -13,7 +13,9 @@ const CROWDED = Array.from({ length: 60_000 }, (_, number) => Buffer.from(`key $
 
 const hashOf = (key: Uint8Array): number => keyHash(key, key.length, SECRET);
 
-/** An index of which the location of a key is its place in a list, so that it can be looked at. */
+/**
+ * Creates an index in which a key's location is its position in the list `keys`, so that the index can look the key up.
+ */
 function indexOf(keys: readonly Uint8Array[]): KeyIndex {
   return new KeyIndex(
     SECRET,
@@ -39,7 +41,7 @@ describe('KeyIndex', () => {
     fc.assert(
       fc.property(steps, (list) => {
         const index = indexOf(CROWDED);
-        /** By places: the location and the number of the key. */
+        /** Maps each key's position in `CROWDED` to its location and its number. */
         const model = new Map<number, [location: number, number: number]>();
         for (const { act, place } of list) {
           const hash = hashOf(CROWDED[place] as Buffer);
@@ -48,7 +50,8 @@ describe('KeyIndex', () => {
             if (before !== undefined) index.remove(hash, before[1]);
             model.delete(place);
           } else {
-            // Each key is at its place in the list, or as far behind the end of the list.
+            // A key's location alternates between its position in the list and that position plus the length of the
+            // list.
             const location = before?.[0] === place ? place + CROWDED.length : place;
             if (before !== undefined) index.move(before[1], location);
             model.set(place, [location, before === undefined ? index.add(hash, location) : before[1]]);
@@ -61,7 +64,7 @@ describe('KeyIndex', () => {
     );
   });
 
-  it('tells keys apart whose hashes are equal', () => {
+  it('distinguishes keys whose hashes are equal', () => {
     const byHash = new Map<number, Buffer>();
     let pair: Buffer[] = [];
     for (let number = 0; pair.length === 0; number++) {
@@ -95,7 +98,7 @@ describe('KeyIndex', () => {
     expect(index.heldBytes).toBe(heldBytes);
   });
 
-  it('does not mistake one key for another', () => {
+  it('throws when it is asked to remove a key under the wrong number', () => {
     const index = indexOf(CROWDED);
     const hash = hashOf(CROWDED[0] as Buffer);
     expect(index.add(hash, 0)).toBe(0);

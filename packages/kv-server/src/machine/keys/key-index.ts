@@ -60,13 +60,13 @@ export class KeyIndex {
 
   /** The numbers of the keys present when iteration starts. No key may be removed until it ends. */
   *all(): Generator<KeyNumber, void, undefined> {
-    // A `Set` holds no more than 2^24 items.
+    // Use a byte array, because a `Set` cannot hold more than 2^24 items.
     const isUnused = new Uint8Array(this.#numbers);
     for (const number of this.#unused) isUnused[number] = 1;
     for (let number = 0; number < isUnused.length; number++) if (isUnused[number] === 0) yield number;
   }
 
-  /** The hash of the first `length` bytes of `key`, which the other methods take. */
+  /** The hash of the first `length` bytes of `key`. The other methods expect this hash as an argument. */
   hashOf(key: Uint8Array, length: number = key.length): number {
     return keyHash(key, length, this.#secret);
   }
@@ -86,7 +86,7 @@ export class KeyIndex {
     return (this.#locations[number >>> PIECE_SHIFT] as Float64Array)[number % PIECE] as number;
   }
 
-  /** Adds a key that is not there. */
+  /** Adds a key that is not yet in the index. */
   add(hash: number, location: number): KeyNumber {
     const table = this.#tableOf(hash);
     const number = this.#unused.pop() ?? this.#numbers++;
@@ -123,8 +123,8 @@ export class KeyIndex {
 }
 
 /**
- * Finds the slot that holds `content`, which is the number, plus one, of a key in the table. With a `content` of 0,
- * finds the free slot for a key with this hash.
+ * Finds the slot whose second word is `content`. To find a key in the table, pass its number plus one. To find the free
+ * slot for a key with this hash, pass 0.
  */
 function slotOf(slots: Uint32Array, hash: number, content: number): number {
   let slot = firstSlot(slots, hash);

@@ -3,11 +3,14 @@ import { sortInPieces } from './sort-in-pieces.ts';
 
 /** A block that would exceed this many keys is split in two. */
 const MAX_BLOCK = 512;
-/** The initial fill of a block, which leaves space for insertions. */
+/** The number of keys that a block starts with, which leaves space for insertions. */
 const FIRST_BLOCK = 384;
-/** The number of late keys, which were added during the sort, that are inserted between two yields. */
+/** Keys that were added during the sort are inserted afterwards. This many of them are inserted between two yields. */
 const PIECE = 256;
-/** The number of past revisions for which a block caches its count. Each paged list in progress uses one. */
+/**
+ * The number of past revisions for which a block caches its count of keys. Each paginated listing in progress uses one
+ * such revision.
+ */
 const MAX_PAST_COUNTS = 16;
 
 interface Block {
@@ -24,17 +27,20 @@ interface Block {
   live: number | null;
   /** No key was created or deleted after this revision. */
   toggledAt: number;
-  /** The number of keys that existed at some earlier revisions. */
+  /** A cache that maps some earlier revisions to the number of keys that existed then. */
   pastCounts: Map<number, number> | null;
-  /** The entry of `pastCounts` that was used last, since a lookup in each of thousands of maps misses the processor's cache. */
+  /**
+   * The most recently used entry of `pastCounts`. It is kept here because looking it up in each of thousands of maps
+   * would cause processor cache misses.
+   */
   pastRevision: number;
   pastCount: number | undefined;
 }
 
-/** How {@link KeyOrder.countAt} looks into the past. */
+/** The callbacks with which {@link KeyOrder.countAt} examines keys at a past revision. */
 export interface PastReader {
   existed(number: KeyNumber): boolean;
-  /** Called before each key that is looked at, except the first. */
+  /** Whether the count must stop. Called before each key is examined, except for the first key. */
   mustStop(): boolean;
 }
 
@@ -84,10 +90,10 @@ export interface KeyComparer {
 }
 
 /**
- * The sorted index: all key numbers in key order, as a list of blocks. It is built on the first range
- * request, so that workloads of single keys do not pay for it. Deleted keys stay as tombstones while history
- * needs them. A scan skips whole blocks of tombstones, so that a queue does not get slower to read with the
- * keys that have passed through it.
+ * The sorted index: all key numbers in key order, as a list of blocks. It is built on the first range request, so that
+ * workloads that use only single keys do not pay for it. Deleted keys stay as tombstones while the history needs them.
+ * A scan skips whole blocks of tombstones, so that reading a queue does not get slower as more keys pass through the
+ * queue.
  */
 export class KeyOrder {
   readonly #comparer: KeyComparer;
@@ -100,8 +106,8 @@ export class KeyOrder {
   }
 
   /**
-   * Sorts all keys incrementally, yielding after each piece. Keys added meanwhile must be in `late`; none may
-   * be removed.
+   * Sorts all keys incrementally, and yields after each piece of work. Keys that are added during the sort must be
+   * appended to `late`. No key may be removed during the sort.
    */
   static *of(
     numbers: Float64Array,
@@ -219,7 +225,7 @@ export class KeyOrder {
     }
   }
 
-  /** How many keys a range has, deleted ones included, up to `most`. */
+  /** Counts the keys in a range, including deleted keys. The count stops at `most`. */
   count(from: Uint8Array, to: Uint8Array | null, most: number): number {
     const { compareTo } = this.#comparer;
     const start = this.#search((other) => compareTo(other, from) < 0);
@@ -232,9 +238,9 @@ export class KeyOrder {
   }
 
   /**
-   * Counts the keys of a range that existed at `revision`. Whole blocks use a cached count. Single keys are
-   * examined only at both ends of the range, and once in each block that has gained or lost a key since `revision`.
-   * `next` is the key at which `reader` stopped the count.
+   * Counts the keys of a range that existed at `revision`. For a block that lies completely in the range, a cached
+   * count is used. Individual keys are examined only at the two ends of the range, and once in each block that has
+   * gained or lost a key since `revision`. If `reader` stops the count, `next` is the key at which it stopped.
    */
   countAt(
     from: Uint8Array,

@@ -10,7 +10,7 @@ import { RecordPages, type CapturedRecords, type RecordLocation } from './record
 
 const KEYS = Array.from({ length: 24 }, (_, number) => Buffer.from(`key ${number}`));
 const key = fc.constantFrom(...KEYS);
-/** From nothing to what takes a page of its own. */
+/** The size of a value, which ranges from 0 to so large that the value needs a page of its own. */
 const bytes = fc.oneof(
   { weight: 8, arbitrary: fc.nat({ max: 3_000 }) },
   { weight: 1, arbitrary: fc.nat({ max: 90_000 }) },
@@ -38,7 +38,7 @@ function asKnown(record: KeyRecord): [string, Known] {
   return [keyToString(keyOf(record)), { value: keyToString(keyAndValue.subarray(keyLength)), ...history }];
 }
 
-/** A capture that is read little by little, and what must be found in it. */
+/** A capture that is read incrementally, together with the contents that it is expected to have. */
 class Reading {
   readonly #captured: CapturedRecords;
   readonly #locations: Iterator<RecordLocation>;
@@ -77,7 +77,7 @@ function change(model: Model, revision: number, name: string, value: string): vo
 }
 
 describe('KeyValueStore', () => {
-  it('agrees with a Map, and a capture keeps the state from when it was taken', () => {
+  it('behaves like a Map, and each capture keeps the state that the store had when the capture was taken', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300, size: 'max' }), fc.nat({ max: 200 }), (steps, fill) => {
         const store = new KeyValueStore([3, 4], 0, new RecordPages(0));

@@ -52,18 +52,18 @@ import type { RevisionGap } from './revision-gap.ts';
 import { isHeld, NO_WATCH_HOLD, type WatchHold } from './watch-hold.ts';
 
 /**
- * A multi-version (MVCC) store with etcd's data model. Every change, or transaction of many, raises the
- * store's revision by one. A key has the revision of its creation, that of its last change, and a version
- * that counts its changes. Old versions can be read until they are compacted. A returned value is a view of
- * memory that is never modified.
+ * A multi-version (MVCC) store with etcd's data model. Every single change, and every transaction with several changes,
+ * raises the store's revision by one. Each key records the revision that created it, the revision that last changed it,
+ * and a version number that counts its changes. Old versions can be read until they are compacted. A returned value is
+ * a view of memory that is never modified.
  */
 export class KeyValueStore {
   #revision: number;
-  /** Keys are kept as they were at this revision, with all changes after it. */
+  /** The store keeps the keys as they were at this revision, and all later changes. */
   #since: number;
-  /** Reads before this revision are refused, though the changes of the revision itself are kept: see {@link compact}. */
+  /** Reads at earlier revisions are refused, but the changes of this revision itself are kept. See {@link compact}. */
   #compacted = 0;
-  /** Records that only revisions before this one need have been freed, or are being freed. */
+  /** Records that are needed only for earlier revisions than this one have been freed, or are being freed. */
   #forgotten: number;
   /** No watch may continue across this revision: see {@link skipTo}. */
   #skippedTo = 0;
@@ -86,14 +86,15 @@ export class KeyValueStore {
   /** Whether the quota also counts the overhead of keys and leases. */
   quotaCountsOverhead = false;
   /**
-   * Keeps history from this revision on in memory for a reader on this replica, even after it is compacted.
+   * The history from this revision on stays in memory even after it is compacted, because a reader on this replica
+   * needs it.
    */
   heldFrom = Infinity;
   watchHold: WatchHold = NO_WATCH_HOLD;
   gap: RevisionGap | undefined;
   /**
-   * The bytes that the last change that added data needed, if the quota refused that change, and otherwise 0. It
-   * serves only the status, and is not replicated state.
+   * If the quota refused the most recent change that added data, this is the number of bytes that the change needed.
+   * Otherwise it is 0. It is used only for the status, and is not part of the replicated state.
    */
   #lackingBytes = 0;
 
@@ -175,7 +176,7 @@ export class KeyValueStore {
     return exceeds;
   }
 
-  /** Whether changes are refused for the quota. */
+  /** Whether the quota is exhausted, so that changes which add data are refused. */
   get isFull(): boolean {
     return this.quotaBytes > 0 && this.quotaUsedBytes + Math.max(1, this.#lackingBytes) > this.quotaBytes;
   }
@@ -194,7 +195,7 @@ export class KeyValueStore {
     return this.#records.heldBytes + this.keys.heldBytes + this.#journal.heldBytes;
   }
 
-  /** The record of a key that exists now; null for any other key. */
+  /** The location of a key's current record, or null if the key does not exist. */
   currentLocationOf(key: Uint8Array): RecordLocation | null {
     const number = this.keys.find(this.keys.hashOf(key), key);
     if (number === undefined) return null;
@@ -237,7 +238,10 @@ export class KeyValueStore {
     return true;
   }
 
-  /** Replays a captured change, in order. Returns false if it cannot follow from the previous state. */
+  /**
+   * Replays a captured change. Changes must be replayed in order. Returns false if the change is inconsistent with the
+   * previous state.
+   */
   replay(record: KeyRecord): boolean {
     const { keyAndValue, keyLength } = record;
     const hash = this.keys.hashOf(keyAndValue, keyLength);
@@ -294,7 +298,7 @@ export class KeyValueStore {
     return { changed: true, revision };
   }
 
-  /** Puts `value` if the key has the value `expected`, or, with null, if there is no such key. */
+  /** Puts `value` if the key has the value `expected`. If `expected` is null, the key must not exist. */
   compareAndSet(key: Uint8Array, expected: Uint8Array | null, value: Uint8Array): ChangeOutcome {
     const current = this.get(key);
     const matches =
@@ -312,7 +316,7 @@ export class KeyValueStore {
     this.#writtenBytes = 0;
   }
 
-  /** Registers the undo of a change that the transaction made outside the store. */
+  /** Registers a function that undoes a change which the transaction made outside the store. */
   onUndo(undo: () => void): void {
     this.#undo?.push(undo);
   }
@@ -339,8 +343,8 @@ export class KeyValueStore {
   }
 
   /**
-   * Makes `revision` the oldest that can be read, and keeps its own changes: as in etcd, a watch may begin at every revision that a
-   * read can return.
+   * Makes `revision` the oldest readable revision, and keeps the changes that were made at `revision` itself. As in
+   * etcd, a watch can therefore begin at any revision that a read can return.
    */
   compact(revision: number): void {
     this.forgetBefore(revision - 1);
@@ -373,12 +377,15 @@ export class KeyValueStore {
       this.forgetBefore(journal.revisionAt(journal.horizon));
   }
 
-  /** The location of a key as it was at `revision`; null if it did not exist then. `budget` is charged for each later version. */
+  /**
+   * The location of a key's record as of `revision`, or null if the key did not exist then. Each later version that has
+   * to be skipped is subtracted from `budget`.
+   */
   locationAt(number: KeyNumber, revision: number, budget?: { versions: number }): RecordLocation | null {
     return this.#records.asOf(this.keys.locationOf(number), revision, budget);
   }
 
-  /** A key as it is at `location`; byte fields are views. */
+  /** The key item that is stored at `location`. Its key and value are views, not copies. */
   itemAt(location: RecordLocation, withValue = true): KeyItem {
     return this.#records.pageAt(location).itemAt(offsetOf(location), withValue);
   }
@@ -414,7 +421,7 @@ export class KeyValueStore {
     return this.#records.isIn(location, range);
   }
 
-  /** The changes that are remembered, oldest first. */
+  /** The changes that are still in memory, oldest first. */
   get journal(): Omit<Journal, 'add' | 'skip' | 'undo' | 'setPrevious' | 'pass' | 'shift'> {
     return this.#journal;
   }
@@ -469,7 +476,7 @@ export class KeyValueStore {
     this.reclaim(changes);
   }
 
-  /** Adds a key that is not there. */
+  /** Adds a key that is not yet in the store. */
   #add(hash: number, keyLength: number, pieces: readonly Uint8Array[], history: KeyHistory): void {
     const location = this.#records.add(history, keyLength, pieces);
     const number = this.keys.add(hash, location);
@@ -497,7 +504,7 @@ export class KeyValueStore {
     page.end(offset, this.#journal.end);
     const location = records.add(history, keyLength, pieces, this.#keepsHistory ? before + 1 : 0);
     this.keys.move(number, location, version === 0 || !wasThere);
-    // Equivalent to calling `#count` for both records, which would slow a put by a few percent.
+    // This is equivalent to calling `#count` for both records, but those calls would slow down a put by a few percent.
     this.#size += (version > 0 ? 1 : 0) - (wasThere ? 1 : 0);
     this.#liveBytes += (version > 0 ? lengthOf(pieces) : 0) - bytesBefore;
     if (leaseBefore !== 0) this.#leases.detach(leaseBefore, page.peekKey(offset));
@@ -525,7 +532,7 @@ export class KeyValueStore {
     });
   }
 
-  /** Adds a record to the totals, or with `times` -1 removes it. A tombstone counts nothing. */
+  /** Adds a record to the totals, or subtracts it if `times` is -1. A tombstone does not affect the totals. */
   #count(location: RecordLocation, times: 1 | -1): void {
     const page = this.#records.pageAt(location);
     const offset = offsetOf(location);
@@ -548,7 +555,7 @@ export class KeyValueStore {
     this.#discard(location);
   }
 
-  /** Releases a record that was just ended, in a store without history. */
+  /** Releases a record that was just replaced or deleted, in a store without history. */
   #discard(location: RecordLocation): void {
     this.#journal.skip();
     this.#records.release(location);
@@ -560,8 +567,8 @@ export class KeyValueStore {
   }
 
   /**
-   * Frees some memory of compacted history, in proportion to the number of `changes` in a revision. Returns whether another
-   * call may free more. Not for use within a transaction.
+   * Frees some of the memory of compacted history. The amount is proportional to `changes`, the number of changes in a
+   * revision. Returns whether another call may free more. Must not be called within a transaction.
    */
   reclaim(changes: number): boolean {
     const { start, horizon } = this.#journal;

@@ -65,7 +65,7 @@ describe('a quota that counts overhead', () => {
     expect(machine.store.quotaUsedBytes).toBe(3);
   });
 
-  it('counts leases and their keys, the same after a rollback and after a restore', async () => {
+  it('counts leases and their keys, and arrives at the same total after a rollback and after a restore', async () => {
     const quotaBytes = LEASE_OVERHEAD_BYTES + 2 + keyOverhead(1, 1) + keyOverhead(1, 0);
     const machine = machineWith({ ...settings, quotaBytes });
     expect(run(machine, grant(1), put('a', 1), put('b', 1))).toBe('quota_exceeded');
@@ -86,7 +86,7 @@ describe('a quota that counts overhead', () => {
 
 describe('the memory for answers', () => {
   const key = Buffer.from('k');
-  /** A compare-and-set that fails is answered with the value. */
+  /** Sends a compare-and-set that fails, so that its answer contains the current value. */
   const mismatch = (machine: KvStateMachine, session: number, sequence: number, floor = 1): string =>
     codeOf(
       apply(
@@ -105,7 +105,7 @@ describe('the memory for answers', () => {
     return { machine, sessions: [open(), open(), open()] };
   }
 
-  it('ends the oldest session that keeps many answers, on a restored replica too', async () => {
+  it('is limited by expiring the oldest session that keeps many answers, including on a restored replica', async () => {
     const { machine, sessions } = setUp();
     const [modest, old, young] = sessions;
     mismatch(machine, modest, 1);
@@ -121,7 +121,7 @@ describe('the memory for answers', () => {
     }
   });
 
-  it('is free again when answers are acknowledged or sessions are closed', () => {
+  it('is released when answers are acknowledged or sessions are closed', () => {
     const { machine, sessions } = setUp();
     for (let sequence = 1; sequence <= 20; sequence++)
       for (const session of sessions) expect(mismatch(machine, session, sequence, sequence)).toBe('ok');

@@ -3,7 +3,7 @@
  * replicas must refuse the same writes, so they never change within a feature level.
  */
 
-/** The header of a record, and the key's slots in the index and in the order. */
+/** The overhead of a key: the header of its record, and its slots in the hash index and in the sorted index. */
 export const KEY_OVERHEAD_BYTES = 92;
 
 /**
@@ -12,7 +12,7 @@ export const KEY_OVERHEAD_BYTES = 92;
  */
 export const CHANGE_OVERHEAD_BYTES = 96;
 
-/** A lease, its set of keys, its deadline, and the copy that a snapshot makes. */
+/** The overhead of a lease: the lease itself, its set of keys, its deadline, and the copy that a snapshot makes. */
 export const LEASE_OVERHEAD_BYTES = 768;
 
 /** A lease keeps a second copy of each of its keys, as a string in a set. */
@@ -29,14 +29,15 @@ export function weightOf(key: Uint8Array): number {
 }
 
 /**
- * Whether `count` keys with this total {@link weightOf} are within `maxTransactionKeys`. A fifth of the limit is
- * allowed however long the keys are. By default that is 10,000 keys, which is what release 0.1.0 accepts.
+ * Whether `count` keys with the given total {@link weightOf} are within `maxTransactionKeys`. Up to a fifth of the
+ * limit is allowed regardless of the keys' lengths. By default, a fifth is 10,000 keys, which is the number that
+ * release 0.1.0 accepts.
  */
 export function fits(count: number, weight: number, maxKeys: number): boolean {
   return weight <= maxKeys || 5 * count <= maxKeys;
 }
 
-/** The overhead of a key that has `lease`; 0 means no lease. */
+/** The overhead of a key that is attached to `lease`. A `lease` of 0 means no lease. */
 export function keyOverhead(keyLength: number, lease: number): number {
   return KEY_OVERHEAD_BYTES + (lease === 0 ? 0 : leasedKeyOverhead(keyLength));
 }

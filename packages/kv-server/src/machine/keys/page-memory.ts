@@ -1,9 +1,18 @@
-/** Smaller pages, which only small stores have, come from the allocator of the process. */
+/**
+ * Pages below this size come from the process's ordinary allocator instead of being mapped. Only small stores have such
+ * pages.
+ */
 const MIN_MAPPED_BYTES = 65_536;
-/** Mapped memory comes in multiples of this, so that pages of similar size can reuse it. What is not written is not resident. */
+/**
+ * Mapped memory is allocated in multiples of this size, so that pages of similar size can reuse it. The unused
+ * remainder is never written, so it does not become resident.
+ */
 const STEP_BYTES = 16_384;
 const MAX_IDLE_BYTES = 4 * 1_048_576;
-/** Linux allows a process 65,530 mappings by default, and two stores exist while a snapshot is restored. */
+/**
+ * The most pages that one store maps. Linux allows a process 65,530 mappings by default, and two stores exist at once
+ * while a snapshot is restored.
+ */
 const MAX_MAPPED_PAGES = 24_000;
 
 /** ES2024's resizable `ArrayBuffer`. */
@@ -17,8 +26,9 @@ const Resizable = ArrayBuffer as unknown as new (
 ) => Resizable;
 
 /**
- * Allocates the memory of record pages. V8 maps a resizable `ArrayBuffer` from the kernel, and so can return it. Any other
- * comes from `malloc`, whose heap is fragmented by long-lived pages between short-lived requests, and hardly ever shrinks.
+ * Allocates the memory of record pages. V8 maps a resizable `ArrayBuffer` directly from the kernel, so its memory can
+ * be returned to the kernel. Any other buffer comes from `malloc`. Long-lived pages between short-lived requests would
+ * fragment the heap of `malloc`, which then hardly ever shrinks.
  */
 export class PageMemory {
   /** Freed memory that is still resident, the oldest first. Reusing it saves page faults. */

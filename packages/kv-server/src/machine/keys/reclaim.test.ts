@@ -22,7 +22,7 @@ function transact(store: KeyValueStore, changes: number, change: (at: number) =>
   store.limitHistory(0);
 }
 
-it('frees memory as fast as transactions delete keys that were put one by one', () => {
+it('the store frees memory as fast as transactions delete keys, even if the keys were put one by one', () => {
   const { store, records } = setUp(60_000, new Uint8Array(0));
   const before = records.heldBytes;
   for (let first = 0; first < 60_000; first += 1_000)
@@ -30,7 +30,7 @@ it('frees memory as fast as transactions delete keys that were put one by one', 
   expect(records.heldBytes).toBeLessThan(before / 4);
 });
 
-it('compacts pages as fast as transactions overwrite scattered keys', () => {
+it('the store compacts pages as fast as transactions overwrite scattered keys', () => {
   const value = new Uint8Array(1_000);
   const { store, records } = setUp(10_000, value);
   const before = records.heldBytes;
@@ -40,7 +40,7 @@ it('compacts pages as fast as transactions overwrite scattered keys', () => {
   expect(records.heldBytes).toBeLessThan(before * 1.7);
 });
 
-it('searches few pages for a small write while none can be compacted, and still finds one later', () => {
+it('a small write searches only a few pages while none is worth compacting, and later writes still find a page once one qualifies', () => {
   const value = new Uint8Array(30_000);
   const { store, records } = setUp(2_400, value);
   // A store stays in this state while its garbage shares pages with changes that the history needs.
@@ -60,7 +60,7 @@ it('searches few pages for a small write while none can be compacted, and still 
   expect(records.heldBytes).toBeLessThan(before - 50 * value.length);
 });
 
-/** Keys whose pages are mostly garbage, deleted at one revision. */
+/** Creates a store whose pages are mostly garbage, and deletes its keys at a single revision. */
 function afterLargeDeletion(keys: number): ReturnType<typeof setUp> {
   const { store, records } = setUp(0, new Uint8Array(0));
   for (let number = 0; number < keys; number++) {
@@ -73,7 +73,7 @@ function afterLargeDeletion(keys: number): ReturnType<typeof setUp> {
   return { store, records };
 }
 
-it('moves the last versions of keys that were deleted together without searching the deletion', () => {
+it('the store moves the last versions of keys that were deleted together, without searching through the changes of that deletion', () => {
   const { store, records } = afterLargeDeletion(1_000);
   const { journal, revision } = store;
   const before = records.heldBytes;
@@ -88,7 +88,7 @@ it('moves the last versions of keys that were deleted together without searching
   }
 });
 
-it('releases a large revision in steps, while its keys are written again', () => {
+it('the store releases a large revision in small steps while its keys are written again', () => {
   const { store } = afterLargeDeletion(10_000);
   const { journal } = store;
   store.forgetBefore(store.revision);
@@ -103,7 +103,7 @@ it('releases a large revision in steps, while its keys are written again', () =>
     expect(Buffer.from(store.get(keyOf(at * 20))?.value ?? [])).toEqual(keyOf(at));
 });
 
-it('compacts a long history without visiting each change, and counts what is left', () => {
+it('the store compacts a long history without visiting each change, and reports the size of the remaining history correctly', () => {
   const { store } = setUp(1, new Uint8Array(5));
   const write = (): unknown => store.write(keyOf(0), new Uint8Array(5), 0);
   store.forgetBefore(1);

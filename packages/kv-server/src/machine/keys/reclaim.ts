@@ -12,8 +12,8 @@ const FORGOTTEN_EACH = 64;
  */
 const BYTES_FORGOTTEN_EACH = 256;
 /**
- * One page is compacted per this many bytes written. At least a tenth of such a page is garbage, so compaction
- * keeps up with the writes.
+ * One page is compacted for this many bytes written. At least a tenth of each compacted page is garbage, so compaction
+ * frees memory at least as fast as the writes use it.
  */
 const BYTES_COMPACTED_EACH = 16_384;
 /**
@@ -26,8 +26,8 @@ const SEARCHED_EACH = 8;
 const BYTES_SEARCHED_EACH = 32;
 
 /**
- * How many compacted changes to free after a revision with the given `changes` and `bytes`. That is more than the
- * revision added, so no backlog grows.
+ * The number of compacted changes to free after a revision with the given `changes` and `bytes`. The result exceeds the
+ * number of changes that the revision added, so no backlog builds up.
  */
 export function changesToForget(changes: number, bytes: number): number {
   return FORGOTTEN_EACH + 2 * (changes - 1) + Math.ceil(bytes / BYTES_FORGOTTEN_EACH);
@@ -43,7 +43,7 @@ export function compactSome(
 ): boolean {
   const pages = Math.ceil((changes * recordBytes(0, 0) + bytes) / BYTES_COMPACTED_EACH);
   const maxMisses = changes * SEARCHED_EACH + Math.ceil(bytes / BYTES_SEARCHED_EACH);
-  // The records of the changes in the journal stay where they are.
+  // Compaction must not move the records of changes that are still in the journal.
   const since = journal.start < journal.end ? journal.revisionAt(journal.start) - 1 : Infinity;
   const onMoved = (from: RecordLocation, to: RecordLocation): void =>
     followMove(records, keys, journal, from, to);
@@ -52,7 +52,7 @@ export function compactSome(
   return records.isWasteful;
 }
 
-/** Removes the oldest change from the journal, and releases the records that only it needed. */
+/** Removes the oldest change from the journal, and releases the records that only this change needed. */
 export function releaseOldest(records: RecordPages, keys: KeyDirectory, journal: Journal): void {
   const at = journal.start;
   const location = journal.locationAt(at);

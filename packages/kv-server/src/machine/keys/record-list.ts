@@ -3,14 +3,14 @@ import type { KeyItem } from '@seaworthy/client/wire';
 import type { RecordPage } from './record-page.ts';
 
 /**
- * References to records, of eight bytes each. They keep their pages in memory, so they stay valid however the store
- * changes.
+ * A list of references to records, which take eight bytes each. The list keeps the records' pages in memory, so the
+ * references stay valid however the store changes.
  */
 export class RecordList {
   readonly #withValues: boolean;
   readonly #pages: RecordPage[] = [];
   readonly #positions = new Map<RecordPage, number>();
-  /** For each record, the position of its page and its offset. */
+  /** Two words for each record: the position of its page in `#pages`, and the record's offset in that page. */
   #words = new Uint32Array(1_024);
   length = 0;
   /** The bytes of the keys and values. */

@@ -12,7 +12,7 @@ export interface KeyHistory {
   readonly lease: number;
 }
 
-/** The answer to a `get` has 48 bits for the version. */
+/** The highest possible version. The answer to a `get` has only 48 bits for the version. */
 export const MAX_VERSION: number = 2 ** 48 - 1;
 
 export function bornAt(revision: number, lease: number | null): KeyHistory {
@@ -35,7 +35,9 @@ export function keyOf({ keyLength, keyAndValue }: KeyRecord): Uint8Array {
   return keyAndValue.subarray(0, keyLength);
 }
 
-/** Records begin at multiples of this many bytes, which lets their numbers be read as elements of an array. */
+/**
+ * Records begin at multiples of this many bytes, so that their numeric fields can be read as elements of a typed array.
+ */
 export const ALIGNMENT = 8;
 
 /*
@@ -58,7 +60,10 @@ const VALUE_LENGTH = 13;
 /** The value of `ENDED` in a record that was rolled back. */
 const NEVER = -1;
 const NOTHING = new Uint8Array(0);
-/** Keys with a longer common prefix are compared natively, which has a fixed cost but is far faster for each byte. */
+/**
+ * Keys whose common prefix is longer than this are compared in native code. A native comparison has a fixed overhead,
+ * but is far faster per byte.
+ */
 const SHORT_KEY_BYTES = 96;
 
 /** The bytes that a record takes. */
@@ -67,9 +72,9 @@ export function recordBytes(keyLength: number, valueLength: number): number {
 }
 
 /**
- * An append-only page of records. Only a record's end and its link to the previous record change
- * later, so a view of a value or a captured page stays valid. A page's memory is reused only if no view of it
- * was handed out.
+ * An append-only page of records. After a record is added, only two of its fields can change: the mark that says when
+ * it ended, and the link to the previous record. A view of a value, or a captured page, therefore stays valid. A page's
+ * memory is reused only if no view of it was handed out.
  */
 export class RecordPage {
   /** Cached, as reading `#bytes.buffer` would cost as much as creating a view. */
@@ -82,11 +87,11 @@ export class RecordPage {
   #newest = 0;
   #oldest = Infinity;
   #isLent = false;
-  /** The store and each capture hold one reference. */
+  /** The reference count. The store holds one reference, and so does each capture. */
   #references = 1;
   readonly capacity: number;
 
-  /** `memory` may hold anything, and be longer than `capacity`. */
+  /** `memory` need not be initialized, and may be longer than `capacity`. */
   constructor(memory: ArrayBuffer, capacity: number) {
     this.capacity = capacity;
     this.#memory = memory;
@@ -127,8 +132,8 @@ export class RecordPage {
   }
 
   /**
-   * Drops a reference. Dropping the last reference frees the memory, unless a view may remain. In that case the
-   * garbage collector frees it.
+   * Drops a reference. Dropping the last reference frees the memory, unless a view of the page may still exist. In that
+   * case, the memory is left to the garbage collector.
    */
   giveUp(memory: PageMemory): void {
     if (--this.#references === 0 && !this.#isLent) memory.free(this.#memory);
@@ -296,21 +301,24 @@ export class RecordPage {
     target.set(new Uint8Array(this.#memory, offset + HEADER_BYTES, this.contentBytesAt(offset)), at);
   }
 
-  /** The key at `offset`; byte fields are views. */
+  /** The key item that is stored at `offset`. Its key and value are views, not copies. */
   itemAt(offset: number, withValue: boolean): KeyItem {
     const value = withValue ? this.valueAt(offset) : NOTHING;
     const { createRevision, modRevision, version, lease } = this.historyAt(offset);
     return { key: this.keyAt(offset), value, createRevision, modRevision, version, lease };
   }
 
-  /** A view of the key at `offset` that the caller does not keep, so that the page's memory can still be reused. */
+  /**
+   * A temporary view of the key at `offset`. The caller must not keep it, because the page's memory can still be
+   * reused.
+   */
   peekKey(offset: number): Uint8Array {
     return new Uint8Array(this.#memory, offset + HEADER_BYTES, this.keyLengthAt(offset));
   }
 
   /**
-   * The offset of the first record from `offset` on that is current, or was ended at `position` of the journal
-   * or later; `end` if there is none.
+   * Finds the first record from `offset` on that is either current, or was ended by a change at or after the journal
+   * position `position`. Returns the record's offset, or `end` if there is no such record.
    */
   nextAfter(position: number, offset: number, end: number): number {
     let next = offset;

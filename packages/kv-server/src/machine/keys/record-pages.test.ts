@@ -7,7 +7,10 @@ import type { RecordLocation } from './record-pages.ts';
 const KEYS = Array.from({ length: 200 }, (_, number) => Buffer.from(`key ${number}`));
 const VALUE_BYTES = 2_000;
 
-/** Each round fills several pages, and leaves nothing of use on those before the last round. */
+/**
+ * Overwrites all keys once for each of `fills`. Each round fills several pages. The pages from before the last round
+ * then hold only garbage.
+ */
 function overwrite(store: KeyValueStore, ...fills: readonly number[]): void {
   for (const fill of fills)
     for (const key of KEYS) {
@@ -28,7 +31,7 @@ function locationOf(store: KeyValueStore, key: Uint8Array): RecordLocation {
 }
 
 describe('the memory of pages', () => {
-  it('is used again if no view of it was handed out', () => {
+  it('is reused if no view of it was handed out', () => {
     const store = filled();
     const allocate = vi.spyOn(Buffer, 'allocUnsafeSlow');
     overwrite(store, 5, 6, 7, 8);
@@ -42,7 +45,7 @@ describe('the memory of pages', () => {
     ['a value', (store, key) => store.get(key)?.value],
     ['a key', (store, key) => store.keyAt(locationOf(store, key))],
     ['an item', (store, key) => store.itemAt(locationOf(store, key)).value],
-  ])('stays as it is for a reader that holds %s', (_what, look) => {
+  ])('stays unchanged for a reader that holds %s', (_what, look) => {
     const store = filled();
     const views = KEYS.map((key) => look(store, key) ?? new Uint8Array(0));
     const texts = (): string[] => views.map((view) => Buffer.from(view).toString('latin1'));

@@ -14,7 +14,10 @@ export type CapturedChanges = Iterable<RecordLocation> & { readonly start: numbe
 type OnMoved = (from: RecordLocation, to: RecordLocation) => void;
 
 const MIN_PAGE_BYTES = 16_384;
-/** Pages are this small because a page is compacted in one step, and may hold a record for every 64 bytes. */
+/**
+ * Pages are kept this small because a page is compacted in a single step, and may hold as many as one record per 64
+ * bytes.
+ */
 const MAX_PAGE_BYTES = 262_144;
 /** The bits of a location that hold the offset. */
 const OFFSET_BITS = Math.log2(MAX_PAGE_BYTES / ALIGNMENT);
@@ -33,10 +36,10 @@ const MAX_COMPACTED_SHARE = 0.9;
 const SEARCHED = 2_048;
 
 /**
- * A log-structured arena for a store's records. An object for each of a million records would cost more than
- * its contents, and lengthen garbage collection pauses. Records are only appended. A dead record stays in
- * place until the live ones of its page are copied away. So a capture is only a list of pages and their fill
- * levels, and still finds every record that was live.
+ * A log-structured arena for a store's records. With a million records, a JavaScript object for each would take more
+ * memory than the record's contents, and would lengthen garbage collection pauses. Records are only appended. A dead
+ * record stays in place until the live records of its page are copied away. A capture therefore needs only a list of
+ * the pages and their fill levels to find every record that was live.
  */
 export class RecordPages {
   /** Indexed by page number. */
@@ -45,14 +48,14 @@ export class RecordPages {
   readonly #memory = new PageMemory();
   /** The number of the page that is being filled. */
   #open: number | null = null;
-  /** The number of the page that the latest search ended with. */
+  /** The number of the page at which the latest search for a page to compact stopped. */
   #searched = 0;
   #held = 0;
   #filled = 0;
   #needed = 0;
   readonly #spareBytes: number;
 
-  /** `spareBytes` of garbage are tolerated however small the store is. */
+  /** `spareBytes` is the amount of garbage that is always tolerated, however small the store is. */
   constructor(spareBytes: number = SPARE_BYTES) {
     this.#spareBytes = spareBytes;
   }
@@ -83,7 +86,7 @@ export class RecordPages {
     if (page.needed === 0 && number !== this.#open) this.#drop(number);
   }
 
-  /** The page of a record. The record's offset in it is {@link offsetOf} its location. */
+  /** The page of a record. Use {@link offsetOf} to get the record's offset in that page. */
   pageAt(location: RecordLocation): RecordPage {
     return this.pageOf(numberOf(location));
   }
@@ -103,8 +106,8 @@ export class RecordPages {
   }
 
   /**
-   * Follows the versions of a key back to the version at `revision`. Returns null if the key did not exist then.
-   * `budget` is charged for each later version.
+   * Follows the versions of a key back to the version at `revision`. Returns null if the key did not exist then. Each
+   * later version that has to be skipped is subtracted from `budget`.
    */
   asOf(newest: RecordLocation, revision: number, budget?: { versions: number }): RecordLocation | null {
     let location = newest;
@@ -136,7 +139,7 @@ export class RecordPages {
     return this.pageAt(location).valueAt(offsetOf(location));
   }
 
-  /** What a `get` returns of a record. The value is a view. */
+  /** The state of a key as a `get` returns it. The value is a view, not a copy. */
   stateAt(location: RecordLocation): KeyState {
     const page = this.pageAt(location);
     const offset = offsetOf(location);
@@ -203,7 +206,7 @@ export class RecordPages {
     return locationOf(number, this.pageOf(number).copy(page, offset));
   }
 
-  /** The page of a number that is in use. */
+  /** The page with the given number, which must be in use. */
   pageOf(number: number): RecordPage {
     return this.#pages[number] as RecordPage;
   }
@@ -214,7 +217,8 @@ export class RecordPages {
       const { capacity, filled } = this.pageOf(this.#open);
       if (filled + bytes <= capacity) return this.#open;
     }
-    // Small stores take little memory: a page is as large as all others together, within bounds.
+    // A new page is as large as all other pages together, within fixed bounds. This keeps the memory of small stores
+    // small.
     const capacity = Math.min(MAX_PAGE_BYTES, Math.max(MIN_PAGE_BYTES, this.#held, 4 * bytes));
     this.#open = this.#addPage(capacity);
     return this.#open;
@@ -276,8 +280,8 @@ export class CapturedRecords {
   }
 
   /**
-   * The location of each record that was current at that revision. In the last pass, each page is released once it
-   * has been read, unless it also holds later changes.
+   * The location of each record that was current at the captured revision. If `isLastPass` is set, each page is
+   * released once it has been read, unless the page also holds later changes.
    */
   *locations({ isLastPass = false } = {}): Generator<RecordLocation, void, undefined> {
     for (const [number, captured] of this.#pages.entries()) {
@@ -322,13 +326,16 @@ export class CapturedRecords {
     return this.pageAt(a).compareKeys(offsetOf(a), this.pageAt(b), offsetOf(b));
   }
 
-  /** The page of a captured record. The record's offset in it is {@link offsetOf} its location. */
+  /** The page of a captured record. Use {@link offsetOf} to get the record's offset in that page. */
   pageAt(location: RecordLocation): RecordPage {
     return (this.#pages[numberOf(location)] as { readonly page: RecordPage }).page;
   }
 }
 
-/** The offsets of the records below `filled` that are current, or were ended at `start` of the journal or later. */
+/**
+ * The offsets of the records below `filled` that are either current, or were ended by a change at or after the journal
+ * position `start`.
+ */
 function* offsetsAfter(page: RecordPage, start: number, filled: number): Generator<number, void, undefined> {
   let offset = page.nextAfter(start, 0, filled);
   while (offset < filled) {

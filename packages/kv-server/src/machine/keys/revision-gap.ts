@@ -1,6 +1,6 @@
 /**
- * The revisions between the history that was restored from etcd's snapshot and the new cluster's first one.
- * etcd may have given them to changes that the snapshot lacks, so they count as compacted.
+ * The revisions between the history that was restored from etcd's snapshot and the first revision of the new cluster.
+ * etcd may have assigned these revisions to changes that the snapshot lacks, so they count as compacted.
  */
 export interface RevisionGap {
   /** The revision of the snapshot. */
@@ -15,8 +15,8 @@ export function isInGap(gap: RevisionGap | undefined, revision: number): gap is 
 }
 
 /**
- * Whether a watch that begins at `since` would continue after changes that are unknown. A watch may begin at every
- * revision that a read can return.
+ * Whether a watch that begins at `since` would follow revisions whose changes are unknown. The new cluster's first
+ * revision is exempt, because a watch may begin at any revision that a read can return.
  */
 export function followsGap(gap: RevisionGap | undefined, since: number): gap is RevisionGap {
   return isInGap(gap, since - 1) && since < gap.before;

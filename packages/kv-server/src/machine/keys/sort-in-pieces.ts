@@ -1,4 +1,4 @@
-/** Items sorted between two yields: a millisecond or two of work. */
+/** The number of items that are sorted between two yields. That is one or two milliseconds of work. */
 const PIECE = 2_048;
 
 /** An incremental merge sort that yields after each piece, so that it does not block the event loop. */

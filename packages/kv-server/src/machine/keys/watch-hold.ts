@@ -1,7 +1,7 @@
 import type { Journal } from './journal.ts';
 import { CHANGE_OVERHEAD_BYTES } from './overhead.ts';
 
-/** What the watches of this replica need of the history. It is not replicated state. */
+/** The part of the history that the watches on this replica still need. It is not replicated state. */
 export interface WatchHold {
   /** The compacted changes after this revision stay in memory. */
   readonly after: number;
@@ -13,7 +13,7 @@ export interface WatchHold {
 
 export const NO_WATCH_HOLD: WatchHold = { after: Infinity, maxBytes: 0, onForget: () => undefined };
 
-/** Whether the oldest change of the journal, which is compacted, must stay. */
+/** Whether the journal's oldest change, which has already been compacted, must stay in memory for a watch. */
 export function isHeld(journal: Journal, { after, maxBytes }: WatchHold): boolean {
   if (journal.revisionAt(journal.start) <= after) return false;
   return journal.passedCost + (journal.horizon - journal.start) * CHANGE_OVERHEAD_BYTES <= maxBytes;

@@ -1,6 +1,9 @@
 import type { Captured, CapturedLease } from '../snapshot/write-snapshot.ts';
 
-/** The leases as they are now. This takes one tick, so it copies only the fields that change, and makes no objects yet. */
+/**
+ * Captures the leases as they are now. The capture must be made in a single tick of the event loop, so it copies only
+ * the fields that can change, and creates the objects later.
+ */
 export function captureLeases(leases: readonly CapturedLease[]): Captured['leases'] {
   const ends = new Float64Array(leases.length);
   const inherited = new Uint8Array(leases.length);

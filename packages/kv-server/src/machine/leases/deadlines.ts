@@ -1,7 +1,7 @@
 interface Node<Item> {
   readonly item: Item;
   at: number;
-  /** The earliest deadline in its subtree. */
+  /** The earliest deadline in this node's subtree. */
   earliest: number;
   height: number;
   left: Tree<Item>;
@@ -34,7 +34,7 @@ export class Deadlines<Item extends Numbered> {
     this.#root = without(this.#root, id);
   }
 
-  /** At most `limit` items, the lowest id first. */
+  /** The items that are due at `now`, lowest id first. Returns at most `limit` items. */
   dueBy(now: number, limit: number = Infinity): Item[] {
     const due: Item[] = [];
     const visit = (node: Tree<Item>): void => {

@@ -11,7 +11,10 @@ export const MAX_OVER = 1_000;
 /** From feature level 5 on, an entry expires no more leases once it has deleted this many keys. */
 export const MAX_OVER_KEYS = 10_000;
 
-/** How many aliases of ended leases are kept, as old versions of keys still refer to those leases. */
+/**
+ * The number of aliases that are kept after their leases have ended, because old versions of keys still refer to those
+ * leases.
+ */
 const MAX_ENDED_ALIASES = 10_000;
 
 /** A set of keys that are deleted together unless a client renews the lease in time. */
@@ -23,24 +26,30 @@ export interface Lease {
   /** The expiry in log time. Null after a renewal without a timestamp, until the next timestamped entry. */
   endsAt: number | null;
   /**
-   * The lease was granted by the cluster that this one was restored or recovered from. Its holder may have
-   * made writes that this data lacks, so it cannot be renewed or get more keys. It lasts one more TTL, as a
-   * holder that has not noticed yet still relies on it.
+   * Whether the lease was granted by the cluster that this cluster was restored or recovered from. The holder may have
+   * made writes that the restored data lacks, so such a lease cannot be renewed or get more keys. It still lasts for
+   * one more TTL, because a holder that has not noticed the change yet may rely on it.
    */
   isInherited: boolean;
   readonly keys: KeySet;
 }
 
-/** All leases. They know no clock: their time is the log's, so that all replicas end them at the same point of it. */
+/**
+ * All leases. They use only log time and never a clock, so that all replicas expire a lease at the same point in the
+ * log.
+ */
 export class Leases implements LeasedKeys {
   readonly #byId = new Map<number, Lease>();
-  /** The highest number that the store chose. */
+  /** The highest lease id that the store has chosen itself. */
   #chosen = 0;
-  /** All leases; the deadline of an untimed one is Infinity. */
+  /** The deadlines of all leases. The deadline is Infinity for a lease that was renewed without a timestamp. */
   readonly #ends = new Deadlines<Lease>();
   /** Leases renewed by an entry without a timestamp. */
   readonly #untimed = new Set<Lease>();
-  /** For display only, not replicated state: other replicas may know more or fewer. */
+  /**
+   * The aliases of ended leases. They are for display only and are not replicated, so other replicas may know more or
+   * fewer of them.
+   */
   readonly #endedAliases = new Map<number, Uint8Array>();
   #keysOverhead = 0;
 
@@ -65,7 +74,7 @@ export class Leases implements LeasedKeys {
     return this.#byId.get(id);
   }
 
-  /** In the order of their ids. */
+  /** All leases, in the order of their ids. */
   all(): readonly Lease[] {
     return this.#ends.dueBy(Infinity);
   }
@@ -75,7 +84,7 @@ export class Leases implements LeasedKeys {
     return captureLeases(this.all());
   }
 
-  /** A number for the next lease. */
+  /** Finds an unused id for the next lease. */
   choose(): number {
     while (this.#byId.has(this.#chosen + 1)) this.#chosen++;
     return this.#chosen + 1;
@@ -94,12 +103,12 @@ export class Leases implements LeasedKeys {
     return lease;
   }
 
-  /** The store chose this number, and will not choose it again. */
+  /** Records that the store has chosen this id, so that it does not choose the id again. */
   take(chosen: number): void {
     this.#chosen = chosen;
   }
 
-  /** All leases become inherited ones, and new ones get numbers above `floor`. */
+  /** Marks all leases as inherited, and makes new leases get ids above `floor`. */
   inherit(floor: number): void {
     this.#chosen = floor;
     for (const lease of this.#byId.values()) {
@@ -116,7 +125,10 @@ export class Leases implements LeasedKeys {
     else this.#untimed.delete(lease);
   }
 
-  /** Removes a lease. The caller deletes its keys afterwards, which saves taking each out of the lease. */
+  /**
+   * Removes a lease. The caller deletes the lease's keys afterwards. In this order, the keys need not be detached from
+   * the lease one by one.
+   */
   remove(lease: Lease): void {
     this.#byId.delete(lease.id);
     this.#ends.delete(lease);
@@ -130,7 +142,7 @@ export class Leases implements LeasedKeys {
     }
   }
 
-  /** Puts a lease back that was removed. */
+  /** Restores a lease that was removed. */
   restore(lease: Lease): void {
     this.#byId.set(lease.id, lease);
     this.renew(lease, lease.endsAt);
@@ -152,7 +164,10 @@ export class Leases implements LeasedKeys {
     return over;
   }
 
-  /** The lease may be absent: its revocation is being rolled back, or a snapshot replays an old change. */
+  /**
+   * Attaches a key to a lease. The lease may be absent if its revocation is being rolled back, or if a snapshot replays
+   * an old change.
+   */
   attach(id: number, key: Uint8Array): void {
     this.#keysOverhead += leasedKeyOverhead(key.length);
     this.#byId.get(id)?.keys.add(key);
@@ -164,7 +179,7 @@ export class Leases implements LeasedKeys {
   }
 }
 
-/** The keys of a lease, in their order. */
+/** The keys of a lease, sorted. */
 export function keysOf({ keys }: Lease): readonly Uint8Array[] {
   return [...keys].sort().map((key) => Buffer.from(key, 'latin1'));
 }

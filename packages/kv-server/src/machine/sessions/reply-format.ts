@@ -3,17 +3,21 @@ import type { AnswerFormat } from '@seaworthy/replica/internal';
 
 import { keyToString } from '../bytes.ts';
 
-/** V8 keeps an array of up to this many bytes on its heap, and asking for its buffer would move it off. */
+/**
+ * V8 stores a typed array of up to this many bytes on its own heap. Accessing the array's buffer would move the data
+ * off that heap.
+ */
 const HEAP_BYTES = 64;
-/** A longer result has a buffer of its own. */
+/** A result that is longer than this has a buffer of its own instead of sharing a slab. */
 const SLAB_BYTES = 4_096;
 
 /** An answer whose result is a string of one character per byte. */
 type ShortAnswer = Omit<Answer, 'result'> & { readonly result: string };
 
 /**
- * The form in which sessions keep replies. Nearly all replies say only that a change was made, and are kept as that
- * change's revision. An object for each reply would live just long enough to be copied by the garbage collector.
+ * The form in which sessions keep replies. Nearly all replies say only that a change was made, and such a reply is
+ * stored as just the change's revision. If each reply were an object, it would live just long enough for the garbage
+ * collector to have to copy it.
  */
 export const REPLY_FORMAT: AnswerFormat<Reply, number | ShortAnswer | Reply> = {
   pack: (reply) => revisionOf(reply) ?? shortAnswerOf(reply) ?? reply,
@@ -35,7 +39,7 @@ function changed(revision: number): Reply {
   return { ok: true, answer: { succeeded: true, revision, current: null, session: 0 } };
 }
 
-/** The revision of an answer that {@link changed} gives; null for any other. */
+/** Returns the revision of a reply that {@link changed} could have produced, and null for any other reply. */
 function revisionOf(reply: Reply): number | null {
   if (!reply.ok) return null;
   const { succeeded, revision, current, session, result } = reply.answer;
@@ -43,8 +47,9 @@ function revisionOf(reply: Reply): number | null {
 }
 
 /**
- * A short result shares a slab with the results of other requests, all of which its session would keep alive. A string
- * is the cheapest copy: a buffer would be allocated outside the heap.
+ * Copies a short result into a string. A short result shares a slab of memory with the results of other requests, so a
+ * session that kept the result would keep the whole slab alive. A string is the cheapest copy, because a buffer would
+ * be allocated outside the heap.
  */
 function shortAnswerOf(reply: Reply): ShortAnswer | null {
   if (!reply.ok) return null;

@@ -14,7 +14,7 @@ import { INITIAL_SETTINGS } from '../entries/settings.ts';
 
 const { sessionTtlMs } = INITIAL_SETTINGS;
 
-/** A log as leaders wrote it, each with the time of its own clock. */
+/** A log that successive leaders wrote, each with timestamps from its own clock. */
 class Log {
   readonly entries: Entry[] = [];
 
@@ -73,11 +73,11 @@ async function agreed({ entries }: Log): Promise<{ replies: readonly Reply[]; ma
 }
 
 describe('thesis §6.3: a command that a client sent twice', () => {
-  it('is applied once by every replica and gets its first answer, if the leader died before it answered', async () => {
+  it('is applied once by every replica and gets its original answer, even if the leader died before answering', async () => {
     const log = new Log()
       .add(1, 1_000, { op: 'open-session' })
       .add(1, 1_001, append('a'), mark(1, 1))
-      // The next leader gets it from the client again, and others in between.
+      // The client sends the command again to the next leader, and other commands arrive in between.
       .add(2, 1_500, append('b'))
       .add(2, 1_501, append('a'), mark(1, 1))
       .add(3, 1_700, append('a'), mark(1, 1))
@@ -108,7 +108,7 @@ describe('thesis §6.3: the end of a session', () => {
       .add(1, 1_001, append('a'), mark(1, 1))
       .add(1, 1_001, append('b'), mark(2, 1))
       .add(1, 1_000 + sessionTtlMs, append('c'), mark(2, 2))
-      // One millisecond more, and the first session was not used for too long.
+      // At this time, the first session has been idle for one millisecond longer than its TTL.
       .add(1, 1_002 + sessionTtlMs, append('a'), mark(1, 1))
       .add(1, 1_002 + sessionTtlMs, append('b'), mark(2, 1));
     const { replies, machine } = await agreed(log);
@@ -121,11 +121,12 @@ describe('thesis §6.3: the end of a session', () => {
     const log = new Log()
       .add(1, 50_000, { op: 'open-session' })
       .add(1, 50_001, append('a'), mark(1, 1))
-      // This leader's clock is behind: log time stands still.
+      // This leader's clock is behind, so log time does not advance.
       .add(2, 10, append('b'), mark(1, 2))
       .add(2, 20, append('a'), mark(1, 1))
       .add(3, 50_001 + sessionTtlMs, append('c'), mark(1, 3))
-      // This one's is far ahead: the session is over, and stays so when a slower clock follows.
+      // This leader's clock is far ahead, so the session expires. It stays expired when a leader with a slower clock
+      // takes over.
       .add(4, 90_000 + 3 * sessionTtlMs, append('d'), mark(1, 4))
       .add(5, 60_000, append('d'), mark(1, 4))
       .add(5, 60_001, append('a'), mark(1, 1));

@@ -54,7 +54,7 @@ interface Restoring extends RestoredState {
   complete: boolean;
 }
 
-/** Reads what `writeSnapshot` wrote. Throws {@link SnapshotError} if it is anything else. */
+/** Reads a snapshot that `writeSnapshot` wrote. Throws {@link SnapshotError} for any other data. */
 export async function readSnapshot(
   chunks: AsyncIterable<Uint8Array>,
   secret: HashSecret,
@@ -78,7 +78,9 @@ export async function readSnapshot(
   return state;
 }
 
-/** The revision of a snapshot, for which only its header is read. Throws {@link SnapshotError} if that is anything else. */
+/**
+ * Reads only the header of a snapshot, and returns its revision. Throws {@link SnapshotError} if the header is invalid.
+ */
 export async function readRevision(chunks: AsyncIterable<Uint8Array>): Promise<number> {
   const reader = new RecordReader();
   for await (const chunk of chunks)
@@ -222,8 +224,8 @@ function readKey(state: Restoring, body: Buffer, hasLease: boolean): void {
 
 function readChange(state: Restoring, body: Buffer): void {
   const found = recordIn(body, true);
-  // If the version wrapped around to 0, the record has a value and a lease, but every reader saw the key as
-  // deleted.
+  // If the version wrapped around to 0, the record still has a value and a lease. Every reader saw the key as deleted,
+  // though, so it is restored as a deletion.
   const record =
     found.version === 0 ? { ...found, ...deletedAt(found.modRevision), keyAndValue: keyOf(found) } : found;
   beginHistory(state);
@@ -250,7 +252,8 @@ function readLease(state: Restoring, body: Buffer, isInherited: boolean): void {
   const ttlMs = isEndless ? Infinity : wholeAt(body, 1);
   const endsAt = isEndless ? loggedLeaseTime(numberAt(body, 2)) : numberAt(body, 2);
   state.missingLeases--;
-  // A client may have chosen the id that stands for NaN. Both leases are one then.
+  // A lease id of NaN is mapped to a fixed id, which a client may also have chosen for another lease. In that case, the
+  // two leases are treated as one.
   if (id === loggedLeaseId(NaN) && leases.get(id) !== undefined) return;
   if (leases.get(id) !== undefined) throw new SnapshotError(`lease ${id} is there twice`);
   if (Number.isNaN(endsAt)) throw new SnapshotError(`lease ${id} ends at no time`);
@@ -295,7 +298,11 @@ function readEnd(state: Restoring, body: Buffer, checksumBefore: number): void {
   state.complete = true;
 }
 
-/** In release 0.1.0 the version of a key wraps at its 2^32nd change: the key vanishes, and the header still counts it. */
+/**
+ * Whether the store has as many keys as the header says. In release 0.1.0, the version of a key wraps around at its
+ * 2^32nd change. The key then vanishes although the header still counts it. In data from that release, one key may
+ * therefore be missing for every 2^32 revisions.
+ */
 function hasAllKeys({ store, expectedKeys, level }: Restoring): boolean {
   const mayHaveWrapped = level < SUCCESSION_LEVEL ? Math.floor(store.revision / 2 ** 32) : 0;
   return store.size <= expectedKeys && store.size + mayHaveWrapped >= expectedKeys;

@@ -14,14 +14,19 @@ export class SnapshotError extends Error {
 }
 
 /*
- * A snapshot is a sequence of records:
- * header (JSON: format, version, revision, logTime, lastIndex, settings, keys, sessions), then every key, then every
- * session followed by its answers, then an end with the checksum (CRC-32) of everything before.
+ * A snapshot is a sequence of records. Version 1, which a cluster at feature level 1 writes, consists of:
  *
- * That is version 1, which a cluster of feature level 1 writes. Version 2 has more in its header (level, since, changes, marks,
- * chosenLease, keepsOrder, leases). All leases come first, each with its alias if it has one; then the keys as they were at revision `since`, and all changes from there on
- * in their order, each with its lease; then the sessions, each with the name of its owner. Where there are users, the header has them,
- * too (access); likewise active alarms (alarms).
+ * 1. a header in JSON, with the fields format, version, revision, logTime, lastIndex, settings, keys and sessions;
+ * 2. every key;
+ * 3. every session, followed by its answers;
+ * 4. an end record, with the checksum (CRC-32) of everything before it.
+ *
+ * Version 2 adds the fields level, since, changes, marks, chosenLease, keepsOrder and leases to the header. The header
+ * also holds the users (access) and the active alarms (alarms), if there are any. It is followed by:
+ *
+ * 1. all leases, each with its alias if it has one;
+ * 2. the keys as they were at the revision `since`, and then all later changes in order, each with its lease;
+ * 3. the sessions, each with the name of its owner.
  */
 export const FORMAT = 'seaworthy-kv';
 export const FORMAT_VERSION = 2;
@@ -37,21 +42,21 @@ export const RECORD = {
   inheritedLease: 9,
 } as const;
 
-/** Length of the body (4 bytes, little-endian), type (1), body. */
+/** A record consists of the length of its body (4 bytes, little-endian), its type (1 byte), and the body. */
 const RECORD_HEADER_BYTES = 5;
-/** More than the largest key and value that a server can be told to accept. */
+/** The size limit of a record. It exceeds the largest key and value that a server can be configured to accept. */
 const MAX_RECORD_BYTES = 1_073_741_824;
 /** A number is a float64, little-endian. */
 export const NUMBER_BYTES = 8;
 
-/** Spare capacity for the record that fills a chunk; a longer record forces a copy of the chunk. */
+/** The spare capacity for the last record of a chunk. If that record is longer, the chunk has to be copied. */
 const LAST_RECORD_BYTES = 1_024;
 
 /** Writes records one after another into chunks. */
 export class RecordWriter {
   readonly #chunkBytes: number;
   #chunk: Buffer;
-  /** Of the chunk. */
+  /** A view of `#chunk`. */
   #view: DataView;
   #at = 0;
   #checksum = 0;
@@ -81,7 +86,10 @@ export class RecordWriter {
     this.#at = at + bytes.length;
   }
 
-  /** Adds the key, value and history that are on a page, without an object for each: there may be millions. */
+  /**
+   * Adds the key, value and history of a record directly from its page. No object is created, because there may be
+   * millions of records.
+   */
   addKey(type: number, page: RecordPage, offset: number): void {
     const hasLease = type !== RECORD.key;
     const bytes = page.contentBytesAt(offset);
@@ -137,14 +145,23 @@ export interface SnapshotRecord {
 export class RecordReader {
   #parts: Uint8Array[] = [];
   #bytes = 0;
-  /** The bytes needed before parsing can advance; keeps reading a large record from small chunks linear. */
+  /**
+   * The number of bytes that are needed before parsing can continue. Waiting for them keeps the time linear when a
+   * large record arrives in small chunks.
+   */
   #needed = RECORD_HEADER_BYTES;
-  /** The bytes being cut, where the current record begins in them, and the CRC-32 of all records before them. */
+  /**
+   * The bytes that are being split into records, the offset of the current record in them, and the CRC-32 of all
+   * records that came before these bytes.
+   */
   #buffer: Buffer = Buffer.alloc(0);
   #at = 0;
   #checksum = 0;
 
-  /** CRC-32 of all records before the one that {@link push} is yielding. Computed on demand: a call per record is slow. */
+  /**
+   * The CRC-32 of all records before the record that {@link push} is yielding. It is computed on demand, because
+   * updating it for each record would be slow.
+   */
   get checksum(): number {
     return this.#at === 0 ? this.#checksum : crc32(this.#buffer.subarray(0, this.#at), this.#checksum);
   }

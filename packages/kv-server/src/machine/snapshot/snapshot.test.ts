@@ -102,7 +102,7 @@ describe('replicas', () => {
     );
   });
 
-  it('that start from a snapshot answer as those that saw the whole log', async () => {
+  it('that start from a snapshot give the same answers as replicas that applied the whole log', async () => {
     await fc.assert(
       fc.asyncProperty(
         steps,
@@ -138,7 +138,7 @@ describe('a snapshot', () => {
     return { machine, log };
   };
 
-  it('holds the state from when it was requested, although it is read later', async () => {
+  it('holds the state as of the time when it was requested, even if it is read later', async () => {
     const { machine, log } = filled();
     const before = machine.hash();
     const chunks = machine.snapshot();

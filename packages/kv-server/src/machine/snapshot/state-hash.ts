@@ -9,7 +9,10 @@ import { writeState, type Captured } from './write-snapshot.ts';
 const HASHED_BYTES = 65_536;
 const PIECE = 8_192;
 
-/** SHA-256 over a state in the order of its keys and sessions, in hexadecimal. Yields wherever a piece of the work is done. */
+/**
+ * Computes the SHA-256 of a state, in hexadecimal, with its keys and sessions in sorted order. Yields after each piece
+ * of work.
+ */
 export function* hashState(captured: Captured): Generator<void, string, undefined> {
   const { records } = captured;
   const locations: number[] = [];
@@ -25,7 +28,7 @@ export function* hashState(captured: Captured): Generator<void, string, undefine
   return hash.update(writer.take()).digest('hex');
 }
 
-/** Does the work of {@link hashState} at once. */
+/** Runs the generator of {@link hashState} to completion without pausing. */
 export function finishHash(work: Generator<void, string, undefined>): string {
   let step = work.next();
   while (step.done !== true) step = work.next();

@@ -1,4 +1,5 @@
-// The replies that sessions keep. Members of different releases must write the same bytes, so a refusal is stored without its `limit`.
+// Encodes and decodes the replies that sessions keep. Members of different releases must write the same bytes, so a
+// refusal is stored without its `limit`.
 import { decodeReply, encodeAnswer, encodeRefusal, type Reply } from '@seaworthy/client/wire';
 
 import { withoutLimit, type Limit, type LimitRefusal } from '../refused.ts';

@@ -30,18 +30,18 @@ export interface Captured {
   readonly alarms?: readonly Alarm[];
   /** Whether all replicas keep their keys in order. */
   readonly keepsOrder: boolean;
-  /** Keys are written as they were at this revision, and all changes after it. */
+  /** The snapshot holds the keys as they were at this revision, followed by all later changes. */
   readonly since: number;
   /** The oldest revision that can be read. */
   readonly compacted: number;
-  /** The floor of the latest succession; 0 if there was none. */
+  /** The lower bound for revisions and ids that the latest restore or recovery has set, or 0 if there was neither. */
   readonly floor: number;
   readonly gap?: RevisionGap | undefined;
-  /** A new session's id minus the index of its entry. */
+  /** The id of a new session is this base plus the index of the entry that opens the session. */
   readonly sessionBase: number;
   readonly marks: readonly HistoryCheckpoint[];
   readonly chosenLease: number;
-  /** In the order of their ids. */
+  /** The leases, in the order of their ids. */
   readonly leases: Iterable<CapturedLease> & { readonly length: number };
 }
 
@@ -110,7 +110,7 @@ export function* writeState(
 function headerOf(state: Captured): unknown {
   const { revision, logTime, lastIndex, settings, keys, sessions, records, leases } = state;
   const first = { revision, logTime, lastIndex, settings, keys, sessions: sessions.length };
-  // Members of the first release read this.
+  // At level 1, write the header that members running the first release can read.
   if (state.level === 1) return { format: FORMAT, version: 1, ...first };
   const { level, since, marks, chosenLease, keepsOrder, access, compacted, floor, sessionBase } = state;
   const more = {

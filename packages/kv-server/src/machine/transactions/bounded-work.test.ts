@@ -37,12 +37,12 @@ describe('deleted keys', () => {
     ];
     expect(replica.do(...parts)).toHaveLength(4);
     expect(replica.machine.query(bodyOf(get(ALL))).ok).toBe(true);
-    // The binary searches for the ends of the ranges.
+    // The only remaining visits come from the binary searches for the ends of the ranges.
     expect(visits.mock.calls.length).toBeLessThan(200);
     visits.mockRestore();
   });
 
-  it('are left out at every revision as a model leaves them out, also after a rollback', () => {
+  it('are omitted from reads at every revision exactly as in a reference model, including after a rollback', () => {
     const [random, replica] = [new SeededRandom(1), new Replica(5)];
     replica.apply(encodeSettings({ ...INITIAL_SETTINGS, historyBytes: 60_000 }));
     const states: string[][] = [[]];
@@ -78,7 +78,7 @@ describe('reads of the past', () => {
     return replica;
   }
 
-  it('end a page, and then are refused, when they have gone through a million versions', () => {
+  it('end their page early after going through a million versions, and are refused if the transaction reads further', () => {
     const replica = withVersions(5, 10_000);
     const reads = times(99, () => get(one('q1'), 1));
     expect(replica.do(...reads, get(ALL, 1)).at(-1)).toMatchObject({ count: 1, next: bytes('q2') });
@@ -87,7 +87,7 @@ describe('reads of the past', () => {
     expect(query).toMatchObject({ refusal: { code: 'transaction_too_large' } });
   });
 
-  it('are limited before they enter the log, as long as replicas of a lower level would run them without a limit', () => {
+  it('are limited before they enter the log while the feature level is too low for replicas to enforce the limit', () => {
     const replica = withVersions(4, 25_000);
     const reads = times(1_000, () => get(one('q1'), 1));
     expect(replica.do(...reads.slice(0, 50))).toHaveLength(50);
@@ -113,7 +113,7 @@ describe('appends', () => {
     expect(code).toBe('transaction_too_large');
   });
 
-  it('in one entry keep no more copies of a value than the history allows', () => {
+  it("in a single entry keep no more copies of a value than the history's size limit allows", () => {
     const replica = new Replica(5);
     replica.do(put('k', LARGE));
     const append = encodeCommand({ op: 'append', key: bytes('k'), value: bytes('y') });
@@ -126,7 +126,7 @@ describe('leases', () => {
   it.each([
     [4, 0],
     [5, 2_000],
-  ])('that end together at level %i leave %i keys to the next entry', (level, left) => {
+  ])('that expire together at level %i leave %i keys for the next entry to delete', (level, left) => {
     const replica = new Replica(level);
     for (let lease = 12; lease > 0; lease--)
       replica.do({ do: 'grant', lease, ttlMs: 5 }, ...times(1_000, (at) => put(`${lease}/${at}`, '', lease)));
@@ -138,7 +138,7 @@ describe('leases', () => {
     expect(replica.machine.keys).toBe(0);
   });
 
-  it('with ids that clients chose are skipped only once, however many transactions are refused', () => {
+  it('whose ids clients chose are skipped only once in the search for a free id, even if transactions are refused', () => {
     const replica = new Replica(5);
     for (let first = 1; first < 11_000; first += 1_000)
       replica.do(...times(1_000, (at): Action => ({ do: 'grant', lease: first + at, ttlMs: 5 })));
@@ -148,7 +148,7 @@ describe('leases', () => {
     expect(replica.machine.leasedKeys.chosen).toBe(11_001);
   });
 
-  it('are refused beyond their limit', () => {
+  it('are refused once their number has reached the limit', () => {
     const size = vi.spyOn(Leases.prototype, 'size', 'get').mockReturnValue(MAX_LEASES);
     const grant = { do: 'grant', lease: 0, ttlMs: 5 } as const;
     const codes = [new Replica(5).do(grant), whyTooMuchWork(only(grant), new Replica(4).machine)?.code];
@@ -176,7 +176,7 @@ describe('long keys', () => {
     expect(replica.do(remove({ ...ALL, end: bytes(long(25, 4_096)) }))).toMatchObject([{ deleted: 25 }]);
   });
 
-  it('of any length fit up to a fifth of the limit, as the 10,000 of release 0.1.0 do by default', () => {
+  it('of any length are allowed up to a fifth of the key limit, which by default is the 10,000 keys that release 0.1.0 allows', () => {
     const replica = limited();
     replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 });
     expect(replica.do(...times(20, (at) => put(long(at), '', 1)))).toHaveLength(20);
@@ -184,7 +184,7 @@ describe('long keys', () => {
     expect(replica.do(remove(ALL))).toMatchObject([{ deleted: 20 }]);
   });
 
-  it('count once per KiB in a lease, which lists them in order', () => {
+  it('count once per KiB against the limit of a lease, and the lease lists them in order', () => {
     const replica = limited(25);
     const keys = [long(3), long(1), 'r', long(2), long(0)];
     replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 }, ...keys.map((key) => put(key, '', 1)));
@@ -205,7 +205,7 @@ describe('long keys', () => {
   });
 });
 
-it('deletes a range without a search for each of its keys', () => {
+it('a transaction deletes a range without searching the index for each of its keys', () => {
   const replica = new Replica(5);
   replica.do(...times(1_000, (at) => put(`q/${at}`)), get(ALL));
   const visits = vi.spyOn(RecordPages.prototype, 'compareKeys');

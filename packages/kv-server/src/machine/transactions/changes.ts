@@ -12,16 +12,19 @@ export interface ChangePage {
   readonly through: number;
 }
 
-/** A page ends with the revision that makes it longer than this. */
+/** A page ends after the revision that makes it exceed this many bytes. */
 const PAGE_BYTES = 524_288;
-/** The keys compared for one page, so that a read does not block the event loop. */
+/** The most keys that are compared for one page, so that a read does not block the event loop. */
 const MAX_COMPARED = 20_000;
-/** Native clients take no longer messages. One deletion may have the whole store as its previous values. */
+/**
+ * The size limit for the changes of one revision, because native clients reject messages that are larger. A single
+ * deletion can exceed the limit, since its previous values may amount to the whole store.
+ */
 export const MAX_REVISION_BYTES = 48 * 1_048_576;
 
 /**
- * Reads changes from `since` on, and never splits a revision. Returns null if the changes of `since` itself have
- * too many bytes.
+ * Reads a page of changes, starting at the revision `since`. A revision is never split across pages. Returns null if
+ * the changes of `since` alone are too large.
  */
 export function readChanges(
   store: KeyValueStore,
@@ -30,7 +33,8 @@ export function readChanges(
   maxFirstBytes = MAX_REVISION_BYTES,
 ): ChangePage | null {
   const page = pageOf(store, request, since, maxFirstBytes, encodeChange);
-  // The index is sorted only at this point, so that a page has the length that was just measured for it.
+  // Sort the index only after reading the page. Sorting first could give the page a different length than
+  // `measureChanges` has just reported.
   store.journalIndex.sortSome();
   if (page === null) return null;
   const { pieces, through } = page;
@@ -59,7 +63,7 @@ function pageOf<Piece extends { readonly length: number }>(
   let compared = 0;
   /** The position before which the page ends. */
   let { end } = journal;
-  /** The revision of the last piece, and where its pieces begin. */
+  /** The revision of the last piece, and the index of that revision's first piece. */
   let current = 0;
   let first = 0;
   for (let from = journal.find(since); from < end;) {

@@ -10,8 +10,8 @@ import { ANSWER_BYTES, MAX_EXCESS_BYTES, MAX_KEYS } from './transactions.ts';
 const SAMPLE_KEYS = 16;
 
 /**
- * About how many stored bytes a transaction would return or write again now, in the branch that copies more. Every replica makes
- * these copies, however short the request is.
+ * Estimates how many stored bytes a transaction would return or rewrite if it ran now, for the branch that copies more.
+ * Every replica has to make these copies, however short the request is.
  */
 export function copyCostOf({ then, else: otherwise }: Transaction, store: KeyValueStore): number {
   return Math.max(costOfAll(then, store), costOfAll(otherwise, store));
@@ -39,7 +39,7 @@ function bytesIn(range: KeyRange, store: KeyValueStore, maxKeys: number, maxByte
     const location = store.currentLocationOf(range.key);
     return location === null ? 0 : store.contentBytesAt(location);
   }
-  // Walking a range would sort all keys in one step.
+  // Assume the worst case if there is no sorted index yet, because walking a range would sort all keys in one step.
   if (!store.keys.isInOrder) return maxBytes;
   let [keys, bytes] = [0, 0];
   for (const location of locationsIn(store, range)) {

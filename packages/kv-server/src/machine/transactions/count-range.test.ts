@@ -30,7 +30,7 @@ function count(store: KeyValueStore, from: number, to: number, revision: number,
 }
 
 it.each([1, 2, 3])(
-  'counts what a scan finds, through creations, deletions, rollbacks and compactions (seed %i)',
+  'countRange agrees with a scan while keys are created and deleted, and after rollbacks and compactions (seed %i)',
   (seed) => {
     const random = new SeededRandom(seed);
     const below = (limit: number): number => random.uint32() % limit;
@@ -55,7 +55,7 @@ it.each([1, 2, 3])(
   },
 );
 
-it('counts the rest of a paged list without going through its keys again', () => {
+it('countRange counts the rest of a paginated list without going through its keys again', () => {
   const store = storeWith(30_000);
   const { revision } = store;
   count(store, 0, 99_999, revision);

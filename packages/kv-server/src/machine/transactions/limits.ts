@@ -6,21 +6,34 @@ import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { Refused } from '../refused.ts';
 
 /*
- * Limits on the work of one transaction, from feature level 5 on. All replicas must refuse alike, so they never change.
+ * Limits on the work of one transaction, from feature level 5 on. All replicas must refuse the same transactions, so
+ * these limits never change.
  */
 
-/** Later versions that reads of the past go through. A page of a range ends there, so a single range is never refused. */
+/**
+ * The most versions that a transaction's reads at past revisions may skip. A page of a range ends when it reaches this
+ * limit, so a read of a single range is never refused.
+ */
 export const MAX_VERSIONS = 1_000_000;
-/** Bytes of stored values that appends, and puts that keep the value, write again. */
+/**
+ * The most bytes of stored values that a transaction may rewrite. Appends rewrite the stored value, and so do puts that
+ * keep it.
+ */
 export const MAX_COPIED_BYTES: number = 64 * 1_048_576;
-/** Leases have no pages, and every snapshot begins with a copy of all of them. Grows by {@link scaleOf}. */
+/**
+ * The maximum number of leases, which is multiplied by {@link scaleOf}. The number is limited because lists of leases
+ * are not paginated, and every snapshot begins by copying all leases.
+ */
 export const MAX_LEASES = 1_000_000;
-/** A `Map` holds 2^24 entries, deleted ones included until it is rehashed. */
+/**
+ * The maximum number of leases after scaling. A `Map` can hold only 2^24 entries, and deleted entries count until the
+ * map is rehashed.
+ */
 const MAX_SCALED_LEASES = 8_000_000;
-/** The value of `maxTransactionKeys` up to which the limits that grow with it have their base values. */
+/** Some limits grow with `maxTransactionKeys`. Up to this value of the setting, they keep their base values. */
 const BASE_KEYS = 50_000;
 
-/** The factor by which a raised `maxTransactionKeys` raises the other limits on how long a member pauses. */
+/** The factor by which a higher `maxTransactionKeys` raises the other limits that bound how long a member can pause. */
 export function scaleOf({ maxTransactionKeys = 0 }: Pick<Settings, 'maxTransactionKeys'>): number {
   return Math.max(1, Math.floor(maxTransactionKeys / BASE_KEYS));
 }
@@ -62,8 +75,9 @@ interface State {
 }
 
 /**
- * Why a transaction must not enter the log of a cluster whose replicas do not enforce these limits yet; null if it may. The server
- * that takes the request estimates the work from its own state.
+ * Enforces these limits in advance for a cluster whose replicas do not enforce them yet. The server that receives the
+ * request estimates the work from its own state. Returns the reason why the transaction must not enter the log, or null
+ * if it may.
  */
 export function whyTooMuchWork(transaction: Transaction, { level, leases, store }: State): Refused | null {
   if (level >= WORK_LIMITS_LEVEL) return null;
@@ -86,8 +100,9 @@ export function copiedBy(action: Action, store: KeyValueStore): number {
 }
 
 /**
- * Whether the history is limited after a command of this operation, and not only at the end of its entry. An append of one byte leaves
- * a copy of the whole value there, and an entry may hold a thousand of them.
+ * Whether the size of the history must be limited right after a command with this operation, instead of only at the end
+ * of the entry. An append of one byte leaves a copy of the whole value in the history, and an entry may hold a thousand
+ * appends.
  */
 export function mayCopyValues(operation: number | undefined, level: number): boolean {
   return (

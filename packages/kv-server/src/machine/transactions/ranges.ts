@@ -14,7 +14,7 @@ import type { RecordLocation } from '../keys/record-pages.ts';
 export interface Budget {
   keys: number;
   bytes: number;
-  /** Later versions of keys that reads of the past go through. */
+  /** The number of later versions of keys that reads at past revisions may still skip. */
   versions: number;
   /**
    * Whether all replicas, including those of release 0.1.0, must give the same answer. If so, only keys that exist
@@ -34,9 +34,9 @@ export function itemBytes({ key, value }: KeyItem): number {
 }
 
 /**
- * The numbers of the keys in a range that exist at `revision` or at any later time, in order. All replicas know
- * these keys, whereas they forget keys that were deleted earlier at different times. If the range is a single key,
- * that key is returned even if it was deleted earlier.
+ * The numbers of the keys in a range that exist at `revision` or at any later time, in order. All replicas know these
+ * keys. Keys that were deleted earlier are left out, because replicas forget them at different times. However, if the
+ * range is a single key, that key is returned even if it was deleted earlier.
  */
 function numbersIn(
   { keys }: KeyValueStore,
@@ -52,10 +52,10 @@ function numbersIn(
   return reverse ? keys.order.descending(key, to, revision) : keys.order.ascending(key, to, revision);
 }
 
-/** The keys of a range that exist now, with their records. */
+/** The locations of the records of all keys in a range that exist now. */
 export function locationsIn(store: KeyValueStore, range: KeyRange): Iterable<RecordLocation> {
   if (range.end !== null) return walk(store, range);
-  // A generator would cost a single key more than finding it.
+  // Avoid a generator for a single key, because it would cost more than the lookup itself.
   const number = store.keys.find(store.keys.hashOf(range.key), range.key);
   const location = number === undefined ? null : store.locationAt(number, Infinity);
   return location === null ? [] : [location];
@@ -65,12 +65,15 @@ function* walk(store: KeyValueStore, range: KeyRange): Generator<RecordLocation,
   for (const number of numbersIn(store, range, NOW)) yield store.keys.locationOf(number);
 }
 
-/** Memory that is taken for a page at first. */
+/** The initial size of the buffer for a page. */
 const PAGE_BYTES = 16_384;
 
 type Get = Extract<Action, { do: 'get' }>;
 
-/** How many keys a scan has found, and the key at which it would continue; null at the end of the range. */
+/**
+ * The number of keys that a scan has found, and the key at which it would continue. That key is null if the scan
+ * reached the end of the range.
+ */
 export interface Scanned {
   readonly count: number;
   readonly next: Uint8Array | null;
@@ -84,7 +87,8 @@ export function readRange(
 ): Extract<WrittenOutcome, { did: 'get' }> {
   const { range, want, limit, reverse } = action;
   const items = new ItemList(range.end === null || want === 'count' ? undefined : PAGE_BYTES);
-  // Where a count stops depends on what this replica has counted before.
+  // The fast count is not used for replicated answers, because the point at which it stops depends on what this replica
+  // has counted before.
   const { count, next } =
     want === 'count' && limit === 0 && !reverse && budget.isReplicated !== true
       ? countRange(store, action, budget)
@@ -119,9 +123,9 @@ export function scanRange(
   const most = limit === 0 ? Infinity : limit;
   let count = 0;
   let bytes = 0;
-  // Where it is read in reverse, the next page ends before the last key that was looked at.
+  // The last key that was examined. In a reverse scan, the next page ends before this key.
   let last: RecordLocation | null = null;
-  /** The same, with the keys that do not count against `budget.keys`. */
+  /** Like `last`, but also set for the keys that do not count against `budget.keys`. */
   let seen: RecordLocation | null = null;
   for (const number of numbersIn(store, range, at, reverse)) {
     const newest = store.keys.locationOf(number);

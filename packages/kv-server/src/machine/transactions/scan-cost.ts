@@ -11,7 +11,7 @@ interface State {
   readonly settings: Settings;
 }
 
-/** About how many keys and leases a transaction would go through now, at most. */
+/** Estimates the maximum number of keys and leases that a transaction would go through if it ran now. */
 export function scanCostOf(transaction: Transaction, state: State): number {
   const { store, leasedKeys: leases } = state;
   const most = state.settings.maxTransactionKeys ?? MAX_KEYS;
@@ -29,7 +29,7 @@ export function scanCostOf(transaction: Transaction, state: State): number {
   return Math.min(most, keys);
 }
 
-/** The number of keys in a range, up to `most`. A single key counts as none. */
+/** The number of keys in a range, up to `most`. Returns 0 for a range that names a single key. */
 export function keysIn({ key, end }: KeyRange, { keys }: KeyValueStore, most: number): number {
   return end === null ? 0 : keys.order.count(key, end.length === 0 ? null : end, most);
 }

@@ -164,7 +164,7 @@ describe('a transaction', () => {
       answer: { succeeded: false, revision: 3 },
     });
     expect(store.all()).toBe('a=6 x=2');
-    // A key that does not exist has the numbers 0, and no value.
+    // For a key that does not exist, all numeric fields are 0, and there is no value.
     const absent = (aspect: Comparison['aspect'], operand: Uint8Array | number): boolean => {
       const reply = store.run({ if: [{ range: one('z'), aspect, relation: 'equal', operand }] });
       return reply.ok && reply.answer.succeeded;
@@ -194,7 +194,7 @@ describe('a transaction', () => {
     expect([store.all(), store.machine.revision, store.machine.leases]).toEqual([all, 1, 0]);
   });
 
-  it('is applied once in a session, which also remembers refusals', () => {
+  it('is applied only once within a session, and a retry of a refused transaction gets the same refusal', () => {
     const store = new Store();
     const session = store.entry(encodeCommand({ op: 'open-session' }));
     const mark = { session: session.ok ? session.answer.session : 0, sequence: 1, floor: 1 };
@@ -215,7 +215,7 @@ describe('a transaction', () => {
     expect(store.machine.keys).toBe(11_000);
   });
 
-  it('is refused beyond the quota, unless it adds nothing', () => {
+  it('is refused if it would exceed the quota, but is accepted by a full store if it adds no data', () => {
     const store = new Store({ quotaBytes: 10 });
     store.do(put('a', '1234'), put('b', '1234'));
     expect(store.refused(put('c', ''))).toBe('quota_exceeded');
@@ -288,7 +288,7 @@ describe('a lease', () => {
     expect([store.all(), store.refused({ do: 'revoke', lease: 1 })]).toEqual(['a=2', 'lease_not_found']);
   });
 
-  it('starts its TTL at the first known time if it was forwarded without one', () => {
+  it('starts its TTL at the next timestamp in the log if its grant was forwarded without a timestamp', () => {
     const store = new Store();
     store.tick(60_000);
     const { now } = store;
@@ -332,7 +332,7 @@ describe('a snapshot', () => {
     expect([copy.hash(), copy.leases]).toEqual([store.machine.hash(), 0]);
   });
 
-  it('holds the aliases of leases, which stay known for a while after their end', async () => {
+  it('holds the aliases of leases, and an alias stays known for a while after its lease has ended', async () => {
     const store = new Store();
     const alias = Uint8Array.of(1, 2, 3);
     store.do({ ...grant(7, 1_000), alias } as Action, grant(8, 1_000));
@@ -344,7 +344,7 @@ describe('a snapshot', () => {
     expect([store.machine.leases, store.machine.leasedKeys.aliasOf(7)]).toEqual([1, alias]);
   });
 
-  it('gives replicas that end their pages at the same key, whichever deleted keys they still remember', async () => {
+  it('restores a replica that ends its pages at the same key as the original, even if the two remember different deleted keys', async () => {
     const store = new Store();
     const session = store.entry(encodeCommand({ op: 'open-session' }));
     const mark = { session: session.ok ? session.answer.session : 0, sequence: 1, floor: 1 };
@@ -364,7 +364,7 @@ describe('a snapshot', () => {
   });
 });
 
-it('from level 4 on, the keys of a full lease can be changed, and can be listed once in a transaction', () => {
+it('from level 4 on, the keys of a lease that has the maximum number of keys can be changed, and a transaction can list them only once', () => {
   const store = new Store();
   store.do(grant(1, 60_000));
   for (let part = 0; part < 10; part++)

@@ -21,23 +21,32 @@ import {
 } from './limits.ts';
 import { itemBytes, locationsIn, readRange, type Budget } from './ranges.ts';
 
-/** The keys that one query scans and the bytes that it returns, approximately: a few milliseconds of work. */
+/**
+ * The approximate limits on the keys that one query scans and on the bytes that it returns. They amount to a few
+ * milliseconds of work.
+ */
 const QUERY_KEYS = 10_000;
 const QUERY_BYTES = 1_048_576;
 
 /*
  * All releases must apply the following limits alike, so they never change.
  */
-/** Keys that a transaction may read. Without the setting `maxTransactionKeys`, those that it compares or deletes count too. */
+/**
+ * The most keys that a transaction may read. If the setting `maxTransactionKeys` is absent, the keys that the
+ * transaction compares or deletes also count against this limit.
+ */
 export const MAX_KEYS = 10_000;
-/** Ranges end after about this many bytes of an answer. */
+/** Reads of ranges stop once the answer has about this many bytes. */
 export const ANSWER_BYTES = 1_048_576;
 /** An answer that exceeds `ANSWER_BYTES` by more than this is refused. */
 export const MAX_EXCESS_BYTES = 4_194_304;
-/** Without the setting `maxTransactionKeys`. */
+/** The most keys that a lease may have if the setting `maxTransactionKeys` is absent. */
 const MAX_KEYS_OF_LEASE = 10_000;
 
-/** A continuation key counts towards the answer from this length on; up to it, release 0.1.0 returns any number. */
+/**
+ * Only the bytes of a continuation key beyond this length count towards the size of the answer. Release 0.1.0 returns
+ * any number of continuation keys up to this length.
+ */
 const UNCOUNTED_NEXT_BYTES = 4_096;
 
 const KEYS_OPTION = '--max-transaction-keys; a long key counts once for each KiB';
@@ -54,7 +63,10 @@ export interface TransactionResult {
   readonly outcomes: readonly WrittenOutcome[];
 }
 
-/** Whether the comparisons held, also for the nested transactions that are decided up front. */
+/**
+ * Whether a transaction's comparisons held, together with the decisions for the nested transactions that are evaluated
+ * up front.
+ */
 interface Decision {
   readonly succeeded: boolean;
   readonly inner: ReadonlyMap<Action, Decision>;
@@ -67,7 +79,7 @@ export class Transactions {
   readonly #store: KeyValueStore;
   readonly #leases: Leases;
   #budget: Budget = { keys: 0, bytes: 0, versions: 0 };
-  /** The setting `maxTransactionKeys`, and the keys that were counted against it. */
+  /** The setting `maxTransactionKeys`, and the number and weight of the keys that were counted against it. */
   #maxKeys: number | undefined;
   #countedKeys = 0;
   #countedWeight = 0;
@@ -77,7 +89,7 @@ export class Transactions {
   #level = 0;
   /** The revision to compact to after the commit; 0 for none. */
   #compactTo = 0;
-  /** Log time; null where it is not known. */
+  /** The log time, or null if it is not known. */
   #now: number | null = null;
 
   constructor(store: KeyValueStore, leases: Leases) {
@@ -110,7 +122,8 @@ export class Transactions {
       return result;
     } catch (error) {
       this.#store.rollback();
-      // After a long search for a free lease id, the ids stay used up: every refused transaction would repeat the search.
+      // A rollback normally makes the chosen lease ids available again. After a long search for a free id, they stay
+      // used up instead, because every refused transaction would otherwise repeat the search.
       if (level < WORK_LIMITS_LEVEL || this.#leases.chosen - chosen <= MAX_KEYS) this.#leases.take(chosen);
       throw error;
     }
@@ -183,14 +196,21 @@ export class Transactions {
     if (--this.#budget.keys < 0) throw tooLarge(`the transaction looks at more than ${MAX_KEYS} keys`);
   }
 
-  /** Leases and their keys have no pages, so the first list may be of any length. Hundreds of them would stop every replica. */
+  /**
+   * Charges a list of leases, or of a lease's keys, to the budget. Such lists are not paginated, so the first list in a
+   * transaction may have any length. Further lists are limited, because hundreds of long lists would stall every
+   * replica.
+   */
   #list(length: number): void {
     if (this.#level < 4) return;
     if (this.#budget.keys <= 0) this.#takeFromBudget();
     this.#budget.keys -= length;
   }
 
-  /** What listing the keys of a lease takes from the budget. Keys of up to 4 KiB count once, as in release 0.1.0. */
+  /**
+   * The amount that listing the keys of a lease takes from the budget. Keys of up to 4 KiB count once, as in release
+   * 0.1.0.
+   */
   #lengthOf(lease: Lease | undefined): number {
     if (lease === undefined) return 0;
     return Math.max(lease.keys.size, this.#maxKeys === undefined ? 0 : lease.keys.weight / 4);
@@ -391,7 +411,8 @@ export class Transactions {
     const { endsAt } = lease;
     const ttlMs = Math.min(lease.ttlMs, Number.MAX_SAFE_INTEGER);
     const left = endsAt === null || this.#now === null ? ttlMs : Math.max(1, Math.floor(endsAt - this.#now));
-    // The longest lease may be rounded up, beyond what clients can read.
+    // For the longest possible lease, floating-point rounding may give a remaining time that is larger than clients can
+    // read.
     const leftMs = Math.min(left, Number.MAX_SAFE_INTEGER);
     return { did: 'lease', lease: id, ttlMs, leftMs, keys: withKeys ? keysOf(lease) : [] };
   }

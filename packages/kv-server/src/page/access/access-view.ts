@@ -38,7 +38,8 @@ function statusCard(me: Identity, accounts: Accounts | null): VNode {
   if (accounts === null)
     return status(
       `${you}. Only a user with the role root may see and change users, roles and tokens.`,
-      // The server refuses the change to a token or a certificate.
+      // Offer this only after a login by password. The server refuses to change the password of a user who
+      // authenticated with a token or a certificate.
       !isLoggedInByPassword()
         ? null
         : button('Change password', () => openForm(ownPasswordForm(me.user ?? '')), { disabledBecause }),

@@ -20,7 +20,7 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     await input('Repeat the password').fill(PASSWORD);
   };
 
-  it('creates roles, users and tokens, and shows a token once', async () => {
+  it('creates roles, users and tokens, and shows a new token only once', async () => {
     await live.open('#/access');
     await live.press('Create an administrator');
     await fillUser('ada');
@@ -44,7 +44,7 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     expect(await live.page.content()).not.toContain(token.split('.')[1]);
   });
 
-  it('deletes a user and a role whose names no URL can hold', async () => {
+  it('deletes a user and a role whose names cannot be used in a URL', async () => {
     await call('roles', { name: '.', permissions: [] });
     await call('users', { name: '..', roles: [] });
     await live.open('#/access');
@@ -56,7 +56,7 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     }
   });
 
-  it('turns access control on only with a password that works, and keeps the last root', async () => {
+  it('turns access control on only if the password is correct, and protects the last root user', async () => {
     await live.press('Turn on…');
     await input('Password').fill('wrong horse');
     await live.press('Turn on');
@@ -86,7 +86,7 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     expect((await call('users')).status).toBe(401);
   });
 
-  it('shows a user with few rights what they may see, without a refused request', async () => {
+  it('shows a user with few rights only what they may see, and sends no request that the server refuses', async () => {
     await live.open('#/access');
     await input('User').fill('bob');
     await input('Password').fill(PASSWORD);

@@ -20,7 +20,7 @@ describe('the rights of a user', () => {
     { key: btoa('\xfe') },
   ].map(readEtcdPermission);
 
-  it('span adjacent permissions', () => {
+  it('cover a range that spans adjacent permissions', () => {
     const [read, write] = [intervalsOf(granted, 'read'), intervalsOf(granted, 'write')];
     expect(covers(read, { from: 'a1', to: 'c' })).toBe(true);
     expect(covers(read, { from: 'a1', to: 'c0' })).toBe(false);
@@ -60,7 +60,7 @@ describe('a permission in the form', () => {
   });
 });
 
-describe('the last root with a password', () => {
+describe('the last root user with a password', () => {
   const ada: User = { name: 'ada', roles: ['root'], hasPassword: true };
   const robot: User = { name: 'robot', roles: ['root'], hasPassword: false };
 

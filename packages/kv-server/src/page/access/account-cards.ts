@@ -21,7 +21,7 @@ const [userPaging, rolePaging, tokenPaging] = [
   new Paging('roles', PAGE_ROWS),
   new Paging('tokens', PAGE_ROWS),
 ];
-/** The permissions that a row lists for root, who finds the rest in the form. */
+/** The most permissions that a row lists. A root user can see the remaining permissions in the role's form. */
 const LISTED = 8;
 
 const none = (text: string): VNode => h('span', { class: 'hint' }, text);

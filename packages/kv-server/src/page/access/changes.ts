@@ -7,12 +7,12 @@ import { askToConfirm, type Confirmation, type Tone } from '../ui/index.ts';
 import { refreshIdentity, type Identity } from './identity.ts';
 import type { Accounts } from './lockout.ts';
 
-/** The delay before the lists are read again, per row. */
+/** Each row adds this much to the delay before the lists are read again. */
 const MS_PER_ROW = 2;
 
-/** What the view shows. Only root may read the accounts. */
+/** The data that the view shows. Only root may read the accounts. */
 export const state = signal<{ readonly me: Identity; readonly accounts: Accounts | null } | null>(null);
-/** How the last change ended. */
+/** The result of the last change. */
 export const outcome = signal<{ readonly tone: Tone; readonly text: string } | null>(null);
 
 const cache = new ReadCache();
@@ -47,7 +47,7 @@ export function post<Answer>(path: string, body: object, options: RequestInit = 
 }
 
 export function remove(list: keyof Accounts, name: string, options: RequestInit = {}): Promise<unknown> {
-  // A URL cannot name `.` or `..`, and etcd's API takes the name in the body.
+  // The names `.` and `..` cannot appear in a URL's path, so use etcd's API, which takes the name in the body.
   if (name === '.' || name === '..')
     return list === 'users'
       ? post('v3/auth/user/delete', { name }, options)
@@ -56,8 +56,8 @@ export function remove(list: keyof Accounts, name: string, options: RequestInit 
 }
 
 /**
- * Makes a change, and reads the accounts again. Polling rests meanwhile, as the change may end the credentials
- * that it would send.
+ * Makes a change, and then reads the accounts again. Polling is paused meanwhile, because the change may invalidate the
+ * credentials that a poll would send.
  */
 export async function change<Result>(make: () => Promise<Result>): Promise<Result> {
   outcome.value = null;

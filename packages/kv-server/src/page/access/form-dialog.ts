@@ -11,10 +11,13 @@ import { change, outcome } from './changes.ts';
 
 export interface Form {
   readonly title: string;
-  /** The label of the button that submits it. */
+  /** The label of the button that submits the form. */
   readonly action: string;
   readonly fields: () => readonly Child[];
-  /** Resolves with what was done, or with null to leave the form open. A rejection is shown in the form. */
+  /**
+   * Resolves with a message that says what was done, or with null to leave the form open. A rejection is shown in the
+   * form.
+   */
   readonly submit: (text: (name: string) => string) => Promise<string | null>;
 }
 
@@ -69,7 +72,7 @@ export function formDialog(): VNode | null {
   );
 }
 
-/** A field for the name of a new user or role, which the browser checks by the server's rule. */
+/** A field for the name of a new user or role. The browser validates the name with the same rule as the server. */
 export function nameField(): VNode {
   const pattern = String.raw`[^\s:\/]([^:\/]*[^\s:\/])?`;
   return field(

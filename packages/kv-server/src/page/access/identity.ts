@@ -11,12 +11,12 @@ import {
   type Role,
 } from './permissions.ts';
 
-/** Who uses the page, and with which rights. It lets a view leave out the requests that would be refused. */
+/** The user of the page and that user's rights. A view uses this to avoid sending requests that would be refused. */
 export interface Identity {
   /** Whether access control is on. */
   readonly enabled: boolean;
   readonly user: string | null;
-  /** Whether everything is allowed: with the role root, or while access control is off. */
+  /** Whether everything is allowed, either because the user has the role root or because access control is off. */
   readonly isRoot: boolean;
   /** The roles of a user who is not root. */
   readonly roles: readonly Role[];
@@ -29,7 +29,10 @@ export const EVERY_KEY: Interval = { from: '', to: null };
 /** Null until {@link refreshIdentity} has succeeded. */
 export const identity = signal<Identity | null>(null);
 
-/** Resolves with null if a login is needed, and shows its form. Reading a user's roles needs a majority. */
+/**
+ * Reads the user's identity and rights. If a login is needed, shows the login form and resolves with null. Reading a
+ * user's roles needs a majority of the nodes.
+ */
 export async function refreshIdentity(end?: AbortSignal): Promise<Identity | null> {
   const signal = end ?? null;
   const { enabled, user } = await requestJson<Pick<Identity, 'enabled' | 'user'>>('v1/access', { signal });

@@ -10,7 +10,7 @@ export interface Token {
   readonly id: string;
   readonly user: string;
   readonly note: string;
-  /** Null if it never expires. */
+  /** The time until the token expires, or null if it never expires. */
   readonly leftMs: number | null;
 }
 
@@ -26,8 +26,8 @@ export function administrators(users: readonly User[]): readonly User[] {
 }
 
 /**
- * Whether a change of one user leaves no root user with a password. `after` is null for a deletion. This check is
- * stricter than the server's, which also counts tokens and certificates, because a token may expire or be lost.
+ * Whether a change of one user leaves no root user with a password. `after` is null for a deletion. The server's own
+ * check also counts tokens and certificates. This check is stricter, because a token may expire or be lost.
  */
 export function removesLastAdministrator(users: readonly User[], name: string, after: User | null): boolean {
   const others = users.filter((user) => user.name !== name);

@@ -21,12 +21,14 @@ export function draftOf({
 }: Permission): PermissionDraft {
   const scope = key !== undefined ? 'key' : prefix === undefined ? 'range' : prefix === '' ? 'all' : 'prefix';
   const first = key ?? prefix ?? from ?? '';
-  // A text field would drop a line break.
+  // Use base64 for keys that contain a line break, because a text field would drop the line break.
   if (!/[\r\n]/.test(first + to)) return { access, scope, first, to, keyEncoding };
   return { access, scope, first: btoa(encode(first)), to: btoa(encode(to)), keyEncoding: 'base64' };
 }
 
-/** Throws if a blank field would grant every key, or the range is empty. */
+/**
+ * Converts a row of the form to a permission. Throws if a blank field would grant every key, or if the range is empty.
+ */
 export function permissionFrom({ access, scope, first, to, keyEncoding }: PermissionDraft): Permission {
   if (scope === 'all') return { access, prefix: '' };
   if (first === '' && (scope !== 'range' || to === ''))

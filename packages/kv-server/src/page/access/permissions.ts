@@ -3,7 +3,10 @@ import { decode, endOf, isUtf8, type Bytes } from '../keys/bytes.ts';
 export type Right = 'read' | 'write';
 export type Access = Right | 'readwrite';
 
-/** A permission as `/v1/roles` has it: for a `key`, a `prefix`, or the range of `from` and `to`. */
+/**
+ * A permission in the format of `/v1/roles`. It applies to a `key`, to a `prefix`, or to the range between `from` and
+ * `to`.
+ */
 export interface Permission {
   readonly key?: string;
   readonly prefix?: string;
@@ -21,13 +24,13 @@ export interface Role {
   readonly permissions: readonly Permission[];
 }
 
-/** The keys from `from` up to, but without, `to`; null is no bound. */
+/** The keys from `from` (inclusive) to `to` (exclusive). A null `to` means no upper bound. */
 export interface Interval {
   readonly from: Bytes;
   readonly to: Bytes | null;
 }
 
-/** A permission as etcd's JSON gateway has it, which leaves out default values. */
+/** A permission in the format of etcd's JSON gateway, which omits default values. */
 export interface EtcdPermission {
   readonly permType?: 'READ' | 'WRITE' | 'READWRITE';
   readonly key?: string;
@@ -44,7 +47,7 @@ export function readEtcdPermission(given: EtcdPermission): Interval & { readonly
   return { access, ...(end === '' ? intervalOfKey(from) : { from, to: end === '\0' ? null : end }) };
 }
 
-/** The intervals on which any of `granted` gives the right: in order, and with a gap between any two. */
+/** The intervals on which at least one of `granted` gives the right. They are sorted, and never touch or overlap. */
 export function intervalsOf(
   granted: readonly (Interval & { readonly access: Access })[],
   right: Right,

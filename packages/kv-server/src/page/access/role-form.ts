@@ -51,13 +51,16 @@ function row(draft: PermissionDraft, number: number, set: (next: PermissionDraft
   );
 }
 
-/** Creates a role if `before` is null. */
+/** The form that edits a role, or creates a role if `before` is null. */
 export function roleForm(before: Role | null): Form {
   const drafts = signal(before?.permissions.map(draftOf) ?? [BLANK]);
   const setter = (index: number) => (next: PermissionDraft | null) => {
     drafts.value = drafts.value.flatMap((each, at) => (at === index ? (next ?? []) : each));
   };
-  /** The API replaces all permissions, so a change by another administrator is reported before it is overwritten. */
+  /**
+   * The permissions as this form last saw them. The API replaces all permissions at once, so the form warns before it
+   * overwrites a change by another administrator.
+   */
   let known = JSON.stringify(before?.permissions);
   return {
     title: before === null ? 'New role' : `Edit the role ${visible(before.name)}`,

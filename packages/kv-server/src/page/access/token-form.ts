@@ -19,7 +19,10 @@ const LIFETIMES = [
   ['', 'Never'],
 ] as const;
 
-/** A new token, until it is dismissed or the view is left. It is kept nowhere else. */
+/**
+ * A newly created token, which is kept here until the user dismisses it or leaves the view. It is not stored anywhere
+ * else.
+ */
 export const newToken = signal<{
   readonly user: string;
   readonly token: string;
@@ -27,7 +30,7 @@ export const newToken = signal<{
 } | null>(null);
 
 export function tokenForm(users: readonly User[]): Form {
-  // A token of root is the riskiest, so it is not the default.
+  // List root users last, so that they are not the default choice. Their tokens are the riskiest.
   const isRoot = ({ roles }: User): number => Number(roles.includes(ROOT));
   const names = [...users].sort((a, b) => isRoot(a) - isRoot(b)).map(({ name }) => [name, name] as const);
   return {
@@ -51,7 +54,7 @@ export function tokenForm(users: readonly User[]): Form {
   };
 }
 
-/** Takes the focus after the closing form has given it back to its button. */
+/** Focuses the input, but only after the closing form has returned the focus to the button that opened it. */
 function focusSoon(input: HTMLInputElement | null): void {
   window.requestAnimationFrame(() => {
     input?.focus();
@@ -64,13 +67,16 @@ async function copy(token: string): Promise<void> {
   try {
     await navigator.clipboard.writeText(token);
   } catch {
-    // A page without TLS has no clipboard, unless it is on this computer.
+    // Browsers deny clipboard access to a page without TLS, unless the page is served from the local computer.
     said = 'This browser does not let the page copy. Select the token, and copy it.';
   }
   if (newToken.value?.token === token) newToken.value = { ...newToken.value, copy: said };
 }
 
-/** Not a dialog, which a stray click or Escape would close for good. */
+/**
+ * The panel that shows a new token. It is not a dialog, because a stray click or Escape would close a dialog, and the
+ * token could not be shown again.
+ */
 export function newTokenPanel(): VNode | null {
   if (newToken.value === null) return null;
   const { user, token, copy: said } = newToken.value;

@@ -18,7 +18,7 @@ async function turnOn(user: string, password: string): Promise<void> {
   const byPassword = { headers: { authorization: basicAuthorization(user, password) } };
   try {
     await post('v1/access', { enabled: true }, byToken);
-    // Unlike the next read, this one waits until the node has applied the change.
+    // This request waits until the node has applied the change, which the next request would not do.
     await requestJson('v1/users', byToken);
     const answer = await requestJson<{ user: string | null }>('v1/access', byPassword);
     if (answer.user !== user) throw new Error(`that is not the password of ${user}`);
@@ -33,7 +33,7 @@ async function turnOn(user: string, password: string): Promise<void> {
     await remove('tokens', id, byToken).catch(() => undefined);
     throw new Error(`${messageOf(error)}, so access control is off again`, { cause: error });
   }
-  // If this fails, the token expires.
+  // If the deletion fails, the temporary token still expires by itself.
   await remove('tokens', id).catch(() => undefined);
 }
 

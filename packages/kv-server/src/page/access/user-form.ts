@@ -23,7 +23,7 @@ function passwordFields(label: string, hint: string, required: boolean): readonl
   ];
 }
 
-/** Undefined if none was typed. */
+/** The password in the form, or undefined if none was typed. */
 function passwordIn(text: (name: string) => string): string | undefined {
   if (text('password') !== text('repeated')) throw new Error('the two passwords differ');
   return text('password') || undefined;
@@ -44,7 +44,9 @@ function followPassword(name: string, password: string | null | undefined): void
   if (typeof password === 'string' && loggedInAs.value === name) logIn(name, password);
 }
 
-/** Creates a user if `before` is null, with the roles `preset`. */
+/**
+ * The form that edits a user. If `before` is null, it creates a user instead, with the roles in `preset` preselected.
+ */
 export function userForm(
   me: Identity,
   accounts: Accounts,
@@ -70,7 +72,8 @@ export function userForm(
     const { name } = old;
     const users = await readList('users');
     const now = users.find((user) => user.name === name) ?? old;
-    // Only the boxes that were changed count, so that another administrator's change is kept.
+    // Apply only the checkboxes that were changed in this form, so that a concurrent change by another administrator is
+    // kept.
     const added = roles.value.filter((role) => !old.roles.includes(role));
     const kept = now.roles.filter((role) => roles.value.includes(role) || !old.roles.includes(role));
     const hasPassword = password === undefined ? now.hasPassword : password !== null;
@@ -118,7 +121,7 @@ export function userForm(
   };
 }
 
-/** The one change that a user without the role root may make. */
+/** The form for changing one's own password, which is the only change that a user without the role root may make. */
 export function ownPasswordForm(name: string): Form {
   return {
     title: 'Change your password',

@@ -13,7 +13,8 @@ import { picture } from './picture.ts';
 const MAX_DRAWN = 16;
 const MAX_LISTED = 8;
 /**
- * How long a message stays visible: in screen time during a replay, in recorded time when paused, and live.
+ * How long a message stays visible. `SEEN_MS` applies during a replay and is measured in screen time. `STILL_MS`
+ * applies while the replay is paused and is measured in recorded time. `LIVE_MS` applies in the live view.
  */
 const SEEN_MS = 500;
 const STILL_MS = 2;
@@ -26,7 +27,8 @@ function measure(element: Element | null): (() => void) | undefined {
   if (element === null) return undefined;
   let request = 0;
   const observer = new ResizeObserver(() => {
-    // A render inside this callback could add a scroll bar, which browsers report as an error.
+    // Wait for the next frame. Rendering inside this callback could add a scroll bar, and browsers report such a resize
+    // as an error.
     request = requestAnimationFrame(() => {
       if (element.isConnected) space.value = { width: element.clientWidth, height: element.clientHeight };
     });
@@ -38,13 +40,17 @@ function measure(element: Element | null): (() => void) | undefined {
   };
 }
 
-/** The picture of the cluster at the moment shown. It is as high as `--picture-height`, or higher if it must. */
+/**
+ * The picture of the cluster at the moment shown. Its height is `--picture-height`, or more if the nodes need more
+ * space.
+ */
 export function clusterCard(hint?: string): VNode {
   const { frame, recording, at } = shown.value;
   const options = { title: 'Cluster', class: 'cluster-card', hint };
   if (frame === null) return card(options, emptyState('Connecting to the cluster…'));
   const faults = recording.faultsAt(at);
-  // Leave out messages that were sent under other faults. They would be drawn against cuts that they never met.
+  // Leave out messages that were sent while different faults were active. They would otherwise be shown as stopped by
+  // cuts that did not exist when they were sent.
   const messages = justSent().filter((message) => recording.faultsAt(message.at) === faults);
   return card(
     options,
@@ -65,7 +71,7 @@ export function clusterCard(hint?: string): VNode {
   );
 }
 
-/** A legend whose samples are drawn by the class `sample-KIND`. */
+/** A legend. The sample of each entry is drawn by the CSS class `sample-KIND`. */
 export function legend(entries: readonly (readonly [kind: string, meaning: string])[]): VNode {
   return h(
     'ul',

@@ -3,7 +3,7 @@ export interface Point {
   readonly y: number;
 }
 
-/** A rectangle by its centre and its size. */
+/** A rectangle, given by its centre and its size. */
 export interface Box extends Point {
   readonly width: number;
   readonly height: number;
@@ -34,7 +34,7 @@ export function padded(box: Box, margin: number): Box {
   return { ...box, width: box.width + 2 * margin, height: box.height + 2 * margin };
 }
 
-/** The point at a share of the way from `from` to `to`. */
+/** The point at the fraction `share` of the way from `from` to `to`. */
 export function along(from: Point, to: Point, share: number): Point {
   return { x: from.x + (to.x - from.x) * share, y: from.y + (to.y - from.y) * share };
 }
@@ -43,7 +43,10 @@ export function distance(from: Point, to: Point): number {
   return Math.hypot(to.x - from.x, to.y - from.y);
 }
 
-/** Where the line from `from`, which is inside the box, to `to` leaves the box; `to` if it does not. */
+/**
+ * The point at which the line from `from` to `to` leaves the box. `from` must be inside the box. Returns `to` if the
+ * line does not leave the box.
+ */
 export function exitOf(box: Box, from: Point, to: Point): Point {
   const share = (start: number, end: number, centre: number, size: number): number =>
     start === end ? 1 : (centre + (Math.sign(end - start) * size) / 2 - start) / (end - start);

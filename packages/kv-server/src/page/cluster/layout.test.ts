@@ -20,7 +20,10 @@ const linksOf = (names: readonly string[]): CutLink[] =>
 const between = (some: readonly string[], others: readonly string[]): CutLink[] =>
   linksOf([...some, ...others]).filter(({ from, to }) => some.includes(from) !== some.includes(to));
 
-/** A cluster in up to nine sides, with some more links cut, in a picture of any size. */
+/**
+ * Generates a cluster that is partitioned into up to nine sides, with some additional links cut, in a picture of any
+ * size.
+ */
 const plans = fc.record({
   prefix: fc.constantFrom('n', 'seaworthy-', 'b..k3f9x2a', 'W'.repeat(63)),
   count: fc.integer({ min: 1, max: 9 }),
@@ -95,7 +98,7 @@ describe('the picture of a cluster', () => {
     );
   });
 
-  it('keeps a bridge in one piece, and stops a message at the mark of its cut', () => {
+  it('draws a partition with a bridge node as one group, and stops a message at the mark on its cut link', () => {
     const cut = [...between(['n1', 'n2'], ['n4', 'n5']), { from: 'n3', to: 'n1' }];
     expect(connectedGroups(FIVE, cut)).toEqual([FIVE]);
     const layout = layOut([{ nodes: FIVE, title: '' }], 800, 400);
@@ -105,7 +108,7 @@ describe('the picture of a cluster', () => {
     expect(distance(endOf(arrow?.path ?? []), broken[4]?.mark as Box)).toBeLessThan(12);
   });
 
-  it('shows common names whole on a phone, and the ends of longer ones', () => {
+  it('shows names of common length in full on a phone, and shortens longer names in the middle', () => {
     const names = ['seaworthy-0', 'seaworthy-1', 'b..k3f9x2ab'];
     const { nodes } = layOut([{ nodes: names, title: '' }], 320, 300);
     expect([...nodes.values()].map(({ label }) => label)).toEqual(names);
@@ -145,7 +148,7 @@ describe('the strip of a log', () => {
     });
   });
 
-  it('is behind by committed entries only, however long a deposed leader’s log is', () => {
+  it('measures lag in committed entries only, however long a deposed leader’s log is', () => {
     const leader = {
       terms: [
         [1, 1],
@@ -156,7 +159,7 @@ describe('the strip of a log', () => {
     expect([behind, leader].map((log) => lagOf(log, [behind, leader]))).toEqual([3, 0]);
   });
 
-  it('has no run, and none of negative width, before the window', () => {
+  it('shows no runs of entries, not even with a negative width, for a log that ends before the window', () => {
     expect(stripOf(behind, { start: 500, end: 620 })).toEqual({
       terms: [],
       snapshot: null,

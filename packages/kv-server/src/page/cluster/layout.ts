@@ -8,7 +8,7 @@ export interface NodeSize {
   /** The radius of the shape that shows the role. */
   readonly radius: number;
   readonly nameFont: number;
-  /** The least space between two boxes, which their link needs. */
+  /** The minimum space between two boxes, which is needed to draw the link between them. */
   readonly gap: number;
 }
 
@@ -52,8 +52,8 @@ export interface Layout {
 }
 
 /**
- * Places each side's nodes on an ellipse, and the sides next to each other, in several rows if they must.
- * No two boxes overlap: the picture grows beyond `wantedHeight` instead.
+ * Places each side's nodes on an ellipse, and places the sides next to each other, in several rows if necessary. Boxes
+ * never overlap. If they do not fit, the picture grows beyond `wantedHeight`.
  */
 export function layOut(sides: readonly Side[], wantedWidth: number, wantedHeight: number): Layout {
   const width = Math.max(MIN_WIDTH, wantedWidth);
@@ -80,14 +80,15 @@ function layOutWith(size: NodeSize, sides: readonly Side[], width: number, wante
   const nodes = new Map<string, PlacedNode>();
   const titles: Label[] = [];
   const dividers: [Point, Point][] = [];
-  // The lowest row needs no space for messages that stop below it.
+  // Each row reserves space for the messages that stop at the divider below it, except for the lowest row, which has no
+  // such divider.
   const frameHeight = (row: number): number => titleHeight + 8 + (row < rows.length - 1 ? margin : 0);
   const planned = rows.map((row, position) => {
     const spare = (width - sum(row.map(minWidthOf))) / sum(row.map((side) => side.nodes.length + 1));
     const cells = row.map((side) => {
       const cellWidth = minWidthOf(side) + spare * (side.nodes.length + 1);
       const isColumn = side.nodes.length === 2 && row.length > 1;
-      // Of the spare width, some is left to the messages that stop at the divider.
+      // Reserve some of the spare width for the messages that stop at the divider.
       const inset = row.length > 1 ? Math.min(MESSAGE_SPACE, (cellWidth - minWidthOf(side)) / 2.5) : 0;
       const ring = ringOf(side.nodes.length, isColumn, cellWidth - 2 * (margin + inset), nodeWidth, size);
       return { side, cellWidth, ring };
@@ -149,7 +150,7 @@ interface Ring {
   readonly points: (span: number) => readonly Point[];
 }
 
-/** An ellipse as levels of two boxes, with a single one on top if the count is odd. */
+/** Arranges boxes on an ellipse, as levels of two boxes each. If the count is odd, the top level has a single box. */
 function ringOf(count: number, isColumn: boolean, width: number, nodeWidth: number, size: NodeSize): Ring {
   const [pitchX, pitchY] = [nodeWidth + size.gap, size.height + size.gap];
   const angles = isColumn
@@ -163,7 +164,8 @@ function ringOf(count: number, isColumn: boolean, width: number, nodeWidth: numb
   const xs = angles.map((angle) =>
     isColumn || angle === 0 ? 0 : Math.max(pitchX / 2, (radius * Math.sin(angle)) / widest),
   );
-  // Boxes that are clear of each other sideways may be half a pitch apart, which keeps every second level clear.
+  // Adjacent levels whose boxes do not overlap horizontally need only half the usual vertical distance. Levels that are
+  // two steps apart then still have the full distance between them.
   const steps = xs
     .slice(1)
     .map((x, level) => (Math.abs(x - (xs[level] as number)) < pitchX ? pitchY : pitchY / 2));

@@ -1,6 +1,6 @@
 import type { State } from '../../api/live/live-feed.ts';
 
-/** The log indexes in (`start`, `end`], which all strips show. */
+/** The range of log indexes that all strips show, from `start` (exclusive) to `end` (inclusive). */
 export interface LogWindow {
   readonly start: number;
   readonly end: number;
@@ -25,7 +25,7 @@ type Log = Pick<State, 'terms'> & {
 };
 
 const MIN_ENTRIES = 120;
-/** The window reaches back so far that the shortest committed log fills a fifth of its strip. */
+/** The window extends far enough back that the shortest committed log fills a fifth of its strip. */
 const REACH = 1.25;
 
 export function windowOf(logs: readonly Log[]): LogWindow {
@@ -51,7 +51,10 @@ export function stripOf({ terms, status }: Log, { start, end }: LogWindow): LogS
   };
 }
 
-/** How many committed entries a log lacks. Its uncommitted ones count only if they are of the newest term. */
+/**
+ * The number of committed entries that a log lacks. The log's own uncommitted entries count as present only if they are
+ * from the newest term.
+ */
 export function lagOf(log: Log, logs: readonly Log[]): number {
   const lastTermOf = ({ terms }: Log): number => terms.at(-1)?.[1] ?? 0;
   const isCurrent = logs.every((other) => lastTermOf(other) <= lastTermOf(log));

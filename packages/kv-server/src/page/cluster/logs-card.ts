@@ -83,7 +83,8 @@ function strip(look: State, range: LogWindow): VNode {
 
 function block(run: LogRun | null, kind: string, text: string): VNode | null {
   if (run === null) return null;
-  // Anchored at its right, so that a block of the least width grows into the log and not beyond its end.
+  // Position the block by its right edge. A block that is widened to the minimum width then extends into the log, and
+  // not beyond the log's end.
   const style = { right: `${100 * (1 - run.left - run.width)}%`, width: `${100 * run.width}%` };
   return h('div', { class: kind, style, title: text }, h('span', null, text));
 }

@@ -14,10 +14,10 @@ const SYMBOLS: Readonly<Record<string, string>> = {
   paused: 'M-4 -7V7M4 -7V7',
   unresponsive: 'M-5 -4A5 5 0 1 1 2 0.6Q0 1.5 0 3.5M0 8V8.1',
 };
-/** The digits of a term that fit into a shape. */
+/** The number of digits of a term that fit into a node's shape. */
 const MAX_DIGITS = 3;
 
-/** A node's role, or why it has none. */
+/** A node's role or, if the node is down, whether it is killed, paused or unresponsive. */
 export function roleOf(frame: Frame, name: string, faults: Faults | null): string {
   if (faults?.killed.includes(name) === true) return 'killed';
   if (faults?.paused.includes(name) === true) return 'paused';

@@ -19,7 +19,7 @@ export interface PictureOptions {
   readonly faults: Faults | null;
   readonly messages: readonly Sent[];
   readonly width: number;
-  /** The picture is higher if its nodes need that. */
+  /** The desired height. The picture becomes taller if its nodes need more space. */
   readonly height: number;
 }
 
@@ -37,7 +37,7 @@ export function picture({ frame, faults, messages, width, height }: PictureOptio
     messages.map((each) => ({ ...each, to: nameIn(frame.nodes, each.to) })),
     labelOf,
   );
-  // A new key fades the lines in, while the nodes move to their new places.
+  // When this key changes, the lines are created anew and fade in while the nodes move to their new places.
   const arrangement = sides.map(({ nodes }) => nodes.join(' ')).join('|');
   return h(
     'svg',
@@ -95,7 +95,10 @@ function arrowhead(path: Path, kind: string): VNode {
   return h('path', { class: `arrowhead ${kind}`, d: 'M-8 -4.5L0 0L-8 4.5Z', transform });
 }
 
-/** The line between two sides: a cut if the faults are known, and otherwise only the limit of what is known. */
+/**
+ * The line between two sides. If the faults are known, it is drawn as a cut. Otherwise, it only separates the nodes
+ * that respond from those that do not.
+ */
 function divider([from, to]: readonly [Point, Point], isCut: boolean): VNode {
   if (!isCut) return line([from, to], 'divider');
   const [dx, dy] = from.x === to.x ? [0, DIVIDER_MARK / 2 + 3] : [DIVIDER_MARK / 2 + 1, 0];
@@ -136,7 +139,7 @@ function leaderLinks(
   });
 }
 
-/** A cut link. Of a one-way cut, only the half from the sender to the mark is drawn as cut. */
+/** A cut link. For a one-way cut, only the half between the sender and the mark is drawn as cut. */
 function brokenLink({ halves: [first, second], isOneWay }: BrokenLink): VNode {
   return h(
     'g',

@@ -22,14 +22,14 @@ export interface BrokenLink {
   /** Whether messages still pass from `link.to` to `link.from`. */
   readonly isOneWay: boolean;
   readonly mark: Box;
-  /** The ways to the edge of the mark, from `link.from` and from `link.to`. */
+  /** The paths to the edge of the mark, from `link.from` and from `link.to`. */
   readonly halves: readonly [Path, Path];
 }
 
 export interface Arrow<Message> {
   readonly message: Message;
   readonly path: Path;
-  /** Whether it ends at a cut or a divider, and not at its receiver. */
+  /** Whether the arrow ends at a cut or a divider instead of reaching its receiver. */
   readonly isStopped: boolean;
   /** Null if the message has no label, or there is no room for it. */
   readonly label: Label | null;
@@ -39,16 +39,16 @@ export const MARK_SIZE = 16;
 export const LABEL_FONT = 11;
 /** The space between a box and the end of a line. */
 const CLEARANCE = 3;
-/** Arrows keep this far to the right, so that opposite ones do not cover each other. */
+/** Arrows are shifted this far to the right, so that arrows in opposite directions do not cover each other. */
 const LANE = 6;
 /** The places along a path that are tried for a mark or a label, the best first. */
 const SHARES = [0.5, 0.4, 0.6, 0.3, 0.7, 0.22, 0.78, 0.14, 0.86];
-/** The shifts along a divider that are tried for an arrow whose straight way leads through a node. */
+/** The offsets along a divider that are tried when an arrow's straight path would cross a node. */
 const DETOURS = [0, 30, -30, 60, -60, 90, -90, 130, -130, 170, -170, 220, -220];
 
 /**
- * The path between the edges of two nodes of one side, `offset` pixels to the right. If a third node is in
- * the way, it bends towards the side's vertical axis, which the layout keeps free below the top node.
+ * The path between the edges of two nodes on the same side, shifted `offset` pixels to the right. If a third node is in
+ * the way, the path bends towards the side's vertical axis. The layout keeps that axis free below the top node.
  */
 export function pathBetween(layout: Layout, from: PlacedNode, to: PlacedNode, offset = 0): Path {
   const scale = offset / distance(from, to);
@@ -68,7 +68,10 @@ export function pathBetween(layout: Layout, from: PlacedNode, to: PlacedNode, of
   return [exitOf(first, start, bend), bend, exitOf(last, end, bend)];
 }
 
-/** Places the cuts that no divider shows, such as those of a bridge or a ring, and one-way cuts. */
+/**
+ * Places the cuts that no divider shows: one-way cuts, and the cuts of partitions such as a bridge or a ring, in which
+ * the nodes are still connected indirectly.
+ */
 export function routeCuts(layout: Layout, cut: readonly CutLink[]): readonly BrokenLink[] {
   const nodes = [...layout.nodes.values()];
   const broken: BrokenLink[] = [];
@@ -79,7 +82,7 @@ export function routeCuts(layout: Layout, cut: readonly CutLink[]): readonly Bro
     const path = pathBetween(layout, from, to);
     const length = lengthOf(path);
     const markAt = (at: number): Box => squareAt(endOf(truncate(path, at)), MARK_SIZE);
-    // The middle of a straight path and the corner of a bent one are never behind a node.
+    // Neither the middle of a straight path nor the corner of a bent path is ever hidden behind a node.
     const safe = path.length === 2 ? length / 2 : lengthOf(path.slice(0, 2));
     const taken = [...nodes, ...broken.map(({ mark }) => mark)];
     const places = [safe, ...SHARES.map((share) => share * length)];
@@ -100,8 +103,8 @@ export function joins(a: CutLink, b: CutLink): boolean {
 }
 
 /**
- * Routes the newest message of each link, and of each sender to another side. A message stops at a cut, and a
- * label covers nothing.
+ * Routes the arrows of messages. Only the newest message on each link is drawn, and only the newest message from each
+ * sender to another side. An arrow stops at a cut, and labels are placed so that they cover nothing.
  */
 export function routeMessages<Message extends CutLink>(
   layout: Layout,
@@ -126,7 +129,7 @@ export function routeMessages<Message extends CutLink>(
   });
 }
 
-/** Null if the link is not cut in the message's direction. */
+/** The path of a message up to the mark of its cut link, or null if the link is not cut in the message's direction. */
 function pathToMark(broken: readonly BrokenLink[], message: CutLink): Path | null {
   const cut = broken.find(({ link }) => joins(link, message));
   if (cut === undefined) return null;

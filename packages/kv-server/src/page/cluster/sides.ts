@@ -19,8 +19,9 @@ export function connectedGroups(names: readonly string[], cut: readonly CutLink[
 }
 
 /**
- * The sides of the picture. Only the chaos runner knows which links are cut. A server cannot tell a node that
- * is cut off from one that is down, so without `faults` the sides are the nodes that respond and the others.
+ * The sides of the picture. Only the chaos runner knows which links are cut. A server cannot distinguish a node that is
+ * cut off from a node that is down. Without `faults`, one side therefore holds the nodes that respond, and the other
+ * side holds the rest.
  */
 export function sidesOf(frame: Frame, faults: Faults | null): readonly Side[] {
   const names = namesOf(frame);

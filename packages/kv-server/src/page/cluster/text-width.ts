@@ -1,4 +1,7 @@
-/** Widths in em that hold for wide bold fonts too, so that a layout needs no browser to measure text. */
+/**
+ * The width of a character in em. The estimate is large enough even for wide bold fonts, so that a layout needs no
+ * browser to measure text.
+ */
 function emOf(character: string): number {
   if (/[ .,:'fijlt-]/.test(character)) return 0.46;
   if (/[mwMW]/.test(character)) return 1.1;

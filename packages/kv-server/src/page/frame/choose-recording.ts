@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import { messageOf } from '../api.ts';
 import { open } from '../state.ts';
 
-/** Why the file that was chosen last could not be opened. */
+/** Why the most recently chosen file could not be opened. */
 export const fileError = signal<string | null>(null);
 
 /** Lets the user choose a file, and shows the recording in it. */

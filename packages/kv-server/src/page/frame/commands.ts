@@ -17,7 +17,10 @@ export interface Command {
 /** Single-key shortcuts can be turned off, for users of speech input or who press keys by accident. */
 const areKeysOn = signal(true);
 
-/** The commands of the frame. Those of the time line exist only with it, so that elsewhere their keys scroll. */
+/**
+ * The commands of the page's frame. The commands of the time line are offered only in views that have a time line, so
+ * that their keys scroll the page in other views.
+ */
 export function commandsFor(views: readonly View[], current: View): readonly Command[] {
   return [
     ...views.map(({ name, path }, position) => ({
@@ -57,7 +60,7 @@ function timeCommands(): readonly Command[] {
 
 /** The command for a key pressed outside form controls. */
 export function commandOf(event: KeyboardEvent, commands: readonly Command[]): Command | undefined {
-  // Buttons take the space bar only.
+  // Leave the key to a focused control that uses it. Buttons use only the space bar.
   const takers = event.key === ' ' ? 'input, textarea, select, button, summary' : 'input, textarea, select';
   if (event.target instanceof Element && event.target.closest(takers) !== null) return undefined;
   if (event.defaultPrevented || !areKeysOn.value || event.ctrlKey || event.metaKey || event.altKey)

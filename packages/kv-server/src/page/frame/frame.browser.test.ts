@@ -37,13 +37,13 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
 
   beforeAll(() => post('/v1/txn', { then: [{ put: KEY, value: 'the value' }] }).then(() => undefined));
 
-  it('names the cluster and its health, and goes back in time only where that applies', async () => {
+  it("shows the cluster's name and health, and shows the past only in views that have a time line", async () => {
     const socket = live.page.waitForEvent('websocket');
     await live.open();
     expect((await socket).url()).toBe(`${live.url.replace('http', 'ws')}/v1/live`);
     await allUp();
     await banner().getByText('Cluster harbour').waitFor();
-    // A slow or nearly full disk of the test's machine is a warning.
+    // The cluster may be degraded, because a slow or nearly full disk on the test machine causes a warning.
     await banner()
       .getByText(/^(Healthy|Degraded)$/)
       .waitFor();
@@ -79,7 +79,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     ).toBe(0);
   });
 
-  it('runs commands from the palette, lists the shortcuts, and gives the focus back', async () => {
+  it('runs commands from the palette, lists the shortcuts, and restores the focus afterwards', async () => {
     const { page } = live;
     await live.show('Overview');
     await live.press('Commands');
@@ -101,7 +101,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     await titled('Overview');
   });
 
-  it('saves what it saw, shows it again, and refuses another file', async () => {
+  it('saves a recording, opens it again, and refuses a file that is not a recording', async () => {
     const { page } = live;
     const choose = async (buffer: Buffer): Promise<void> => {
       const [chooser] = await Promise.all([page.waitForEvent('filechooser'), live.press('Open recording')]);
@@ -116,7 +116,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     await allUp();
   });
 
-  it('has views that fit a phone, and in which axe finds nothing serious', async () => {
+  it('has views that fit on a phone and have no serious accessibility violations according to axe', async () => {
     const { page } = live;
     for (const view of VIEWS) {
       await live.show(view);
@@ -139,7 +139,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     }
   });
 
-  it('keeps its place through reload, back and forward, behind a path of a proxy without WebSockets', async () => {
+  it('keeps its route across reload, back and forward, even under the path prefix of a proxy without WebSockets', async () => {
     const { page, url } = live;
     live.browser.allow(/WebSocket connection/, /ERR_\w+.*\/kv\/v1\//);
     const proxy = createServer((asked, response) => {
@@ -191,7 +191,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     await allUp();
   });
 
-  it('logs in with a password, logs out, and logs in with a token without a majority', async () => {
+  it('logs in with a password, logs out, and logs in with a token while the cluster has no majority', async () => {
     const { page } = live;
     await post('/v1/users', { name: 'ada', password: PASSWORD, roles: ['root'] });
     const { token = '' } = await post('/v1/tokens', { user: 'ada' });

@@ -21,7 +21,7 @@ export const clusterName: ReadonlySignal<string | null> = computed(
     null,
 );
 
-/** The product, the cluster and its health, the user, and the links to the views. */
+/** The page's header, with the product name, the cluster's name and health, the user, and the links to the views. */
 export function header(views: readonly View[], current: View, addition: VNode | null): VNode {
   const { frame } = shown.value;
   const logo = h('svg', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, h('path', { d: LOGO_PATH }));
@@ -42,7 +42,8 @@ export function header(views: readonly View[], current: View, addition: VNode | 
             h('b', null, visible(cluster)),
           ),
       health(),
-      // The headline of the past is not announced: it would change with each step of a replay.
+      // Screen readers do not announce the headline while the past is shown, because it would change with each step of
+      // a replay.
       h(
         'p',
         { class: 'headline', 'aria-live': moment.value === null ? 'polite' : 'off' },
@@ -59,7 +60,7 @@ export function header(views: readonly View[], current: View, addition: VNode | 
   );
 }
 
-/** Never show "healthy" just because no news has arrived. */
+/** The badge for the cluster's health. If the feed is lost, the badge says so instead of showing a stale "healthy". */
 function health(): VNode {
   const { frame } = shown.value;
   if (lostForMs() !== null) return badge('bad', 'Not connected');
@@ -81,7 +82,10 @@ function link({ name, path }: View, isCurrent: boolean): VNode {
   );
 }
 
-/** On a phone the links scroll sideways, and the current one must be in sight. */
+/**
+ * Scrolls the current view's link into the centre. On a phone, the links scroll sideways, and the current link must
+ * stay visible.
+ */
 function centre(link: HTMLElement | null): (() => void) | undefined {
   if (link === null) return undefined;
   const observer = new ResizeObserver(() => {

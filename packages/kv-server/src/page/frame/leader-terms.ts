@@ -19,7 +19,7 @@ export function leaderTerms(frames: readonly Frame[]): readonly LeaderTerm[] {
     known.set(frame, { leader, term });
     const last = found.at(-1);
     if (last !== undefined) last.end = frame.at;
-    // Failed elections raise the term, and are all one stretch without a leader.
+    // Failed elections raise the term, but together they count as a single period without a leader.
     if (last?.leader !== leader || (leader !== null && last.term !== term))
       found.push({ begin: frame.at, end: frame.at, leader, term });
   }

@@ -18,7 +18,7 @@ import { button, card, dialog, field, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import type { Command } from './commands.ts';
 
-/** The answer of `GET /v1/access`. A node gives it from its own copy, so it needs no majority. */
+/** The answer to `GET /v1/access`. A node answers from its own copy of the state, so the request needs no majority. */
 interface Access {
   readonly enabled: boolean;
   readonly user: string | null;
@@ -31,13 +31,16 @@ const usesToken = signal(false);
 const isChecking = signal(false);
 const refusal = signal<string | null>(null);
 
-/** Asks who the user is: in each view that is entered, after a login, and when the server refuses a request. */
+/**
+ * Asks the server who the user is. The request is repeated whenever a view is entered, after a login, and when the
+ * server refuses a request.
+ */
 export function followAccess(): void {
   effect(() => {
     void [view.value, loggedInAs.value, needsLogin.value];
     let isLatest = true;
     void requestJson<Access>('v1/access')
-      // Without an answer the view is shown, and reports its own errors.
+      // If this request fails, show the view anyway. The view reports its own errors.
       .catch(() => access.value ?? { enabled: false, user: null })
       .then((answer) => {
         if (isLatest) access.value = answer;
@@ -50,7 +53,10 @@ function isAnonymous(): boolean {
   return access.value?.enabled === true && access.value.user === null;
 }
 
-/** Whether a view may be shown. One that needs a user waits, so that it sends no request that must fail. */
+/**
+ * Whether a view may be shown. A view that needs a user waits until the user is known, so that it sends no request that
+ * is bound to fail.
+ */
 export function admissionTo({ needsUser }: View): 'granted' | 'login' | 'unknown' {
   if (needsLogin.value) return 'login';
   if (needsUser !== true) return 'granted';
@@ -130,7 +136,7 @@ function form(): VNode {
   );
 }
 
-/** Stands in for a view that the server does not show without a login. */
+/** The login form, which replaces a view that needs a login. */
 export function loginCard(): VNode {
   const why =
     loggedInAs.value === null
@@ -152,7 +158,7 @@ export function loginCommands(): readonly Command[] {
     : [{ name: `Log out ${clip(visible(loggedInAs.value))}`, act: logOut }];
 }
 
-/** Who is logged in, and the button that changes it; nothing while access control is off. */
+/** The name of the logged-in user, and the button for logging in or out. Empty while access control is off. */
 export function account(current: View): readonly (VNode | null)[] {
   if (isAnonymous()) return admissionTo(current) === 'login' ? [] : [button('Log in', openDialog)];
   const user = access.value?.user ?? null;
@@ -164,7 +170,8 @@ export function account(current: View): readonly (VNode | null)[] {
       h('span', { class: 'visually-hidden' }, 'Logged in as '),
       clip(visible(user)),
     ),
-    // A user without a login has a client certificate, which only the browser can withdraw.
+    // A user who did not log in was authenticated by a client certificate. Only the browser can withdraw that
+    // certificate, so there is no button to log out.
     loggedInAs.value === null ? null : button('Log out', logOut),
   ];
 }

@@ -8,16 +8,16 @@ import { button, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import { fileError } from './choose-recording.ts';
 
-/** A shorter loss of the feed is not reported: the server may only be slow. */
+/** An interruption of the feed is reported only after this long, because the server may merely be slow. */
 const LOST_MS = 2_000;
 
-/** For how long the feed has been lost; null if it is not. */
+/** How long the feed has been interrupted, or null if there is no interruption to report. */
 export function lostForMs(): number | null {
   const lostMs = lostSince.value === null ? 0 : Date.now() - lostSince.value;
   return lostMs > LOST_MS ? lostMs : null;
 }
 
-/** What the user must know in any view. */
+/** The notices that are shown in every view. */
 export function notices(current: View): readonly (VNode | null)[] {
   const lostMs = lostForMs();
   return [
@@ -39,7 +39,7 @@ export function notices(current: View): readonly (VNode | null)[] {
   ];
 }
 
-/** Warns that the feed is lost, so that stale data is not taken for current. */
+/** Warns that the feed is interrupted, so that stale data is not mistaken for current data. */
 function lost(lostMs: number): VNode {
   const others = [...(shown.value.frame?.nodes.values() ?? [])].flatMap(
     ({ look }) => look?.status.leaderUrl ?? [],

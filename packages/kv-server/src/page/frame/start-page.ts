@@ -24,7 +24,10 @@ import { timeline } from './timeline.ts';
 /** Views by name, in the order of their links. Each has the time line. */
 export type Panes = Readonly<Record<string, () => VNode>>;
 
-/** The most specific part comes first, as a tab shows only the beginning. */
+/**
+ * The title of the browser tab. The most specific part comes first, because a tab shows only the beginning of its
+ * title.
+ */
 function titleOf({ name, subject }: View): string {
   const opened = subject?.() ?? null;
   const cluster = clusterName.value === 'seaworthy' ? null : clusterName.value;
@@ -33,7 +36,7 @@ function titleOf({ name, subject }: View): string {
     .join(' · ');
 }
 
-/** Drops what belongs to the view that was left. */
+/** Resets the state that belonged to the previous view. */
 function enter({ hasTimeline }: View): void {
   window.scrollTo(0, 0);
   needsLogin.value = false;
@@ -112,7 +115,8 @@ export function startPage(
     const entered = current();
     untracked(() => enter(entered));
   });
-  // Close an open confirmation when its subject is gone, as after the browser's Back button.
+  // Close an open confirmation dialog when the route changes, for example through the browser's Back button, because
+  // its subject is no longer shown.
   route.subscribe(cancelConfirmation);
   isFile.subscribe((isOpen) => {
     if (isOpen && current().hasTimeline !== true) navigate(overviewView.path);

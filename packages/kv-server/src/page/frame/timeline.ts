@@ -18,13 +18,16 @@ export const SPEEDS = [
   ['0.001', '1000 × slower'],
 ] as const;
 
-/** Replays from the time shown or, in the live view, the last seconds. */
+/** Starts a replay at the time shown. In the live view, it replays the last few seconds. */
 export function replay(wanted: number): void {
   const { recording, at } = shown.value;
   play(moment.value === null ? Math.max(recording.from, recording.to - BACK_MS) : at, wanted);
 }
 
-/** The time line below the views that can go back in time: who led when, and the controls of the replay. */
+/**
+ * The time line below the views that can show the past. It shows which node was the leader at each time, and has the
+ * replay controls.
+ */
 export function timeline(): VNode {
   const isPast = moment.value !== null || isFile.value;
   return h(

@@ -15,14 +15,14 @@ export const isBusy = signal(false);
 /** Why the last action on the open key failed; empty if it did not. */
 export const mistake = signal('');
 
-/** Runs an action of the user, one at a time, and reports its failure. */
+/** Runs an action of the user and reports its failure. Does nothing while another action is running. */
 export function attempt(action: () => Promise<void> | void): void {
   if (isBusy.value) return;
   isBusy.value = true;
   mistake.value = '';
   const { key } = keysRoute.value;
   const report = (error: unknown): void => {
-    // The user may have opened another key meanwhile, which the failure is not about.
+    // If the user has opened another key meanwhile, name the key that the failure is about.
     const subject = key === null ? 'New key' : clip(keyText(key));
     mistake.value = (keysRoute.value.key === key ? '' : `${subject}: `) + failureOf(error).message;
   };

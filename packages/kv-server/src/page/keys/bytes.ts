@@ -6,11 +6,11 @@ export type Bytes = string;
 
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const CHUNK_BYTES = 8_192;
-/** Well-formed UTF-8 (RFC 3629 §4), or else one byte. */
+/** Matches a run of well-formed UTF-8 (RFC 3629 §4), or else a single byte. */
 const SEQUENCES =
   // eslint-disable-next-line no-control-regex -- ASCII begins with control characters
   /((?:[\x00-\x7f]|[\xc2-\xdf][\x80-\xbf]|(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]|(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}){1,4096})|[^]/g;
-/** {@link decode} adds this to a byte that is not UTF-8, as Python's `surrogateescape` does. */
+/** {@link decode} adds this offset to each byte that is not valid UTF-8, as Python's `surrogateescape` does. */
 export const STRAY_BYTE = 0xdc00;
 
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
@@ -45,7 +45,7 @@ export function arrayOf(bytes: Bytes): Uint8Array<ArrayBuffer> {
   return array;
 }
 
-/** About the first `length` bytes; a character is not cut. */
+/** The first `length` bytes, extended if necessary so that no character is cut in two. */
 export function headOf(bytes: Bytes, length: number): Bytes {
   return bytes.slice(0, length) + (/^[\x80-\xbf]{0,3}/.exec(bytes.slice(length, length + 3))?.[0] ?? '');
 }

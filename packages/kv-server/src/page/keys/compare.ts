@@ -4,7 +4,10 @@ export interface Line {
   readonly kind: 'same' | 'added' | 'removed';
 }
 
-/** Where the changed parts have more pairs of lines, one counts as removed and the other as added. */
+/**
+ * The limit for the product of the line counts of the two changed parts. Beyond it, the old part is shown as removed
+ * and the new part as added, without aligning their lines.
+ */
 const MAX_PAIRS = 1_000_000;
 const CONTEXT_LINES = 3;
 
@@ -12,7 +15,7 @@ function marked(texts: readonly string[], kind: Line['kind']): readonly Line[] {
   return texts.map((text) => ({ text, kind }));
 }
 
-/** A line diff, from which both texts can be made again. */
+/** A line diff from which both texts can be reconstructed. */
 export function compareLines(before: string, after: string): readonly Line[] {
   const [a, b] = [before.split('\n'), after.split('\n')];
   const shorter = Math.min(a.length, b.length);
@@ -49,7 +52,7 @@ function align(a: readonly string[], b: readonly string[]): readonly Line[] {
   return lines;
 }
 
-/** A diff in which the number of unchanged lines stands for those that are far from any change. */
+/** Folds a diff: each run of unchanged lines that are far from any change is replaced by the number of those lines. */
 export function folded(lines: readonly Line[]): readonly (Line | number)[] {
   const result: (Line | number)[] = [];
   for (const [at, line] of lines.entries()) {

@@ -4,7 +4,10 @@ import type { Bytes } from './bytes.ts';
 import { rangeOf } from './listing.ts';
 import type { Reader } from './store.ts';
 
-/** Counting walks through the keys, so recounts are spaced out to average at most this many keys per millisecond. */
+/**
+ * The server has to walk through keys to count them, so recounts are spaced out to average at most this many keys per
+ * millisecond.
+ */
 const KEYS_PER_MS = 10;
 const MS_PER_REQUEST = 100;
 const MAX_KEPT = 1_000;
@@ -18,28 +21,29 @@ interface Count {
 
 export interface KeyCount {
   readonly keys: number;
-  /** Whether it may be well out of date. */
+  /** Whether the count may be considerably out of date. */
   readonly isRough: boolean;
 }
 
-/** The numbers of keys with a prefix. */
+/** Caches the number of keys under each prefix. */
 export class Counts {
   readonly #known = signal<ReadonlyMap<Bytes, Count>>(new Map());
 
-  /** The number for a page at `revision`; null if it is not known. */
+  /** The number of keys under `prefix`, for a page that was read at `revision`. Null if the number is not known. */
   of(prefix: Bytes, revision: number): KeyCount | null {
     const known = this.#known.value.get(prefix);
     if (known === undefined || known.keys === null) return null;
     return { keys: known.keys, isRough: known.revision < revision && known.keys > KEYS_PER_MS * 1_000 };
   }
 
-  /** Counts, one after the other, the prefixes that are new, and those that are due. */
+  /** Counts the keys under each prefix that has no count yet or is due for a recount, one prefix after the other. */
   async read(reader: Pick<Reader, 'count'>, prefixes: readonly Bytes[], revision: number): Promise<void> {
     const costOf = (prefix: Bytes): number => (this.#known.peek().get(prefix)?.keys ?? 0) / KEYS_PER_MS;
     const pauseMs = prefixes.reduce((sum, prefix) => sum + costOf(prefix) + MS_PER_REQUEST, 0);
     for (const prefix of prefixes) {
       const known = this.#known.peek().get(prefix);
-      // A small count is cheap, and the user would notice if it differed from the rows.
+      // Recount small prefixes sooner. That is cheap, and the user would notice if a small count differed from the
+      // number of rows.
       const waitMs = costOf(prefix) < MS_PER_REQUEST ? (prefixes.length - 1) * MS_PER_REQUEST : pauseMs;
       if (known !== undefined && (known.revision === revision || Date.now() < known.at + waitMs)) continue;
       const count = { keys: await reader.count(rangeOf(prefix)), revision, at: Date.now() };

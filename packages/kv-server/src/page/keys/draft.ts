@@ -4,13 +4,16 @@ import { escaped, unescaped } from './escapes.ts';
 export type Notation = 'lf' | 'crlf' | 'escaped';
 
 /**
- * A value in the editor. A `textarea` turns every CR and CRLF into LF, so the text never holds a CR: the notation
- * says how it stands for the bytes.
+ * A value in the editor. A `textarea` turns every CR and CRLF into LF, so the text never contains a CR. `notation`
+ * determines how the text is converted to bytes.
  */
 export interface Draft {
   readonly text: string;
   readonly notation: Notation;
-  /** A byte order mark is kept out of plain text, where typing could displace or delete it unseen. */
+  /**
+   * Whether the value begins with a byte order mark. The mark is kept out of the plain text, because the user could
+   * move or delete it there without noticing.
+   */
   readonly hasBom: boolean;
 }
 
@@ -37,7 +40,10 @@ export function valueOf({ text, notation, hasBom }: Draft): Bytes {
   return (hasBom ? BOM : '') + encode(notation === 'crlf' ? text.replaceAll('\n', '\r\n') : text);
 }
 
-/** A draft in another notation; `lf` and `crlf` convert its line ends. Throws if plain text cannot hold it. */
+/**
+ * Converts a draft to another notation. Choosing `lf` or `crlf` also converts the line ends. Throws if plain text
+ * cannot represent the value.
+ */
 export function converted(draft: Draft, notation: Notation): Draft {
   const value = valueOf(draft);
   if (notation !== 'escaped' && notationOf(value.replaceAll('\r\n', '\n')) !== 'lf')

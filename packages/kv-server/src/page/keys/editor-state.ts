@@ -10,14 +10,14 @@ export interface Edit {
   readonly draft: Draft;
 }
 
-/** The unsaved edits by key. They outlast a visit to another key or view. */
+/** The unsaved edits, by key. They are kept while the user visits another key or view. */
 export const edits = signal<ReadonlyMap<Bytes, Edit>>(new Map());
 
 export function isEditing(key: Bytes): boolean {
   return edits.value.has(key);
 }
 
-/** Changes the edit of a key, or ends it. */
+/** Updates the unsaved edit of a key, or discards it if `edit` is null. */
 export function setEdit(key: Bytes, edit: Edit | null): void {
   const next = new Map(edits.value);
   if (edit === null) next.delete(key);

@@ -35,7 +35,7 @@ function clearNewKey(): void {
 
 function focusFirstField(form: HTMLElement | null): void {
   const first = form?.querySelector<HTMLInputElement | HTMLTextAreaElement>('input, textarea');
-  // A ref is set before the element is in the document.
+  // Defer the focus, because a ref is set before its element is in the document.
   queueMicrotask(() => first?.focus());
 }
 
@@ -83,11 +83,11 @@ function buttons(action: string, draft: Draft, change: (draft: Draft) => void, c
   );
 }
 
-/** The form that changes a value. It replaces only the version that the user has seen. */
+/** The form that changes a value. Saving succeeds only if the key is still at the version that the user has seen. */
 export function editor({ key, newest }: OpenKey, { base, draft }: Edit): VNode {
   const change = (next: Draft): void => setEdit(key, { base, draft: next });
   const close = (): void => {
-    // The focus would be lost with the form.
+    // Move the focus to the card, because it would otherwise be lost when the form is removed.
     document.querySelector<HTMLElement>('.key-card:focus-within')?.focus({ preventScroll: true });
     setEdit(key, null);
   };

@@ -27,14 +27,17 @@ function escapeOf(character: string): string {
   return character.replace(/[^]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** Splits bytes into plain text, at even positions, and escapes for what cannot be seen, at odd ones. */
+/**
+ * Splits bytes into alternating pieces. The pieces at even positions are plain text, and the pieces at odd positions
+ * are escapes for invisible characters.
+ */
 export function spell(bytes: Bytes, kind: Kind): readonly string[] {
   return decode(bytes)
     .split(ESCAPED[kind])
     .map((piece, at) => (at % 2 === 0 ? piece : Array.from(piece, escapeOf).join('')));
 }
 
-/** Any bytes as visible text, which {@link unescaped} turns into the same bytes. */
+/** Converts any bytes to visible text, which {@link unescaped} converts back to the same bytes. */
 export function escaped(bytes: Bytes, kind: Kind): string {
   return spell(bytes.replaceAll('\\', '\\\\'), kind).join('');
 }
@@ -54,13 +57,16 @@ export function quoted(bytes: Bytes): string {
   return `"${escaped(bytes, 'name').replaceAll('"', '\\"')}"`;
 }
 
-/** A key for a field or a sentence: as it is, or in quotation marks if it needs escapes. */
+/** Formats a key for an input field or a sentence. The key is put in quotation marks only if it needs escapes. */
 export function keyText(key: Bytes): string {
   const [plain = '', ...others] = spell(key, 'name');
   return others.length === 0 && !plain.startsWith('"') ? plain : quoted(key);
 }
 
-/** The key that a field names, as {@link keyText} writes it. Throws an error with a message for the user. */
+/**
+ * Parses a key in the format that {@link keyText} writes. Throws an error with a message for the user if the text is
+ * invalid.
+ */
 export function readKeyText(text: string): Bytes {
   if (!text.startsWith('"')) return encode(text);
   if (text.length < 2 || !text.endsWith('"')) throw new Error('The closing quotation mark is missing.');

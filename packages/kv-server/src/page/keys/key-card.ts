@@ -31,7 +31,9 @@ import { revisionAfter } from './versions.ts';
 
 const isComparing = signal(false);
 
-/** On a narrow screen the key takes the place of the list, so the focus and the scroll position follow it. */
+/**
+ * On a narrow screen, the key's card replaces the list, so this moves the focus and the scroll position to the card.
+ */
 function reveal(section: HTMLElement | null): void {
   queueMicrotask(() => {
     if (section === null || document.querySelector('.keys-list')?.checkVisibility() !== false) return;

@@ -7,18 +7,18 @@ import { failureOf, isStale, pollKeys, type Failure } from './poll-keys.ts';
 import { may } from './rights.ts';
 import { Reader, type Item } from './store.ts';
 
-/** The open key, as far as it was read. */
+/** The key that the user has opened, and what has been read about it so far. */
 export interface OpenKey {
   readonly key: Bytes;
   /** The newest version that was read; null if the key did not exist. */
   readonly newest: Item | null;
-  /** Whether the key has changed since. */
+  /** Whether the key has changed since `newest` was read. */
   readonly isOutdated: boolean;
   /** The revision of the last version that was seen, which can still be read after a deletion. */
   readonly lastRevision: number | null;
 }
 
-/** A larger value is read again only on request. */
+/** A value that is larger than this is not reloaded automatically, but only when the user asks for it. */
 const MAX_FOLLOWED_BYTES = 65_536;
 
 export const openKey = signal<OpenKey | null>(null);
@@ -68,7 +68,7 @@ export function followKey(key: Bytes | null, end: AbortSignal): void {
   );
 }
 
-/** Reads the newest version in place of `open`, unless something newer was shown meanwhile. */
+/** Reads the key's newest version and replaces `open` with it, unless something newer has been shown meanwhile. */
 async function read(reader: Reader, key: Bytes, open: OpenKey | null): Promise<void> {
   const newest = await reader.key(key);
   if (openKey.value?.key === open?.key && openKey.value?.newest === open?.newest) show(key, newest);
@@ -82,7 +82,7 @@ async function leftOf(lease: number, end: AbortSignal): Promise<number | null> {
   return shown?.leftMs ?? null;
 }
 
-/** Reads the open key again, also while it is in use. */
+/** Reads the open key again, even if the user is working with it. */
 export async function showNewest(): Promise<void> {
   const open = openKey.value;
   if (open === null) return;
@@ -96,7 +96,7 @@ export async function showNewest(): Promise<void> {
 /** Sets {@link pastItem}. */
 export function readPast(key: Bytes | null, revision: number | null, end: AbortSignal): void {
   pastFailure.value = null;
-  // The version before stays until this one is read, so the buttons keep the focus.
+  // Keep showing the previous version until the requested version has been read, so that the buttons keep the focus.
   if (revision === null || pastItem.value?.key !== key) pastItem.value = undefined;
   if (key === null || revision === null || !may('read', key)) return;
   new Reader(end, isStale.value).key(key, { revision }).then(

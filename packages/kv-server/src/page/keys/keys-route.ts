@@ -5,11 +5,11 @@ import { encode, type Bytes } from './bytes.ts';
 import { keyText, readKeyText } from './escapes.ts';
 import type { ListRequest } from './listing.ts';
 
-/** All that a URL of the view Keys says. */
+/** The parameters in a URL of the Keys view. */
 export interface KeysRoute extends ListRequest {
   /** The open key. */
   readonly key: Bytes | null;
-  /** The revision at which the key is shown; null: now. */
+  /** The revision at which the key is shown, or null for the current revision. */
   readonly revision: number | null;
   /** Whether the form for a new key is open. */
   readonly isNew: boolean;
@@ -28,7 +28,7 @@ export function bytesOf(text: string | undefined): Bytes | null {
   try {
     return readKeyText(text);
   } catch {
-    // A URL written by hand may mean a quotation mark as it is.
+    // In a URL that was written by hand, a quotation mark may be meant literally.
     return encode(text);
   }
 }
@@ -60,7 +60,7 @@ function paramsOf(change: Partial<KeysRoute>): Route['params'] {
   };
 }
 
-/** The `href` of the current route with a change. */
+/** The `href` of the current route, with the given parameters changed. */
 export function hrefWith(change: Partial<KeysRoute>): string {
   return hrefOf('keys', paramsOf(change));
 }

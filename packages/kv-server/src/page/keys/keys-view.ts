@@ -19,7 +19,7 @@ import { followRights } from './rights.ts';
 import { resetSearch } from './search-field.ts';
 import { resetValueText } from './value-text.ts';
 
-// The page renders for every tick of the feed; these render only when what they show has changed.
+// The page is rendered at every tick of the feed, but these cards are rendered only when their contents have changed.
 const list = computed(listCard);
 const detail = computed((): VNode => {
   const { key, isNew } = keysRoute.value;

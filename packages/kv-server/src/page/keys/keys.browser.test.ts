@@ -22,7 +22,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     expect(response.status).toBeLessThan(300);
     return (await response.json()) as Answer;
   };
-  /** Keys and values have a character for each byte. */
+  /** Runs a transaction. In these helpers, keys and values are strings with one character per byte. */
   const transact = <Answer>(...then: readonly unknown[]): Promise<Answer> =>
     post('/v1/txn', { encoding: 'base64', keyEncoding: 'base64', then });
   const put = (key: string, value: string, lease?: number): unknown => ({
@@ -53,7 +53,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await value().waitFor();
   };
 
-  it('writes, changes, compares, restores and deletes a key, whatever it holds', async () => {
+  it('writes, changes, compares, restores and deletes a key, even if it contains special characters', async () => {
     const { page } = live;
     const key = `app/${HOSTILE}`;
     await until('the feature level of transactions', () =>
@@ -94,7 +94,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     expect(await page.evaluate('window.pwned')).toBeUndefined();
   });
 
-  it('saves only what was typed, under any key, and keeps the lease', async () => {
+  it("changes only the typed part of a value when saving, however unusual the key is, and keeps the key's lease", async () => {
     const { lease } = await post<{ lease: number }>('/v1/leases', { ttlMs: 600_000 });
     const cases = [
       ['..', /^\.\.$/, 'one\r\ntwo\r\n'],
@@ -124,7 +124,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await live.page.locator('datalist option[value*="app/"]').waitFor({ state: 'attached' });
   });
 
-  it('names the key of an action that fails after another key was opened', async () => {
+  it('names the affected key if an action fails after the user has opened another key', async () => {
     await transact(put('slow/a', 'a'), put('slow/b', 'b'));
     await go('key=slow/a');
     await value().getByText('a', { exact: true }).waitFor();
@@ -144,7 +144,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await go('flat=1');
   });
 
-  it('writes in the order in which the lines were entered', async () => {
+  it('sends the writes from the prompt in the order in which they were entered', async () => {
     await live.open('#/keys');
     const answers = live.page.getByRole('form', { name: 'Prompt' }).getByRole('log');
     const enter = async (line: string): Promise<void> => {
@@ -165,7 +165,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await go('flat=1');
   });
 
-  it('searches, counts, pages and follows changes, with a URL for each place', async () => {
+  it('searches, counts and pages through keys, follows their changes, and has a URL for each state', async () => {
     const { page } = live;
     await transact(...Array.from({ length: 120 }, (_, at) => put(`shop/${100 + at}`, 'abc')));
     await page.getByRole('heading', { name: 'Keys', level: 2 }).click();
@@ -186,7 +186,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await Promise.all([link('220').waitFor(), value().getByText('changed').waitFor(), see('121 keys')]);
   });
 
-  it('shows a tapped key on the screen of a phone', async () => {
+  it('brings a tapped key into view on a phone', async () => {
     await live.page.setViewportSize({ width: 390, height: 844 });
     await go('prefix=shop/');
     await link('149').click();
@@ -199,7 +199,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await live.page.setViewportSize({ width: 1440, height: 900 });
   });
 
-  it('lists only what the roles of a user allow', async () => {
+  it("lists only the keys that the user's roles allow", async () => {
     live.browser.allow(/status of (40[13]|503)/);
     await post('/v1/roles', { name: 'shop', permissions: [{ prefix: 'shop/', access: 'read' }] });
     await post('/v1/users', { name: 'root', password: 'correct horse', roles: ['root'] });
@@ -215,7 +215,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     expect(await live.page.getByRole('button', { name: 'Edit' }).isDisabled()).toBe(true);
   });
 
-  it('reads the copy of its server when there is no majority, and says so', async () => {
+  it("reads its server's local copy when there is no majority, and says so", async () => {
     live.browser.allow(/status of 503/);
     await Promise.all(['n2', 'n3'].map(async (name) => await live.cluster.servers.get(name)?.stop()));
     await see('this server’s own copy');

@@ -38,7 +38,7 @@ const anyValue = fc.oneof(
   valuesOf(...PLAIN, '\r\n'),
   valuesOf(...PLAIN, '\n', '\r\n', '\r', '\0', '\xff', '\xc3', '\xed\xa0\x80', '\xc0\x80'),
 );
-/** What a `textarea` makes of a text. */
+/** Normalizes line ends as a `textarea` does. */
 const inTextarea = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
 
 describe('the editor', () => {
@@ -55,7 +55,7 @@ describe('the editor', () => {
     );
   });
 
-  it('gives a new line the line end of the others, and keeps a byte order mark first', () => {
+  it('gives a new line the same line ending as the other lines, and keeps a byte order mark at the start', () => {
     const draft = draftOf('\xef\xbb\xbfone\r\n');
     expect(valueOf({ ...draft, text: `zero\n${draft.text}` })).toBe('\xef\xbb\xbfzero\r\none\r\n');
   });
@@ -68,7 +68,7 @@ describe('the editor', () => {
 });
 
 describe('a value', () => {
-  it('is indented as JSON with every token as it is stored', () => {
+  it('is shown as indented JSON with every token exactly as it is stored', () => {
     const members = ['"id": 9007199254740993', '"2": 1.0', '"1": 1e400', '"1": -0', '"__proto__": {}'];
     const all = [...members, String.raw`"s": "\u00e9\/ ,{\" \\"`, `"${encode('à')}": []`];
     const stored = `{${all.map((member) => member.replace(': ', ':')).join(',\r\n')}}\n`;
@@ -110,7 +110,7 @@ describe('two texts', () => {
     );
   });
 
-  it('are compared to their last line', () => {
+  it('are compared all the way to their last line, even if they are long', () => {
     const same = 'a\n'.repeat(2_000);
     const lines = folded(compareLines(`${same}b`, `${same}c`));
     expect(lines.map((line) => (typeof line === 'number' ? line : line.text)).join()).toBe('1997,a,a,a,b,c');
@@ -145,7 +145,7 @@ const itemOf = (key: Bytes, value = ''): Item => ({
   lease: 0,
 });
 
-/** A store of these keys, which counts the keys that it sends. */
+/** A fake store with these keys. It counts the keys that it returns. */
 function storeOf(keys: readonly Bytes[], value = ''): RangeReader & { sent: number } {
   const sorted = keys.toSorted();
   return {
@@ -164,7 +164,7 @@ describe('the list', () => {
   const FIRST: ListRequest = { prefix: '', isFlat: false, from: '', before: null };
   const namesOf = ({ rows }: Listing): Bytes[] => rows.map(({ name }) => name);
 
-  it('has every key and folder once, in both directions', async () => {
+  it('shows every key and folder exactly once, whether it is paged forwards or backwards', async () => {
     const key = fc.array(fc.constantFrom('a', 'b', '/', '0', '.', '\0', '\xff'), { maxLength: 6 });
     const keys = fc.uniqueArray(
       key.map((parts) => parts.join('')),
@@ -204,13 +204,13 @@ describe('the list', () => {
     expect(await store.count({ from: 'a/', to: 'y' })).toBe(3);
   });
 
-  it('jumps over a large folder', async () => {
+  it('skips a large folder without reading all its keys', async () => {
     const store = storeOf(['a', ...Array.from({ length: 5_000 }, (_, at) => `big/${at}`), 'z']);
     expect(namesOf(await readListing(store, FIRST))).toEqual(['a', 'big/', 'z']);
     expect(store.sent).toBeLessThan(2 * PAGE_ROWS);
   });
 
-  it.each(['', null])('jumps to the very end of a folder, with before: %j', async (before) => {
+  it.each(['', null])('skips exactly to the end of a folder, even if its keys contain 0xff bytes (before: %j)', async (before) => {
     const folder = ['', '\xff', '\xff\xff'].flatMap((start) =>
       Array.from({ length: 300 }, (_, at) => `big/${start}${at}`),
     );
@@ -221,7 +221,7 @@ describe('the list', () => {
     expect(store.sent).toBeLessThan(folder.length * 0.75);
   });
 
-  it('reads the size of a version once, and large values slowly', async () => {
+  it('reads the size of each version only once, and throttles the reading of large values', async () => {
     const store = storeOf(['a', 'b/1', 'c'], 'x'.repeat(3_000_000));
     const { rows } = await readListing(store, FIRST);
     const sizes = new Sizes();

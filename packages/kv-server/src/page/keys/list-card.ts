@@ -19,7 +19,10 @@ import { searchField } from './search-field.ts';
 const ROW_NAME_BYTES = 80;
 const MAX_CRUMBS = 8;
 
-/** The page at the time when the mouse came over it. Its rows keep their places, so a click hits what was aimed at. */
+/**
+ * The page that was shown when the mouse moved over the list. Its rows keep their places meanwhile, so that a click
+ * hits the row that the user aimed at.
+ */
 const held = signal<ListPage | null>(null);
 
 export function leaseLink(lease: number, text = String(lease)): VNode {
@@ -147,7 +150,7 @@ function rows(page: ListPage): VNode {
     h(
       'div',
       {
-        // A new element for each page starts at its top.
+        // Each page gets a new element, so that it starts out scrolled to the top.
         key: JSON.stringify([prefix, from, before, isFlat]),
         class: 'keys-rows',
         onPointerMove: ({ pointerType }: PointerEvent) =>

@@ -12,11 +12,11 @@ import { Sizes } from './sizes.ts';
 export interface ListPage extends Listing {
   readonly request: ListRequest;
   readonly revision: number;
-  /** By key; missing until the value was read. */
+  /** The size of each key's value. A key is missing until its value has been read. */
   readonly sizes: ReadonlyMap<Bytes, number>;
 }
 
-/** The page that was read last. It stays until the next one is there, so the list does not flicker. */
+/** The most recently read page. It stays until the next page has arrived, so that the list does not flicker. */
 export const listPage = signal<ListPage | null>(null);
 export const listFailure = signal<Failure | null>(null);
 export const counts: Counts = new Counts();
@@ -25,7 +25,10 @@ function isComplete({ hasPrevious, next }: Listing): boolean {
   return !hasPrevious && next === null;
 }
 
-/** The number of keys with the page's prefix. That of a single page is the sum of its rows, which saves a count. */
+/**
+ * The number of keys with the page's prefix. If all rows fit on one page, their counts are added up, which saves a
+ * request.
+ */
 export function totalOf(page: ListPage): KeyCount | null {
   if (!isComplete(page)) return counts.of(page.request.prefix, page.revision);
   const total = { keys: 0, isRough: false };

@@ -8,21 +8,24 @@ export interface Row {
   readonly item: Item | null;
 }
 
-/** Which page of which keys is listed. */
+/** Specifies which keys are listed, and which page of them. */
 export interface ListRequest {
   readonly prefix: Bytes;
   /** Whether keys are listed without folders. */
   readonly isFlat: boolean;
-  /** Where the page begins; empty for the first one. */
+  /** The key at which the page begins. Empty for the first page. */
   readonly from: Bytes;
-  /** If not null, the page ends before this instead; empty for the last one. */
+  /**
+   * If not null, the page is defined by its end instead of its beginning, and ends before this key. An empty string
+   * selects the last page.
+   */
   readonly before: Bytes | null;
 }
 
 export interface Listing {
   readonly rows: readonly Row[];
   readonly hasPrevious: boolean;
-  /** Where the next page begins; null on the last one. */
+  /** The key at which the next page begins. Null on the last page. */
   readonly next: Bytes | null;
 }
 
@@ -37,7 +40,10 @@ function isEmpty({ from, to }: Range): boolean {
   return to !== '' && from >= to;
 }
 
-/** Reads up to `wanted` rows from one end of a range. A skip scan: it jumps over the rest of a large folder. */
+/**
+ * Reads up to `wanted` rows from one end of a range. This is a skip scan: after finding a large folder, it jumps over
+ * the rest of the folder's keys.
+ */
 async function scan(
   reader: Pick<Reader, 'range'>,
   { prefix, isFlat }: ListRequest,
@@ -55,7 +61,8 @@ async function scan(
     }
     const last = rows.at(-1);
     if (!hasMore || last === undefined) break;
-    // A bound may not be longer than the longest key, so the last key is read again unless it came alone.
+    // Continuing after a key requires appending a zero byte, which could make the bound longer than the server allows.
+    // The next request therefore starts at the last key itself, unless that key was the only result.
     const after = last.item === null ? endOf(last.name) : items.length > 1 ? last.name : `${last.name}\0`;
     range = reverse ? { ...range, to: last.name } : { ...range, from: after };
     limit = BATCH_KEYS;
@@ -79,7 +86,7 @@ export async function readListing(reader: Pick<Reader, 'range'>, request: ListRe
   }
   const isFirst = request.from <= all.from;
   const rows = await forward(isFirst ? all : { ...all, from: request.from }, PAGE_ROWS + 1);
-  // The keys of this page were deleted.
+  // If all keys of this page have been deleted, show the last page instead.
   if (rows.length === 0 && !isFirst) return await readListing(reader, { ...request, before: '' });
   const hasPrevious = !isFirst && (await forward({ ...all, to: request.from }, 1)).length > 0;
   return { rows: rows.slice(0, PAGE_ROWS), hasPrevious, next: rows[PAGE_ROWS]?.name ?? null };

@@ -6,14 +6,20 @@ import { spell, type Kind } from './escapes.ts';
 
 const NAME_BYTES = 200;
 
-/** Bytes as text. What cannot be seen is a marked escape, and so differs from the same letters in the data. */
+/**
+ * Renders bytes as text. Invisible characters are shown as highlighted escapes, so that they look different from the
+ * same letters in the data.
+ */
 export function markedText(bytes: Bytes, kind: Kind = 'value'): readonly Child[] {
   return spell(bytes, kind).map((piece, at) =>
     at % 2 === 0 ? piece : h('span', { class: 'escape' }, piece),
   );
 }
 
-/** A key, or the last part of one. A long one loses its middle, as keys often differ only at the end. */
+/**
+ * Renders a key, or the last part of a key. A long name is shortened in the middle, because keys often differ only at
+ * the end.
+ */
 export function nameText(name: Bytes, most: number = NAME_BYTES): VNode {
   const properties = { class: 'key-name', dir: 'ltr' };
   if (name.length <= most) return h('span', properties, ...markedText(name, 'name'));

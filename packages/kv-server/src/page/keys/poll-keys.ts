@@ -6,7 +6,7 @@ import { outage } from '../poller.ts';
 import { Reader } from './store.ts';
 
 const INTERVAL_MS = 1_000;
-/** A round of many requests is followed by a longer pause. */
+/** The pause after a round of polling grows by this much for each request in the round. */
 const PAUSE_PER_REQUEST_MS = 100;
 /** How long a linearizable read may take before the server's own copy is read. */
 const PROBE_MS = 2_500;
@@ -37,8 +37,8 @@ export interface KeyReads<Probe> {
 }
 
 /**
- * Polls until `end`, or until a request is refused for good. A watch would send every change with its value, so its
- * cost would grow with the rate of writes; that of polling does not.
+ * Polls until `end` is aborted, or until a request is refused permanently. Polling is used because its cost does not
+ * depend on the rate of writes, whereas a watch would send every change with its value.
  */
 export function pollKeys<Probe>(poller: KeyReads<Probe>, end: AbortSignal): Promise<void> {
   return poll(async (isFirst) => {
@@ -52,13 +52,14 @@ export function pollKeys<Probe>(poller: KeyReads<Probe>, end: AbortSignal): Prom
   }, end);
 }
 
-/** Resolves with the number of its requests. */
+/** Runs one round of polling, and resolves with the number of requests that it made. */
 async function round<Probe>(
   { probe, update }: KeyReads<Probe>,
   end: AbortSignal,
   isFirst: boolean,
 ): Promise<number> {
-  // A user who has just clicked does not wait for a majority that was missing a moment ago.
+  // Skip the linearizable read if the majority is known to be lost. Also skip it in the first round if the previous
+  // probe failed, so that a user who has just clicked does not have to wait.
   const isHopeless = isMajorityLost.peek() || (isFirst && hasProbeFailed.peek());
   const confirmed = isHopeless ? null : await confirm(probe, end);
   const reader = new Reader(end, confirmed === null);

@@ -20,7 +20,10 @@ const MAY_FOLLOW: Readonly<Record<Command, readonly [least: number, most: number
   list: [0, 1],
 };
 
-/** Within "…", backslashes mean what they mean in JSON, and `\xff` is a byte; within '…', themselves. */
+/**
+ * Matches one word. Within "…", a backslash starts a JSON escape, and `\xff` is a byte. Within '…', backslashes are
+ * literal.
+ */
 const WORD = /\s*(?:"((?:[^"\\]|\\.)*)"|'([^']*)'|([^\s"']+))(?=\s|$)/y;
 
 export function isCommand(word: string): word is Command {

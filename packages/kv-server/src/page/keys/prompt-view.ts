@@ -38,7 +38,7 @@ async function keysWith(prefix: Bytes, limit: number): Promise<Batch> {
 
 let lastWrite: Promise<unknown> = Promise.resolve();
 
-/** Writes wait for each other, so that one that is slow cannot undo one that was entered after it. */
+/** Sends writes one at a time, so that a slow write cannot overwrite a write that was entered later. */
 function inTurn<Result>(send: () => Promise<Result>): Promise<Result> {
   const result = lastWrite.then(send);
   lastWrite = result.catch(() => undefined);
@@ -76,7 +76,10 @@ async function get(key: Bytes, revision: string): Promise<readonly Child[]> {
   return [...markedText(head), rest];
 }
 
-/** Writes a value and keeps the key's lease, unless the user may not read the key. */
+/**
+ * Writes a value. The key keeps its lease, unless the user is not allowed to read the key and so cannot learn the
+ * lease.
+ */
 async function put(key: Bytes, value: Bytes): Promise<string> {
   const before = may('read', key) ? await reader().key(key, { keysOnly: true }) : null;
   if (before === null || before.lease === 0) return report(await write('put', key, value));

@@ -3,7 +3,9 @@ import type { Item, Range, Reader } from './store.ts';
 
 export type RangeReader = Pick<Reader, 'range' | 'count'>;
 
-/** A count takes a request for each part, so a range of more parts is not counted. */
+/**
+ * Counting needs one request for each readable part of a range, so a range with more parts than this is not counted.
+ */
 const MAX_COUNTED_PARTS = 20;
 
 /** The parts of a range that lie in `allowed`, in order. */
@@ -16,7 +18,10 @@ export function partsOf(range: Range, allowed: readonly Interval[]): readonly Ra
     .filter(({ from, to }) => to === '' || from < to);
 }
 
-/** A reader that leaves out the keys that the user may not read. The server would refuse the whole range. */
+/**
+ * A reader that leaves out the keys that the user may not read. If a request included such keys, the server would
+ * refuse the whole range.
+ */
 export function within(reader: RangeReader, allowed: readonly Interval[]): RangeReader {
   return {
     range: async (range, options = {}) => {

@@ -10,8 +10,8 @@ import { isStale } from './poll-keys.ts';
 const RIGHTS_MS = 3_000;
 
 /**
- * Reads the user's rights now, after a refusal, and when a lost majority is back. The result changes with the right to
- * read, and is null while reads should wait for it.
+ * Reads the user's rights now, and again after a refusal or when a lost majority returns. The returned signal changes
+ * whenever the user's read permissions change. It is null while reads should still wait for the rights.
  */
 export function followRights(
   isRefused: ReadonlySignal<boolean>,
@@ -33,7 +33,10 @@ export function followRights(
   return computed(() => (hasWaited.value ? JSON.stringify(allowed('read')) : null));
 }
 
-/** The keys on which the user has a right. While that is not known, the server decides. */
+/**
+ * The ranges of keys on which the user has a right. While the rights are unknown, all keys are assumed to be allowed,
+ * and the server decides.
+ */
 export function allowed(right: Right): readonly Interval[] {
   return identity.value?.[right] ?? [EVERY_KEY];
 }
@@ -42,7 +45,7 @@ export function may(right: Right, key: Bytes): boolean {
   return covers(allowed(right), intervalOfKey(key));
 }
 
-/** Why a key, or any key at all, cannot be written now; null if it can. */
+/** Why `key` cannot be written now, or null if it can. Without `key`, checks whether any key at all can be written. */
 export function whyNoWrites(key?: Bytes): string | null {
   if (isStale.value) return 'Writing needs a majority of the nodes';
   if (key === undefined) return allowed('write').length > 0 ? null : 'Your roles do not let you write keys';

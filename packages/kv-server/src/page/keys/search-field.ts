@@ -8,7 +8,7 @@ import type { Bytes } from './bytes.ts';
 import { keyText, readKeyText } from './escapes.ts';
 import { FIRST_PAGE, goTo, keysRoute, NO_KEY } from './keys-route.ts';
 
-/** Properties of a field whose text no browser or phone may correct. */
+/** The properties that turn off automatic correction and completion in an input field. */
 export const VERBATIM = {
   autocomplete: 'off',
   autocapitalize: 'off',
@@ -22,7 +22,10 @@ const DEBOUNCE_MS = 200;
 const typing = signal<string | null>(null);
 const mistake = signal('');
 let timer = 0;
-/** The URL that the last search led to. Further letters replace it in the history. */
+/**
+ * The URL that the last search led to. If the user types more letters, this URL is replaced in the browser's history
+ * instead of adding an entry.
+ */
 let searched = '';
 
 function search(): void {

@@ -6,8 +6,8 @@ const BURST_BYTES = 2_097_152;
 const BYTES_PER_MS = 256;
 
 /**
- * The sizes of the values on a page. The API tells a size only by sending the value, so each version is read once, and
- * a token bucket limits how fast.
+ * The sizes of the values on a page. The API has no way to report a size without sending the value. Each version is
+ * therefore read only once, and a token bucket limits the rate of these reads.
  */
 export class Sizes {
   #known = new Map<Bytes, { readonly modRevision: number; readonly size: number }>();

@@ -9,11 +9,11 @@ export interface Item {
   readonly createRevision: number;
   readonly modRevision: number;
   readonly version: number;
-  /** 0: none. */
+  /** The key's lease, or 0 if it has none. */
   readonly lease: number;
 }
 
-/** The keys from `from` on and before `to`; an empty `to` is no bound. */
+/** The keys from `from` (inclusive) to `to` (exclusive). An empty `to` means no upper bound. */
 export interface Range {
   readonly from: Bytes;
   readonly to: Bytes;
@@ -50,7 +50,10 @@ interface Answer {
   }[];
 }
 
-/** Proxies refuse longer URLs, so longer keys travel in the body of a transaction. */
+/**
+ * The longest query string that is sent. Proxies refuse longer URLs, so longer keys are sent in the body of a
+ * transaction.
+ */
 const MAX_QUERY_LENGTH = 6_000;
 
 function itemOf({ key, keyEncoding, value = '', lease = 0, ...numbers }: JsonItem): Item {
@@ -72,9 +75,12 @@ async function transact(plan: object, signal: AbortSignal | null = null): Promis
   return await requestJson<Answer>('v1/txn', { method: 'POST', body, signal });
 }
 
-/** Reads keys. Even a single key is read as a range: `/v1/kv/{key}` omits the lease, and cannot name `..`. */
+/**
+ * Reads keys. Even a single key is read as a range, because `/v1/kv/{key}` omits the lease and cannot address the key
+ * `..`.
+ */
 export class Reader {
-  /** Whether it reads this server's own copy, which needs no majority and may be stale. */
+  /** Whether the reader uses this server's own copy, which needs no majority but may be stale. */
   readonly isLocal: boolean;
   /** The number of requests so far. */
   requests = 0;
@@ -111,7 +117,10 @@ export class Reader {
     return items[0] ?? null;
   }
 
-  /** The number of keys in a range; null if its bounds are too long for a URL and it has many keys. */
+  /**
+   * The number of keys in a range. If the range's bounds are too long for a URL, the keys are counted in a transaction
+   * instead. In that case, the result is null if the range has too many keys.
+   */
   async count(range: Range): Promise<number | null> {
     const query = queryOf(range);
     if (query.length <= MAX_QUERY_LENGTH)
@@ -135,7 +144,10 @@ export class Reader {
   }
 }
 
-/** The condition that a key is still as it was read; null stands for a missing key. */
+/**
+ * The condition that a key has not changed since it was read as `base`. A null `base` means that the key must not
+ * exist.
+ */
 function unchanged(key: Bytes, base: Item | null): unknown {
   return { of: btoa(key), ...(base === null ? { exists: false } : { modRevision: base.modRevision }) };
 }
@@ -148,7 +160,7 @@ export async function replace(key: Bytes, value: Bytes, base: Item | null): Prom
   return succeeded ? revision : null;
 }
 
-/** Deletes a key unless it has changed. Resolves with whether it did. */
+/** Deletes a key unless it has changed. Resolves with whether the key was deleted. */
 export async function remove(item: Item): Promise<boolean> {
   return (await transact({ if: [unchanged(item.key, item)], then: [{ delete: btoa(item.key) }] })).succeeded;
 }

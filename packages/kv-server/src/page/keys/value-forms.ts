@@ -1,12 +1,12 @@
 import { decode, hexOf, isUtf8, type Bytes } from './bytes.ts';
 
 const JSON_TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\{\s*\}|\[\s*\]|[{}[\],:]|[^ \t\r\n"{}[\],:]+/g;
-/** Deeper levels are not indented further, so the result stays proportional to the value. */
+/** The maximum depth of indentation. It keeps the size of the result proportional to the size of the value. */
 const MAX_INDENT = 16;
 
 /**
- * JSON with indentation; null if the value is not JSON. Only white space between tokens changes: parsing would round
- * numbers, rewrite escapes, and drop or reorder members.
+ * Indents a JSON value, or returns null if the value is not JSON. Only the white space between tokens changes. Parsing
+ * and serializing the value would round numbers, rewrite escapes, and drop or reorder members.
  */
 export function indentedJson(value: Bytes): Bytes | null {
   if (!isUtf8(value)) return null;
@@ -27,7 +27,10 @@ export function indentedJson(value: Bytes): Bytes | null {
   return (value.match(JSON_TOKEN) ?? []).map(indent).join('');
 }
 
-/** Lines of an offset, `width` bytes in hexadecimal, and those of them that are printable ASCII. */
+/**
+ * A hex dump. Each line has an offset, `width` bytes in hexadecimal, and the same bytes as ASCII, with dots for
+ * unprintable bytes.
+ */
 export function hexDump(value: Bytes, width: number): string {
   const lines: string[] = [];
   for (let at = 0; at < value.length; at += width) {
@@ -40,7 +43,10 @@ export function hexDump(value: Bytes, width: number): string {
   return lines.join('\n');
 }
 
-/** What the look of a value does not tell: its encoding, its line ends, and how it ends. */
+/**
+ * Describes the properties of a value that are not visible in its text: its encoding, its kind of line ends, and how it
+ * ends.
+ */
 export function describeValue(value: Bytes): string {
   if (value === '') return 'Empty';
   if (!isUtf8(value)) return 'Not UTF-8';

@@ -18,7 +18,7 @@ const FIRST_BYTES = 65_536;
 const LINE_BYTES = 64;
 const SIGNS = { same: ' ', added: '+', removed: '-' } as const;
 
-/** The form that the user chose; null: text, or bytes if the value is not UTF-8. */
+/** The form that the user chose. If it is null, a value is shown as text, or as bytes if it is not UTF-8. */
 const chosenForm = signal<Form | null>(null);
 /** How much of a value is drawn. */
 const shownBytes = signal(FIRST_BYTES);
@@ -28,7 +28,10 @@ export function resetValueText(): void {
   if (chosenForm.value !== 'JSON') chosenForm.value = null;
 }
 
-/** Remembers the last result: the page renders for every letter typed, and a value may have megabytes. */
+/**
+ * Caches the last result of a function. This matters because the page is rendered for every letter typed, and a value
+ * may be megabytes long.
+ */
 function memoized<Inputs extends readonly unknown[], Result>(
   compute: (...inputs: Inputs) => Result,
 ): (...inputs: Inputs) => Result {
@@ -94,7 +97,10 @@ export function valueText({ value }: Item): VNode {
   );
 }
 
-/** Two JSON values are compared as they are shown, unless only their white space differs. */
+/**
+ * The diff of two values in the chosen form. If that form makes them look equal, as with JSON values that differ only
+ * in white space, the raw values are compared instead.
+ */
 const linesOf = memoized((before: Bytes, after: Bytes, form: Form) => {
   const shown = (value: Bytes): Bytes | null =>
     form === 'JSON' ? indentedJson(value) : form === 'Bytes' ? hexDump(value, 8) : null;

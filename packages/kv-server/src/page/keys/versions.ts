@@ -1,6 +1,9 @@
 import type { Item, Reader } from './store.ts';
 
-/** The revision of the version that followed `item`, by binary search; null if that is `newest`, or the key was deleted. */
+/**
+ * Finds the revision of the version that followed `item`, by binary search. Returns null if that version is `newest`,
+ * or if the key was deleted.
+ */
 export async function revisionAfter(
   reader: Pick<Reader, 'key'>,
   item: Item,

@@ -39,7 +39,7 @@ export function backLink(): VNode {
   return h('div', null, h('a', { href: hrefOf('leases') }, '← All leases and locks'));
 }
 
-/** What a holder or waiter has published, such as a candidate's address. */
+/** The value that a holder or waiter has published, such as a candidate's address. */
 export function publishedValue({ value }: StoredKey): string {
   return clip(escaped(headOf(value, 256), 'name'), 60);
 }
@@ -50,7 +50,7 @@ export function kindOf({ permits, holders }: Queue): string {
   return holders[0]?.value === '' ? 'Lock' : 'Election, or lock with a value';
 }
 
-/** A countdown. It stops during an outage, as the time of leases does. */
+/** A countdown to a lease's expiry. It stops during an outage, because leases do not age then either. */
 export function timeLeft(lifetime: Lifetime | undefined): VNode {
   if (lifetime === undefined) return badge('neutral', 'ended');
   if (outage.value !== null) return h('span', { class: 'hint' }, 'unknown');

@@ -1,12 +1,17 @@
 import { isLeaseId, numberOfLease } from '../../api/etcd/lease-ids.ts';
 
-/** The store's number for an id of etcd's API, which has 64 bits; null if no lease can have that id. */
+/**
+ * Converts a 64-bit lease id of etcd's API to the store's own lease number. Returns null if no lease can have that id.
+ */
 export function numberOfId(id: bigint): number | null {
   const exact = Number.isSafeInteger(Number(id)) ? Number(id) : id;
   return isLeaseId(exact) ? numberOfLease(exact) : null;
 }
 
-/** The leases that a user may mean, the likeliest first. An id is decimal, or hexadecimal as `etcdctl` prints it. */
+/**
+ * The leases that the user's input may refer to, the likeliest first. An id may be decimal, or hexadecimal as `etcdctl`
+ * prints it.
+ */
 export function leasesMeantBy(given: string): readonly number[] {
   const text = given.trim().toLowerCase();
   const isDecimal = /^-?[1-9]\d{0,18}$/.test(text);

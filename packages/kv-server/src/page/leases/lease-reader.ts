@@ -10,7 +10,7 @@ import { intervalOfLock, lockNameOf, queueOf, type Queue } from './locks.ts';
 
 export interface Lifetime {
   readonly ttlMs: number;
-  /** By `performance.now()`. */
+  /** When the lease ends, on the clock of `performance.now()`. */
   readonly endsAt: number;
 }
 
@@ -20,11 +20,13 @@ export interface Survey {
   readonly lockNames: readonly Bytes[];
   /** Whether the search for locks left something out. */
   readonly isPartial: boolean;
-  /** By `performance.now()`. */
+  /** When the survey was made, on the clock of `performance.now()`. */
   readonly at: number;
 }
 
-/** A lock whose holder cannot be told, for lack of rights or because too many keys share its prefix. */
+/**
+ * A lock whose holder cannot be determined, because the user lacks rights or because too many keys share its prefix.
+ */
 export interface UnreadQueue {
   readonly name: Bytes;
   readonly why: 'rights' | 'size';
@@ -49,15 +51,20 @@ interface RangeResult {
  * locks automatically.
  */
 export const BATCH = 1_000;
-/** A transaction is refused if it lists the keys of a further lease after this many keys. */
+/** Once a transaction has listed this many keys, the server refuses it if it lists the keys of another lease. */
 const BATCH_KEYS = 10_000;
-/** How much later a read is repeated for each id or key in its answer, and for each of its actions. */
+/**
+ * The delay before a read is repeated grows by these amounts for each id or key in its answer, and for each of its
+ * actions.
+ */
 const MS_PER_ITEM = 0.5;
 const MS_PER_ACTION = 5;
 const BYTES_PER_ITEM = 100;
 
 const cache = new ReadCache();
-/** The number of keys of each lease that had many, by which batches are kept below the server's limit. */
+/**
+ * The last known number of keys of each large lease. These numbers are used to keep batches below the server's limit.
+ */
 const sizes = new Map<number, number>();
 /** The lifetimes that were read last. */
 let lifetimes: ReadonlyMap<number, Lifetime> = new Map();
@@ -69,8 +76,8 @@ export function forgetReads(): void {
 /** Reads leases and locks with the rights of one user. Costly reads are cached. */
 export class LeaseReader {
   /**
-   * Whether the user may read all keys. If not, the server would refuse to list the keys of some leases, so they
-   * are searched for in the user's ranges.
+   * Whether the user may read all keys. If not, the server would refuse to list the keys of some leases, so those keys
+   * are found by scanning the ranges that the user may read.
    */
   readonly seesAllKeys: boolean;
   readonly #readable: readonly Interval[];
@@ -82,7 +89,10 @@ export class LeaseReader {
     this.#signal = end ?? null;
   }
 
-  /** No API lists locks, so this looks for their keys: among many leases, in those with the lowest and highest ids. */
+  /**
+   * Lists all leases and looks for locks. No API lists locks, so they are recognized by the keys of their leases. If
+   * there are many leases, only those with the lowest and the highest ids are searched.
+   */
   survey(): Promise<Survey> {
     return cache.get('survey', async () => {
       const { leases: ids } = await requestJson<{ leases: number[] }>('v1/leases', { signal: this.#signal });
@@ -95,7 +105,7 @@ export class LeaseReader {
     });
   }
 
-  /** Leaves out the leases that have ended. */
+  /** Reads the lifetimes of leases. Leases that have ended are left out. */
   async lifetimes(ids: readonly number[]): Promise<ReadonlyMap<number, Lifetime>> {
     const results = await this.#query<LeaseResult>([...new Set(ids)].map((lease) => ({ lease })));
     const now = performance.now();
@@ -160,7 +170,7 @@ export class LeaseReader {
     });
   }
 
-  /** The id by which etcd's clients know a lease. Only the list of all leases tells a long one. */
+  /** The id by which etcd's clients know a lease. A long id can only be found in the list of all leases. */
   async etcdId(lease: number): Promise<bigint> {
     if (!mayBeLong(lease)) return BigInt(lease);
     return await cache.get(`etcd ${lease}`, async () => {

@@ -16,7 +16,7 @@ import { readLockPage } from './lock-page.ts';
 import { LockSearch } from './lock-search.ts';
 import { outcome } from './revoke.ts';
 
-/** The page that was read last, and the {@link subject} that it is for. */
+/** The most recently read page, and the {@link subject} that it shows. */
 const loaded = signal<{ readonly subject: string | null; readonly render: () => VNode } | null>(null);
 let search = new LockSearch();
 /** Aborted when the view is left. */

@@ -31,7 +31,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
       return response.ok;
     });
 
-  it('shows who holds and who waits, and revokes a lease after saying what that deletes', async () => {
+  it('shows the holders and waiters of locks, and revokes a lease after warning which keys will be deleted', async () => {
     await live.page.clock.setFixedTime('2001-01-01');
     await live.open('#/leases');
     await see('There are no leases');
@@ -67,7 +67,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     expect(await live.page.evaluate('window.pwned')).toBeUndefined();
   });
 
-  it('reads only some of many leases until it is asked to search them all', async () => {
+  it('searches only some of many leases for locks, until the user asks it to search them all', async () => {
     const grants = (first: number): object[] =>
       Array.from({ length: 600 }, (_, offset) => ({ grant: ttlMs, lease: first + offset }));
     for (const first of [1_000, 1_600]) await kv.transaction({ then: grants(first) } as never);
@@ -80,12 +80,12 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     await row(/hidden Lock lease 1600/).waitFor();
   });
 
-  it('asks only about the lease that was chosen last', async () => {
+  it('asks for confirmation only about the lease that was chosen last for revocation', async () => {
     const { page } = live;
     await live.open('#/leases?lease=1000');
     const revoke = page.getByRole('button', { name: /^Revoke lease/ });
     await revoke.waitFor();
-    // The keys of the first lease arrive only when the question about the second is open.
+    // Delay the keys of the first lease until the confirmation dialog for the second lease is open.
     await page.evaluate(`{
       const original = fetch;
       const held = new Promise((resolve) => (window.release = resolve));
@@ -106,7 +106,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     await live.press('Cancel');
   });
 
-  it('says that there is no majority, and offers no revocation', async () => {
+  it('says so when there is no majority, and disables revocation', async () => {
     await live.open('#/leases?lease=1600');
     await see('hidden/1600');
     await live.cluster.servers.get('n2')?.stop();

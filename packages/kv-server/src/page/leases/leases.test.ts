@@ -32,20 +32,20 @@ describe('the queue of a lock', () => {
     return [holders, waiters].map((entries) => entries.map(({ lease }) => lease));
   };
 
-  it('has the keys that end in the id of their lease', () => {
+  it('consists of the keys that end in the id of their own lease', () => {
     for (const key of ['a/b/0000000000001f', 'a/b/1f', 'a/b/31']) expect(lockNameOf(key, 31)).toBe('a/b');
     for (const key of ['1f', 'a/20', 'a/1f/x']) expect(lockNameOf(key, 31)).toBeNull();
     expect(lockNameOf('a/694d77aa9e38260f', numberOfLease(0x694d77aa9e38260fn))).toBe('a');
     expect(lockNameOf('a/0', 0)).toBeNull();
   });
 
-  it('is in the order of creation, without the keys of other locks', () => {
+  it('is ordered by creation, and excludes the keys of other locks', () => {
     const inner = { ...entry(4, 1), key: 'job/a/4' };
     expect(leasesIn([entry(1, 9), entry(2, 5), entry(3, 7), inner])).toEqual([[2], [3, 1]]);
     expect(leasesIn([inner])).toEqual([[], []]);
   });
 
-  it('has a holder for each permit, up to the first key that disagrees', () => {
+  it('has one holder for each permit, but no holders from the first key that names a different number of permits', () => {
     const permits = (...numbers: number[]): StoredKey[] =>
       numbers.map((number, index) => entry(index + 1, index + 1, `permits=${number}`));
     expect(leasesIn(permits(2, 2, 2))).toEqual([[1, 2], [3]]);
@@ -53,8 +53,8 @@ describe('the queue of a lock', () => {
   });
 });
 
-describe('time left', () => {
-  it('ignores the imprecision of the server, but not a renewal', () => {
+describe('the remaining time of a lease', () => {
+  it("does not jump because of the server's imprecision, but follows a renewal", () => {
     expect(endOf(60_000, 1_000, undefined)).toBe(61_000);
     expect(endOf(60_000, 2_500, 61_000)).toBe(61_000);
     expect(endOf(57_000, 3_000, 61_000)).toBe(60_000);
@@ -62,14 +62,14 @@ describe('time left', () => {
     expect(endOf(2_000, 2_000, 2_500)).toBe(4_000);
   });
 
-  it('is rounded down to two units', () => {
+  it('is rounded down and shown in at most two units', () => {
     const spans = [999, 59_999, 60_000, 61_000, 3_725_000, 90_000_000].map(timeSpan);
     expect(spans).toEqual(['< 1 s', '59 s', '1 min', '1 min 1 s', '1 h 2 min', '1 d 1 h']);
   });
 });
 
 describe('ReadCache', () => {
-  it('repeats a read only after the time that the read asked for', async () => {
+  it('repeats a read only after the caching time that the previous read returned', async () => {
     let [now, reads] = [0, 0];
     const cache = new ReadCache(() => now);
     const get = (): Promise<number> => cache.get('a', () => Promise.resolve({ value: ++reads, keepMs: 50 }));

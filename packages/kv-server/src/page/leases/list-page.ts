@@ -39,9 +39,9 @@ interface Listing extends ListControls {
 
 const lockPaging = new Paging('locks', 10);
 const leasePaging = new Paging('leases', 15);
-/** The holders or waiters that a row names. */
+/** The most holders or waiters that a row lists individually. */
 const NAMED = 3;
-/** An older list says how old it is. */
+/** If the list is older than this, the page shows its age. */
 const FRESH_MS = 5_000;
 
 function lookup(parameter: string, label: string): VNode {

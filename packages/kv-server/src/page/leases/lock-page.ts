@@ -10,7 +10,7 @@ import type { LeaseReader } from './lease-reader.ts';
 import type { StoredKey } from './locks.ts';
 import { revokeButton } from './revoke.ts';
 
-/** A holder has the place 0. */
+/** A key in the lock's queue, with its place. Holders have place 0. */
 type Entry = StoredKey & { readonly place: number };
 
 const paging = new Paging('page', 50);

@@ -2,14 +2,14 @@ import { signal } from '@preact/signals';
 
 import { BATCH, lockNamesIn, type LeaseReader } from './lease-reader.ts';
 
-/** The pause between two requests, which leaves the server to its clients. */
+/** The pause between two requests, so that the search does not crowd out the server's other clients. */
 const PAUSE_MS = 100;
 
 /** A search of all leases for locks, which runs only when the user asks for it. */
 export class LockSearch {
   /** Null before the first search. */
   readonly progress = signal<{ readonly done: number; readonly total: number } | null>(null);
-  /** The names that were found, until their locks are seen to be free. */
+  /** The names of the locks that were found. A name is kept until its lock is seen to be free. */
   readonly names = new Set<string>();
 
   async run(reader: LeaseReader, ids: readonly number[]): Promise<void> {

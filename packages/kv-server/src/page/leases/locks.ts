@@ -11,10 +11,10 @@ export interface StoredKey {
 
 export interface Queue {
   readonly name: Bytes;
-  /** Null for a lock or an election, which the store cannot tell apart. */
+  /** The number of permits of a semaphore. Null for a lock or an election, which look the same in the store. */
   readonly permits: number | null;
   readonly holders: readonly StoredKey[];
-  /** In the order in which they will hold it. */
+  /** The waiters, in the order in which they will acquire the lock. */
   readonly waiters: readonly StoredKey[];
 }
 
@@ -24,19 +24,22 @@ export function lockNameOf(key: Bytes, lease: number): Bytes | null {
   return slash >= 0 && isInQueue(key.slice(slash + 1), lease) ? key.slice(0, slash) : null;
 }
 
-/** The keys of a lock's prefix that go on with a sign or a hexadecimal digit, which includes its whole queue. */
+/**
+ * The range of keys in which the lock's prefix is followed by a minus sign or a hexadecimal digit. This range includes
+ * the lock's whole queue.
+ */
 export function intervalOfLock(name: Bytes): Interval {
   return { from: `${name}/-`, to: `${name}/g` };
 }
 
-/** `keys` must be all keys of {@link intervalOfLock}. */
+/** Builds the queue of a lock. `keys` must be all keys in {@link intervalOfLock}. */
 export function queueOf(name: Bytes, keys: readonly StoredKey[]): Queue {
   const entries = keys
     .filter(({ key, lease }) => lockNameOf(key, lease) === name)
     .sort((a, b) => a.createRevision - b.createRevision);
   const oldest = entries[0]?.value ?? '';
   const permits = Number(/^permits=([1-9]\d*)$/.exec(oldest)?.[1]) || null;
-  // A semaphore admits no waiter at or after the first key that names a different number of permits.
+  // In a semaphore, the first key that names a different number of permits has to wait, and so do all later keys.
   const firstWaiter = entries.findIndex(({ value }, place) => place >= (permits ?? 1) || value !== oldest);
   const held = firstWaiter < 0 ? entries.length : firstWaiter;
   return { name, permits, holders: entries.slice(0, held), waiters: entries.slice(held) };

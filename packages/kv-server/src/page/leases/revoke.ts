@@ -15,7 +15,7 @@ import { LeaseReader, lockNamesIn } from './lease-reader.ts';
 
 const LISTED = 8;
 
-/** How the last action of the view ended. */
+/** The result of the last action in this view. */
 export const outcome = signal<{ readonly tone: Tone; readonly text: string } | null>(null);
 
 function consequences(lease: number, keys: readonly Bytes[]): VNode {
@@ -58,7 +58,8 @@ async function revoke(lease: number, user: Identity, onChange: () => void): Prom
   try {
     const reader = new LeaseReader(user);
     const keys = (await reader.allKeys([lease])).get(lease) ?? [];
-    // Drop a late confirmation, which would replace the one that the user is about to answer.
+    // If the user has moved on while the keys were read, do not ask for confirmation. A late dialog would replace the
+    // dialog that the user is about to answer.
     if (turn !== begun || route.value !== place) return;
     const text = consequences(lease, keys);
     if (!(await askToConfirm({ title: `Revoke lease ${lease}?`, text, action: 'Revoke' }))) return;
@@ -76,11 +77,11 @@ async function revoke(lease: number, user: Identity, onChange: () => void): Prom
   onChange();
 }
 
-/** `keys` are those of the lease that the user is known to see. */
+/** The button that revokes a lease. `keys` are the keys of the lease that are known to be visible to the user. */
 export function revokeButton(lease: number, keys: readonly Bytes[], onChange: () => void): VNode | null {
   const user = identity.value;
   if (user === null) return null;
-  // Without a key in sight, the page could not say what a revocation deletes.
+  // A user other than root must see at least one key. Otherwise, the page could not say what the revocation deletes.
   const may = user.isRoot || (keys.length > 0 && keys.every((key) => covers(user.write, intervalOfKey(key))));
   return button('Revoke…', () => void revoke(lease, user, onChange), {
     kind: 'danger',

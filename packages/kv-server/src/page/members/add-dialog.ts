@@ -10,7 +10,7 @@ import { change, changeMember, lastChange, members } from './member-changes.ts';
 /** Null while the dialog is closed. */
 const adding = signal<{ readonly replaces: string | null } | null>(null);
 
-/** Opens the dialog that adds a node, in place of the member `replaces` if that is not null. */
+/** Opens the dialog that adds a node. If `replaces` is not null, the new node replaces that member. */
 export function openAddDialog(replaces: string | null): void {
   lastChange.value = null;
   adding.value = { replaces };

@@ -9,6 +9,6 @@ it.each([
   ['http://kv.example/', 'kv.example:80'],
   ['https://kv.example/', 'https://kv.example:443'],
   ['https://proxy.example/kv/', 'http://a:1,https://[::1]:2'],
-])('gives a command on the page %s the endpoints %s', (page, expected) => {
+])('a command that is shown on the page %s uses the endpoints %s', (page, expected) => {
   expect(endpointsOf(new URL(page), MEMBERS)).toBe(expected);
 });

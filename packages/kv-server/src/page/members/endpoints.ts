@@ -1,8 +1,8 @@
 import type { Member } from './member-rows.ts';
 
 /**
- * The `--endpoints` of a command that is shown at the URL `page`. An endpoint must have a port and cannot have a path,
- * so behind a proxy's path prefix the members are named instead.
+ * The `--endpoints` of a command that is shown at the URL `page`. An endpoint must have a port and cannot have a path.
+ * If the page is served under a proxy's path prefix, the members' own addresses are therefore used instead.
  */
 export function endpointsOf(
   page: Pick<URL, 'protocol' | 'hostname' | 'port' | 'pathname'>,

@@ -20,7 +20,7 @@ export const lastChange = signal<{ readonly tone: 'info' | 'good' | 'bad'; reado
 /** Whether access control is on, and the user is known not to have the role root. */
 const lacksRoot = signal(false);
 
-/** A failure leaves the last list in place; the feed shows what is wrong. */
+/** Runs one round of polling. If it fails, the previous list stays in place, and the live feed shows what is wrong. */
 async function readRound(): Promise<number> {
   if (!isFile.peek() && lostSince.peek() === null)
     await Promise.allSettled([refreshMembers(), refreshRights()]);
@@ -32,7 +32,8 @@ async function refreshMembers(): Promise<void> {
 }
 
 async function refreshRights(): Promise<void> {
-  // `refreshIdentity` would replace the view with the login form, but the members can be read without a login.
+  // Do not call `refreshIdentity` yet. It would replace the view with the login form, although the members can be read
+  // without a login.
   const { enabled, user } = await requestJson<Pick<Identity, 'enabled' | 'user'>>('v1/access');
   const { recording } = shown.peek();
   const now = recording.frameAt(recording.to);
@@ -56,14 +57,14 @@ export function obstacleOf(frame: Frame): string | null {
   return lacksRoot.value ? 'To change the members, log in as a user with the role root.' : null;
 }
 
-/** Requests a change, and reports it as `what`. Resolves with whether it succeeded. */
+/** Requests a change, and reports its progress under the description `what`. Resolves with whether it succeeded. */
 export function change(what: string, method: string, path: string, body?: unknown): Promise<boolean> {
   return report(what, () => request(method, path, body));
 }
 
 /**
- * A {@link change} of the member `id`, unless that member has left. If no member has an id, the API treats it as a
- * name, and would change the node that has since joined under that name.
+ * Makes a {@link change} to the member `id`, unless that member has left. The check is needed because the API treats an
+ * unknown id as a name, and would then change a node that has since joined under that name.
  */
 export function changeMember(
   id: string,

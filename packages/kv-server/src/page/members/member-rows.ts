@@ -4,7 +4,7 @@ import type { Frame } from '../recording.ts';
 /** An entry of `GET /v1/members`. */
 export interface Member {
   readonly id: string;
-  /** Empty until its node has been started. */
+  /** Empty until the member's node has been started. */
   readonly name: string;
   readonly role: 'voter' | 'learner' | 'leaving';
   readonly peerAddress: string | null;
@@ -17,13 +17,16 @@ export interface MemberRow {
   readonly state: 'up' | 'cut off' | 'no response' | 'not started';
   readonly peerAddress: string | null;
   readonly clientUrl: string | null;
-  /** The committed entries that its log lacks; null if that is not known. */
+  /** The number of committed entries that the member's log lacks, or null if that is not known. */
   readonly lag: number | null;
   readonly release: string | null;
   readonly syncMs: number | null;
 }
 
-/** The members of a frame. `listed` adds what the feed lacks: addresses, and who is leaving or was never started. */
+/**
+ * The members in a frame. `listed` supplies the information that the feed lacks: the addresses, and which members are
+ * leaving or were never started.
+ */
 export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly MemberRow[] {
   const { leader, voters, up, cutOff } = summaryOf(frame);
   const statuses = up.flatMap((node) => frame.nodes.get(node)?.look?.status ?? []);
@@ -34,7 +37,8 @@ export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly 
     const id = status?.node ?? node;
     const member = listed.find((each) => each.id === id);
     const isUp = status !== undefined && !isSilent(sample, frame.at);
-    // The leader's own record is of the same instant as its commit index, which a member's report is not.
+    // Also use the leader's record of this member's progress. It was taken at the same instant as the leader's commit
+    // index, unlike the member's own report.
     const match = leading?.peers.find((peer) => peer.id === id)?.match ?? 0;
     const held = Math.max(match, status?.last ?? 0);
     const role = voters.includes(node) || voters.length === 0 ? 'voter' : 'learner';
@@ -59,7 +63,7 @@ export function memberRowsOf(frame: Frame, listed: readonly Member[]): readonly 
   return rows.sort((a, b) => (a.id < b.id ? -1 : 1));
 }
 
-/** What removing a member does to the cluster's tolerance of failures. */
+/** Describes how removing a member would affect the cluster's fault tolerance. */
 export function effectOfRemoving(removed: MemberRow, rows: readonly MemberRow[]): string {
   if (removed.role === 'learner') return 'It has no vote, so the majority stays as it is.';
   const voters = rows.filter(({ id, role }) => id !== removed.id && (role === 'voter' || role === 'leader'));

@@ -19,7 +19,7 @@ const STATES = {
 
 /** The members, and the controls that change them. */
 export function membersCard(frame: Frame): VNode {
-  // A file may be of another cluster than the one whose addresses are known.
+  // A recording from a file may show a different cluster, so do not combine it with the addresses of the live cluster.
   const rows = memberRowsOf(frame, isFile.value ? [] : members.value);
   const obstacle = obstacleOf(frame);
   const last = lastChange.value;
@@ -55,7 +55,8 @@ export function membersCard(frame: Frame): VNode {
           { name: 'Actions', kind: 'actions', cell: (row) => actions(row, rows, disabledBecause) },
         ],
       }),
-      // The live region exists before its text, as screen readers announce only changes.
+      // The live region is rendered even while it is empty, because screen readers announce only changes to an existing
+      // region.
       h(
         'div',
         { role: 'status', class: 'change-result' },
@@ -66,7 +67,10 @@ export function membersCard(frame: Frame): VNode {
   );
 }
 
-/** A column whose cells carry their heading, for narrow screens, where a row becomes a block. */
+/**
+ * A column in which each cell carries the column's heading. On narrow screens, each row is shown as a block, and needs
+ * these headings.
+ */
 function detail(name: string, valueOf: (row: MemberRow) => VNode | string | null): Column<MemberRow> {
   return {
     name,

@@ -31,7 +31,7 @@ export const membersView: View = {
 function render(): VNode {
   const { frame } = shown.value;
   if (frame === null) return emptyState('Connecting to the cluster…');
-  // The members come first, so that a new problem does not move a button from under the pointer.
+  // The members come first, so that a newly listed problem does not move a button away from under the pointer.
   return h(
     'div',
     { class: 'stack' },

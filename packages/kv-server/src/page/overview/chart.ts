@@ -25,15 +25,24 @@ export interface Chart {
   readonly labelEveryMs: number;
   /** The axis reaches at least this value, so that an idle cluster's noise stays flat. */
   readonly least: number;
-  /** The unit of an axis that reaches `most`, and how many of the values' own units it is. */
+  /**
+   * Chooses the unit for an axis that extends to `most`. Returns the unit's name, and its size in the units of the
+   * values.
+   */
   readonly unitOf: (most: number) => readonly [name: string, factor: number];
   readonly format: (value: number) => string;
 }
 
-/** The time under the pointer or the keyboard's cursor. All charts mark it; the one with this title reads it out. */
+/**
+ * The time under the pointer or the keyboard's cursor. All charts mark this time, and the chart with this title also
+ * shows the values.
+ */
 const cursor = signal<{ readonly title: string; readonly at: number } | null>(null);
 
-/** The shares of the width within which a label of the time axis, or the note about missing data, has room. */
+/**
+ * The fractions of the chart's width that are needed as a margin for the labels of the time axis, and for the note
+ * about missing data.
+ */
 const LABEL_MARGIN = 0.06;
 const NOTE_ROOM = 0.45;
 const KEY_STEPS: Readonly<Record<string, number>> = {
@@ -110,14 +119,18 @@ function summary(options: Chart): string {
   return `In the ${ago(period.to - period.from)} up to ${timeOfDay(period.to)}. ${ranges.join(' ')}`;
 }
 
-/** The curves. As a slider over their points, the plot gives keyboards and screen readers every value. */
+/**
+ * The curves. The plot acts as a slider over their points, so that keyboard users and screen readers can reach every
+ * value.
+ */
 function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
   const { title, series, period, at, recordedFrom } = options;
   const times = timesOf(period);
   const marked = cursor.value === null ? null : nearest(times, Math.min(cursor.value.at, period.to));
   const position = marked ?? nearest(times, at);
   const mark = (time: number): void => {
-    // The last point moves with the present. A cursor that kept its time would fall back to an earlier point.
+    // The time of the last point advances with the present, so a cursor on that point is stored as Infinity. With a
+    // fixed time, the cursor would slip back to an earlier point.
     cursor.value = { title, at: nearest(times, time) === times.length - 1 ? Infinity : time };
   };
   const markPoint = (index: number): void => mark(times[Math.max(0, index)] ?? period.to);
@@ -140,7 +153,8 @@ function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
       'aria-valuetext': `${timeOfDay(times[position] ?? at)}: ${values.join(', ')}`,
       onPointerMove: onPointer,
       onPointerDown: onPointer,
-      // A finger leaves as soon as it is lifted; its mark stays until the focus moves on.
+      // A touch pointer leaves the element as soon as the finger is lifted, so its mark is kept until the focus moves
+      // elsewhere.
       onPointerLeave: ({ pointerType }: PointerEvent) => pointerType === 'touch' || (cursor.value = null),
       onFocus: () => markPoint(position),
       onBlur: () => (cursor.value = null),
@@ -148,7 +162,7 @@ function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
         const steps = KEY_STEPS[event.key];
         if (steps === undefined) return;
         event.preventDefault();
-        // The same keys move the whole page through time.
+        // Stop the event here, because the same keys would otherwise move the whole page through time.
         event.stopPropagation();
         markPoint(position + steps);
       },
@@ -177,7 +191,7 @@ function plot(options: Chart, top: number, levels: readonly VNode[]): VNode {
 }
 
 function timeLabels({ period, labelEveryMs }: Chart): readonly VNode[] {
-  // Labels fall on round times of the user's zone.
+  // Place the labels at round times in the user's time zone.
   const zoneMs = new Date(period.to).getTimezoneOffset() * 60_000;
   return timesOf({ from: period.from - zoneMs, to: period.to - zoneMs, stepMs: labelEveryMs })
     .map((local) => local + zoneMs)
@@ -191,7 +205,9 @@ function timeLabels({ period, labelEveryMs }: Chart): readonly VNode[] {
     );
 }
 
-/** The line at the cursor with a dot on each curve and, in the chart that has the cursor, their values. */
+/**
+ * The line at the cursor, with a dot on each curve. The chart that has the cursor also shows the values at those dots.
+ */
 function readout(options: Chart, position: number, top: number): VNode {
   const { title, series, period } = options;
   const at = series[0]?.points[position]?.at ?? period.to;

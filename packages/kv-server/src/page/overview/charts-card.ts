@@ -25,7 +25,7 @@ const span = signal<(typeof SPANS)[number]>(SPANS[0]);
 export function chartsCard(): VNode {
   const { recording, at } = shown.value;
   const { ms, labelEveryMs } = span.value;
-  // A file opens at its beginning, so its charts also show what follows the moment.
+  // A recording from a file opens at its beginning, so its charts also show the time after the current moment.
   const end = isFile.value ? Math.min(recording.to, Math.max(at + ms / 2, recording.from + ms)) : at;
   const period = periodOf(end, ms);
   const common = { period, at, labelEveryMs, recordedFrom: recording.from };

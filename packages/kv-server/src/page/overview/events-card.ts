@@ -26,7 +26,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   started: 'A node reads its log, term and vote from disk, and resumes where it stopped.',
 };
 const SHOWN_EVENTS = 60;
-/** An election's replay starts slightly before it and runs a hundred times slower. */
+/** The replay of an election starts slightly before the election, and runs a hundred times slower than real time. */
 const RUN_UP_MS = 10;
 const SLOWLY = 0.01;
 const SAME_ELECTION_MS = 300;

@@ -7,7 +7,7 @@ export interface Health {
   readonly label: string;
 }
 
-/** The state of a cluster in a word or two. Advice does not count against it. */
+/** The state of a cluster in a word or two. Problems that are merely advice do not affect it. */
 export function healthOf(frame: Frame): Health {
   const { leader, spare } = summaryOf(frame);
   if (leader === null) return { tone: 'bad', label: spare < 0 ? 'No majority' : 'No leader' };

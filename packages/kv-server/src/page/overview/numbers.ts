@@ -5,7 +5,7 @@ import type { Frame, NodeSample } from '../recording.ts';
 /** The shortest window over which rates are computed. */
 export const WINDOW_MS = 2_000;
 
-/** A figure of the time between two frames; null where it is not known. */
+/** Computes a figure for the interval between two frames. Returns null if the figure is not known. */
 export type Metric = (now: Frame, before: Frame) => number | null;
 
 /** Two reports of one process. */
@@ -15,7 +15,10 @@ interface Interval {
   readonly ms: number;
 }
 
-/** Leaves out the nodes that sent nothing new, and those whose counters began again with a restart. */
+/**
+ * Pairs each node's reports from two frames. Leaves out the nodes that sent nothing new, and the nodes whose counters
+ * were reset by a restart.
+ */
 function intervalsOf(now: Frame, before: Frame): readonly Interval[] {
   return [...now.nodes].flatMap(([node, { look, at }]) => {
     const earlier = before.nodes.get(node);
@@ -59,7 +62,7 @@ export function currentReports({ nodes, at }: Frame): readonly State[] {
   return [...nodes.values()].flatMap((sample) => currentReport(sample, at) ?? []);
 }
 
-/** The report of the responding node that has applied most of the log. */
+/** The report of the responding node with the highest applied index. */
 export function newestReport(frame: Frame): State | null {
   return currentReports(frame).toSorted((a, b) => b.status.applied - a.status.applied)[0] ?? null;
 }

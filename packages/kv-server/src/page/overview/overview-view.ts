@@ -15,7 +15,7 @@ import { statusCard } from './status-card.ts';
 
 export const overviewView: View = { name: 'Overview', path: 'overview', render: nowView, hasTimeline: true };
 
-/** The cluster at the moment that is shown, the most important first. */
+/** The overview of the cluster at the moment that is shown, with the most important information first. */
 export function nowView(): VNode {
   const { frame, recording } = shown.value;
   if (frame === null) return emptyState('Connecting to the cluster…');

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { describeLivePage, PAGE_TIMING } from '../../testing/describe-live-page.ts';
 
-// The tests follow one cluster from health to the loss of its majority, in this order.
+// The tests must run in this order. They share one cluster, which starts out healthy and finally loses its majority.
 describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
   const region = (name: string): Locator => live.page.getByRole('region', { name, exact: true });
   const see = (name: string, text: string | RegExp): Promise<void> =>
@@ -16,7 +16,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await until(path, async () => (await fetch(`${live.url}/v1/${path}`, request)).ok);
   };
 
-  it('says on one screen that all is well, and charts the size up to the moment shown', async () => {
+  it("shows a healthy cluster's state without scrolling, and charts the store's size up to the moment shown", async () => {
     await live.open();
     await see('Status', 'Healthy');
     await see('To do', 'Nothing to do');
@@ -46,7 +46,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     const { x = 0, width = 0 } = (await plot.boundingBox()) ?? {};
     await plot.dispatchEvent('pointerdown', { clientX: Math.ceil(x + width), pointerType: 'touch' });
     await expectCursorToStayAtEnd();
-    // The key moves the chart's cursor, and not the page's moment.
+    // The key moves only the chart's cursor, and does not change the moment that the page shows.
     await plot.press('Home');
     expect(await chart.locator('dd').textContent()).toBe('2.0 KiB');
     expect(await plot.getAttribute('aria-valuetext')).toMatch(/^\d\d:\d\d:\d\d: Keys and values /);
@@ -60,12 +60,14 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await live.show('Members');
     await control('Make leader').first().click();
     await see('Members', /Transferring leadership to n\d: done/);
-    // It took a few milliseconds, and can be followed all the same.
+    // The transfer took only a few milliseconds, but it can still be followed in the overview.
     await live.show('Overview');
-    // Events of different nodes within one millisecond have no order, so only its term identifies the election.
+    // Events of different nodes within the same millisecond have no defined order, so the election can only be
+    // identified by its term.
     for (const hasText of ['transfers leadership to', `starts an election in term ${term + 1}`])
       await live.page.getByRole('log', { name: 'Events' }).filter({ hasText }).waitFor();
-    // A message is shown for half a second, which a locator's polls can miss. This function runs at every frame.
+    // A message is shown for only half a second, so a locator's polling could miss it. This function runs at every
+    // animation frame instead.
     await Promise.all([
       live.page.waitForFunction(() =>
         /asks n\d for its vote in term \d/.test(document.querySelector('.sent')?.textContent ?? ''),
@@ -76,7 +78,8 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await live.show('Members');
     await see('Members', 'while you view the past');
     expect(await control('Remove n2').isDisabled()).toBe(true);
-    // The end of a file is not the present: its members may be those of another cluster.
+    // Even the end of a recording from a file does not count as the present, because the file may show the members of
+    // another cluster.
     const [download] = await Promise.all([live.page.waitForEvent('download'), live.press('Save recording')]);
     const [chooser] = await Promise.all([
       live.page.waitForEvent('filechooser'),
@@ -88,7 +91,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await live.press('Close file');
   });
 
-  it('adds a member after a refusal, and asks before it removes one', async () => {
+  it('adds a member after a first attempt was refused, and asks for confirmation before removing a member', async () => {
     live.browser.allow(/status of (4|5)\d\d.*v1\/members\)/);
     await live.press('Add a node');
     await live.page.getByLabel('Peer address of the new node').fill('no port');
@@ -107,7 +110,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await control('Remove unstarted').waitFor({ state: 'detached' });
   });
 
-  it('sends no removal for a member that left while the question was open', async () => {
+  it('sends no removal request for a member that left while the confirmation dialog was open', async () => {
     await live.open('#/members');
     await post('members', { address: `127.0.0.1:${await freePort()}`, unstarted: true });
     const remove = control('Remove unstarted');
@@ -120,7 +123,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await see('Members', 'it is not a member any more');
   });
 
-  it('shows when a node dies, and replaces it', async () => {
+  it('shows that a node has died, and replaces that node', async () => {
     await live.show('Overview');
     await live.cluster.servers.get('n3')?.stop();
     const port = await freePort();
@@ -164,8 +167,8 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await control('Add a node').click({ trial: true });
   });
 
-  it('works without a majority, and when a node comes back', async () => {
-    // A request for the user's roles may be under way when the majority goes.
+  it('keeps working without a majority, and after a node comes back', async () => {
+    // A request for the user's roles may be in flight when the majority is lost.
     live.browser.allow(/status of 5\d\d.*v3\/auth/);
     await Promise.all(['n2', 'n4'].map(async (name) => await live.cluster.servers.get(name)?.stop()));
     await see('To do', /No majority/);

@@ -13,7 +13,10 @@ type ReportParts = Partial<Omit<State, 'status'>> & { readonly status?: Partial<
 
 const NOW = 100_000;
 
-/** A report of a cluster that n1 leads, with the fields of the oldest release and those of `parts`. */
+/**
+ * A node's report in a cluster that n1 leads. It has the fields that the oldest release reports, plus the fields in
+ * `parts`.
+ */
 function reportOf(node: string, voters: readonly string[], parts: ReportParts = {}): State {
   const role = node === 'n1' ? 'leader' : 'follower';
   const log = { last: 50, commit: 50, applied: 50, lost: null };
@@ -22,7 +25,10 @@ function reportOf(node: string, voters: readonly string[], parts: ReportParts = 
   return report as unknown as State;
 }
 
-/** A frame of these nodes, all of them voters unless told otherwise. One that is `down` fell silent 10 s ago. */
+/**
+ * A frame with these nodes. By default, all of them are voters. A node that is marked `down` stopped responding 10 s
+ * ago.
+ */
 function frameOf(
   nodes: Readonly<Record<string, ReportParts | 'down'>>,
   voters: readonly string[] = Object.keys(nodes),
@@ -87,7 +93,7 @@ describe('the problems that need attention', () => {
     expect(read(frameOf(nodes))).toEqual(expected);
   });
 
-  it('suggest a replacement only if the cluster can make one', () => {
+  it('suggest replacing a node only if the cluster still has the majority to do so', () => {
     const remedy = (frame: Frame): unknown => problemsOf(frame).at(-1)?.text;
     expect(remedy(frameOf({ n1: {}, n2: {}, n3: 'down' }))).toMatch(/next failure.*replace it.*refused/);
     expect(remedy(frameOf({ n1: {}, n2: 'down', n3: 'down' }))).not.toMatch(/replace/);
@@ -95,7 +101,7 @@ describe('the problems that need attention', () => {
 });
 
 describe('the points of a chart', () => {
-  /** One node's reports, at these seconds. */
+  /** Records the reports of one node at the given seconds. */
   function record(seconds: readonly number[], partsAt: (second: number) => ReportParts): Recording {
     const recording = new Recording();
     for (const second of seconds) {
@@ -112,7 +118,7 @@ describe('the points of a chart', () => {
     writes: { count: 2 * second, waitedMs: 6 * second },
   });
 
-  it('begin with the recording, and have a rate from its second frame', () => {
+  it('start at the beginning of the recording, and show a rate from its second frame on', () => {
     const recording = record([10, 11, 12], steady);
     expect(values(recording, requestRate, 3)).toEqual([null, null, 10, 10]);
     expect(values(recording, () => 7, 3)).toEqual([null, 7, 7, 7]);
@@ -134,7 +140,7 @@ describe('the points of a chart', () => {
     expect([100_000, 1_000_000].map((at) => valueAt(recording, requestRate, at))).toEqual([10, null]);
   });
 
-  it('show an idle cluster, and the recording of a release that counted no writes', () => {
+  it('are computed for an idle cluster, and for a recording from a release that did not count writes', () => {
     const [idle, old] = [record([0, 1], () => steady(1)), record([0, 1], () => ({}))];
     const all = (recording: Recording): unknown[] =>
       [requestRate, writeRate, writeMs, diskMs].map((metric) => valueAt(recording, metric, 1_000));
@@ -144,7 +150,7 @@ describe('the points of a chart', () => {
     ]);
   });
 
-  it('are drawn against round numbers, with the gaps left open', () => {
+  it('are drawn on an axis with round numbers, and the curve is interrupted at gaps', () => {
     expect([axisOf(4), axisOf(530)]).toEqual([
       [0, 1, 2, 3, 4],
       [0, 200, 400, 600],
@@ -162,7 +168,7 @@ describe('the rows of the members', () => {
   ]);
   const rows = memberRowsOf(frame, []);
 
-  it('give role, state and lag', () => {
+  it("show each member's role, state and lag", () => {
     expect(rows.map(({ id, role, state, lag }) => `${id} ${role} ${state} ${lag}`)).toEqual([
       'n1 leader up 0',
       'n2 voter cut off 8',
@@ -171,7 +177,7 @@ describe('the rows of the members', () => {
     ]);
   });
 
-  it('say what a removal would do', () => {
+  it('explain the effect of removing each member', () => {
     expect(rows.slice(1).map((row) => effectOfRemoving(row, rows))).toEqual([
       '2 voters remain, and the next failure stops the cluster.',
       'Too few of the other voters respond, so the cluster will refuse this.',

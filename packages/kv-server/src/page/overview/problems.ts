@@ -7,20 +7,22 @@ import { currentReports } from './numbers.ts';
 
 /** Something that an operator should act on. */
 export interface Problem {
-  /** `bad`: requests fail or data is at risk. `warn`: that may follow. `info`: advice. */
+  /**
+   * `bad` means that requests fail or data is at risk. `warn` means that this may happen soon. `info` is only advice.
+   */
   readonly tone: 'bad' | 'warn' | 'info';
   readonly title: string;
-  /** What it means, and the remedy. */
+  /** An explanation of the problem, and its remedy. */
   readonly text: string;
   /** Whether the remedy may be a change of the members. */
   readonly concernsMembers?: boolean;
 }
 
-/** As in `seaworthy doctor`. */
+/** A node counts as far behind at this many entries, as in `seaworthy doctor`. */
 const FAR_BEHIND = 10_000;
 const TONES = ['bad', 'warn', 'info'];
 
-/** The headings of the servers' conditions. One that is missing here goes by its name. */
+/** The headings for the servers' conditions. A condition that is missing here is shown under its name. */
 const CONDITIONS = new Map<string, { title: string; isBad?: boolean; isOfCluster?: boolean }>([
   ['disk-full', { title: 'Full disk', isBad: true }],
   ['disk-space', { title: 'Little disk space' }],
@@ -42,7 +44,7 @@ function listOf(names: readonly string[]): string {
   return new Intl.ListFormat('en-GB').format(names.toSorted());
 }
 
-/** What needs doing in a cluster, the most urgent first. */
+/** The problems of a cluster, the most urgent first. */
 export function problemsOf(frame: Frame): readonly Problem[] {
   const summary = summaryOf(frame);
   return [

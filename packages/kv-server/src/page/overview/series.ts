@@ -13,15 +13,15 @@ export interface Period {
 
 export interface Point {
   readonly at: number;
-  /** Null leaves a gap. */
+  /** A null value leaves a gap in the curve. */
   readonly value: number | null;
 }
 
 const MAX_POINTS = 120;
 const MIN_STEP_MS = 1_000;
-/** A longer time between two frames means that nothing was heard. */
+/** If two frames are further apart than this, no data was received in between. */
 const GAP_MS = 3_000;
-/** A recording keeps one frame a minute of what is older than an hour. */
+/** For data that is older than an hour, a recording keeps only one frame per minute. */
 const THINNED_AFTER_MS = 3_600_000;
 const THINNED_GAP_MS = 125_000;
 /** A rate over less time than this is mostly noise. */
@@ -31,14 +31,17 @@ export function periodOf(to: number, spanMs: number): Period {
   return { from: to - spanMs, to, stepMs: Math.max(MIN_STEP_MS, spanMs / MAX_POINTS) };
 }
 
-/** The times of a period's points: multiples of its step, so that a curve keeps its shape as it moves, and its end. */
+/**
+ * The times of a period's points. They are the multiples of the period's step, followed by the period's end. Fixed
+ * multiples make a curve keep its shape as it scrolls.
+ */
 export function timesOf({ from, to, stepMs }: Period): readonly number[] {
   const times: number[] = [];
   for (let at = Math.ceil(from / stepMs) * stepMs; at < to; at += stepMs) times.push(at);
   return [...times, to];
 }
 
-/** A metric over the step that ends at `at`; null if the recording has nothing of that time. */
+/** The value of a metric for the step that ends at `at`, or null if the recording has no data for that time. */
 export function valueAt(recording: Recording, metric: Metric, at: number, stepMs = 0): number | null {
   const gapMs = recording.to - at > THINNED_AFTER_MS ? THINNED_GAP_MS : GAP_MS;
   const now = recording.frameAt(at);
@@ -46,7 +49,7 @@ export function valueAt(recording: Recording, metric: Metric, at: number, stepMs
   const begin = now.at - Math.max(WINDOW_MS, stepMs);
   const before = recording.frameAt(begin) ?? now;
   const isUsable = begin - before.at <= gapMs && now.at - before.at >= MIN_RATE_MS;
-  // Between a frame and itself there is no rate, but there are still sizes.
+  // Without a usable earlier frame, pass the same frame twice. Rates are then unknown, but sizes are still available.
   return metric(now, isUsable ? before : now);
 }
 
@@ -60,7 +63,10 @@ export function axisOf(most: number): readonly number[] {
   return Array.from({ length: Math.ceil(most / step) + 1 }, (_, position) => position * step);
 }
 
-/** An SVG path in a square of 100 by 100. A point between two gaps is a line of no length, which shows as a dot. */
+/**
+ * An SVG path in a square of 100 by 100. A point between two gaps is drawn as a line of zero length, which appears as a
+ * dot.
+ */
 export function pathOf(points: readonly Point[], { from, to }: Period, top: number): string {
   return points
     .map(({ at, value }, position) => {

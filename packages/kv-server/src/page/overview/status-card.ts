@@ -8,7 +8,7 @@ import { card } from '../ui/index.ts';
 import { healthOf } from './health.ts';
 import { newestReport } from './numbers.ts';
 
-/** Whether the cluster is well, who leads, how many nodes are up, and how much they hold. */
+/** Shows the cluster's health, its leader, the number of nodes that are up, and the amount of stored data. */
 export function statusCard(frame: Frame, isOutdated: boolean): VNode {
   const { leader, term, voters, up, cutOff, spare } = summaryOf(frame);
   const { tone, label } = healthOf(frame);

@@ -1,6 +1,6 @@
 import { count } from '@seaworthy/porcupine/page';
 
-/** A tenth is shown only below ten. */
+/** Rounds a number. Values below ten keep one decimal place. */
 function rounded(value: number): string {
   return count(value < 10 ? Math.round(value * 10) / 10 : Math.round(value));
 }
@@ -13,7 +13,7 @@ export function milliseconds(ms: number): string {
   return `${rounded(ms)} ms`;
 }
 
-/** The largest unit of which `bytes` is at least one, and its size. */
+/** The name and size of the largest unit that is not larger than `bytes`. The smallest unit is KiB. */
 export function byteUnitOf(bytes: number): readonly [name: string, factor: number] {
   if (bytes >= 2 ** 30) return ['GiB', 2 ** 30];
   return bytes >= 2 ** 20 ? ['MiB', 2 ** 20] : ['KiB', 2 ** 10];
