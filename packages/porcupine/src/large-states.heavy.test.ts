@@ -31,13 +31,13 @@ describe('the memory limit', () => {
     expect(check(adds, set, options)).toMatchObject(OUT_OF_MEMORY);
   });
 
-  it('holds for states whose size cannot be seen', () => {
-    // The states take 400 MB, and their estimate is 1 MB.
+  it('is enforced even for states whose size cannot be estimated', () => {
+    // The states take 400 MB, but are estimated at 1 MB.
     const { operations } = readHistory(inSequence(writes('enqueue', 10_000)), queue);
     expect(check(operations, hiddenQueue, { memoryLimit: 8 * MIB })).toMatchObject(OUT_OF_MEMORY);
   });
 
-  it('holds for the states that the streaming checker follows', () => {
+  it('is enforced for the states that the streaming checker tracks', () => {
     const checker = createChecker(queue, { memoryLimit: MIB / 4 });
     const enqueue = (type: string) => (process: number) => ({ process, type, f: 'enqueue', value: -process });
     const concurrent = ['invoke', 'ok'].flatMap((type) => [1, 2, 3, 4, 5].map(enqueue(type)));
@@ -45,7 +45,7 @@ describe('the memory limit', () => {
     expect(checker.status().waiting).toMatchObject([{ hold: 'orders' }]);
   });
 
-  it('is not needed for a correct queue with lost answers', () => {
+  it('is not reached by the history of a correct queue with lost responses', () => {
     const { operations } = readHistory(queueEvents(1, 10_816), queue);
     const { partitions } = check(operations, queue, { memoryLimit: 4 * MIB });
     expect(partitions).toMatchObject([{ verdict: 'valid', method: 'queue' }]);
@@ -60,7 +60,7 @@ describe('a heap that is smaller than the memory limit', () => {
       encoding: 'utf8',
     });
 
-  it('ends a search with unknown', () => {
+  it('makes a search end with the verdict unknown', () => {
     const program = `
       import { check, queue, readHistory } from ${JSON.stringify(pathOf('index.ts'))};
       import { hiddenQueue, queueEvents } from ${JSON.stringify(pathOf('large-states.test.support.ts'))};
@@ -68,7 +68,7 @@ describe('a heap that is smaller than the memory limit', () => {
     expect(run(['--input-type=module', '-e', program])).toMatchObject({ status: 0, stdout: 'memory\n' });
   });
 
-  it('ends the command with unknown if the history does not fit', () => {
+  it('makes the command report unknown if the history does not fit in the heap', () => {
     const list = Array.from({ length: 20_000 }, () => 1);
     const read = [null, list].map((value, at) =>
       JSON.stringify({ process: 0, type: at === 0 ? 'invoke' : 'ok', f: 'read', value }),

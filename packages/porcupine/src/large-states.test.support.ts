@@ -5,7 +5,7 @@ import type { QueueInput, QueueOutput } from './models/queue/operations.ts';
 import { Rng } from './rng.test.support.ts';
 import type { Value } from './values/cell.ts';
 
-/** A queue whose states are closures, so that no estimate sees their size. */
+/** A queue whose states are closures, so that their size cannot be estimated. */
 export const hiddenQueue: Model<() => readonly Value[], QueueInput, QueueOutput> = {
   name: 'hidden queue',
   init: () => () => [],

@@ -30,7 +30,7 @@ function hard(key: string, writes: number, firstId: number): CellOperation[] {
 
 const { hints: _, ...plain } = kv;
 
-/** Advances by a millisecond every time it is asked. */
+/** A clock that advances by one millisecond each time it is read. */
 function fakeClock(): () => number {
   let time = 0;
   return () => time++;
@@ -45,7 +45,7 @@ describe('the time limit', () => {
     expect(result.partitions[0]?.explanation).toBeUndefined();
   });
 
-  it('gives the verdict unknown if it has passed before the start', () => {
+  it('gives the verdict unknown if it has already expired when the check starts', () => {
     const result = check(hard('k', 3, 0), kv, { timeLimit: 0 });
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'time', stats: { steps: 0 } });
   });
@@ -82,13 +82,13 @@ describe('the memory limit', () => {
     expect(result.partitions[0]?.longestPartial?.order).toHaveLength(14);
   });
 
-  it('gives the verdict unknown if it is too small to start', () => {
+  it('gives the verdict unknown if it is too small for the search to start', () => {
     const result = check(hard('k', 3, 0), kv, { memoryLimit: 0 });
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'memory', stats: { peakBytes: 0 } });
     expect(result.partitions[0]?.longestPartial).toMatchObject({ blocked: expect.any(Array) as unknown });
   });
 
-  it('gives the verdict unknown if a fast path exhausts the machine before it reaches the limit', () => {
+  it('gives the verdict unknown if a fast path runs out of real memory before the limit is reached', () => {
     const decide = () => {
       zeroed(2 ** 40);
       return null as never;
@@ -99,7 +99,7 @@ describe('the memory limit', () => {
   });
 
   it('no longer counts the memory of partitions that are done', () => {
-    // Each takes a few kilobytes; together they would take much more than the limit.
+    // Each partition takes a few kilobytes. Together, they would take much more than the limit.
     const operations: CellOperation[] = [];
     for (let i = 0; i < 1_000; i++) {
       const input: CellInput = { f: 'write', key: `k${i}`, value: i };
@@ -112,7 +112,7 @@ describe('the memory limit', () => {
 });
 
 describe('partitions', () => {
-  it('take turns, so that a hard one does not hide a violation in an easy one', () => {
+  it('take turns, so that a hard partition does not hide a violation in an easy partition', () => {
     const easy: CellOperation[] = [
       { id: 900, process: 0, input: { f: 'write', key: 'easy', value: 1 }, output: null, call: 0, return: 1 },
       { id: 901, process: 0, input: { f: 'read', key: 'easy' }, output: null, call: 2, return: 3 },
@@ -130,13 +130,13 @@ describe('partitions', () => {
     expect(result.stats.steps).toBeLessThan(1_000);
   });
 
-  it('are all decided on request', () => {
+  it('are all decided if stopOnInvalid is false', () => {
     const operations = [...hard('a', 6, 0), ...hard('b', 8, 100)];
     const result = check(operations, plain, { explain: false, stopOnInvalid: false });
     expect(result.partitions.map(({ verdict }) => verdict)).toEqual(['invalid', 'invalid']);
   });
 
-  it('that are valid do not make the verdict valid while another is unknown', () => {
+  it('give the overall verdict unknown if one is valid and another is unknown', () => {
     const fine: CellOperation = {
       id: 900,
       process: 0,
@@ -168,7 +168,8 @@ describe('the checker', () => {
 
   it('gives the same verdicts when its bit sets need more than one word', () => {
     for (let seed = 1; seed <= 20; seed++) {
-      // One operation stays open from the beginning to the end, so that nothing before it is ever settled.
+      // One operation stays open for the whole history, so that the search can never treat a prefix of the history as
+      // settled.
       const operations = randomHistory(new Rng(seed), {
         functions: ['read', 'write', 'cas'],
         keys: 1,

@@ -5,7 +5,7 @@ import { HISTORY_FORMATS } from './history/format.ts';
 import * as library from './index.ts';
 import type { BuiltInModel } from './models/built-in.ts';
 
-/** The operations that a model reads, as its error for an unknown one lists them. */
+/** Returns the operations that a model accepts, taken from the list in its error about an unknown operation. */
 function operationsOf(model: BuiltInModel): string[] {
   try {
     library.readHistory([{ process: 0, type: 'invoke', f: 'unheard-of', key: 'k' }], model);

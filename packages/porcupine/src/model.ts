@@ -9,7 +9,7 @@ export type Illegal = typeof ILLEGAL;
 /** The name of a partition: a key of the store under test; `null` when there is only one. */
 export type PartitionKey = string | number | null;
 
-/** Operations that touch nothing outside their partition, so that they can be checked on their own. */
+/** A group of operations that is independent of all other operations, and so can be checked on its own. */
 export interface Partition<I, O> {
   readonly key: PartitionKey;
   readonly operations: readonly Operation<I, O>[];
@@ -36,7 +36,10 @@ export interface Model<S, I, O> {
   /** Whether two states are the same. Leave it out when states are primitives. */
   equal?(a: S, b: S): boolean;
 
-  /** A 32-bit integer, equal for equal states. Without it, states that have an `equal` are compared one by one. */
+  /**
+   * Hashes a state to a 32-bit integer. Equal states must have equal hashes. If a model has `equal` but no `hash`, its
+   * states are compared one by one.
+   */
   hash?(state: S): number;
 
   /**
@@ -51,7 +54,7 @@ export interface Model<S, I, O> {
   /** The state in a few words. */
   describeState?(state: S): string;
 
-  /** Knowledge that speeds the search up. */
+  /** Facts about the model that speed up the search. */
   readonly hints?: ModelHints<S, I, O>;
 
   /** Methods that decide histories of a certain kind without a search, tried in this order. */
@@ -61,20 +64,23 @@ export interface Model<S, I, O> {
   explain?(violation: Violation<I, O>): Reason | undefined;
 }
 
-/** Facts about a model. A true hint never changes a verdict; a false one can. Each may be left out. */
+/** Facts about a model, all of them optional. A correct hint never changes a verdict, but an incorrect hint can. */
 export interface ModelHints<S, I, O> {
-  /** The operation, with this output, leaves *every* state in which it is legal unchanged. */
+  /**
+   * Whether the operation, with this output, never changes the state. This must hold for *every* state in which the
+   * operation is legal.
+   */
   readOnly?(input: I, output: O | undefined): boolean;
 
   /**
-   * The one state that the operation leads to if it changes the state at all. `undefined` for an operation
-   * that *grows* the state it finds, such as an append.
+   * Returns the state that the operation always leads to if it changes the state at all. Returns `undefined` for an
+   * operation that *grows* the current state, such as an append.
    */
   landsOn?(input: I, output: O | undefined): S | undefined;
 
   /**
-   * Returns `false` if growing operations alone can never lead from this state to one in which the operation is legal.
-   * Requires {@link ModelHints.landsOn}.
+   * Returns `false` if growing operations alone can never lead from this state to a state in which the operation is
+   * legal. Requires {@link ModelHints.landsOn}.
    */
   mayLead?(state: S, input: I, output: O | undefined): boolean;
 
@@ -92,8 +98,8 @@ export interface ModelHints<S, I, O> {
   effect?(input: I, output: O | undefined): string | undefined;
 
   /**
-   * Whether a history leads to few states, whatever the order and however often its operations take effect. Keeps
-   * explanations short where there is no {@link ModelHints.abstraction}.
+   * Whether the operations of a history can reach only a few states, in any order and however often each takes effect.
+   * This keeps explanations short for a model without an {@link ModelHints.abstraction}.
    */
   readonly hasFewStates?: boolean;
 
@@ -105,16 +111,20 @@ export interface ModelHints<S, I, O> {
 
 /** See {@link ModelHints.abstraction}. */
 export interface Abstraction<S, I> {
-  /** Maps all states that the operations cannot tell apart, now or after any growth, to one of them. */
+  /**
+   * Maps a state to a representative. States have the same representative if the operations cannot tell them apart,
+   * either now or after any growth.
+   */
   collapse(state: S): S;
   /**
-   * The states that growth by other operations needs to reach. For any state that such growth can produce before one of
-   * the operations takes effect, a milestone or the state before the growth must be an adequate substitute.
+   * The states that other operations need to be able to reach by growing the state. Suppose that such growth produces
+   * some state just before one of the given operations takes effect. Then either a milestone or the state before the
+   * growth must be an adequate substitute for that state.
    */
   readonly milestones: readonly S[];
-  /** `false` when growth never leads from the state to the milestone. */
+  /** Returns `false` if growing operations can never lead from the state to the milestone. */
   mayGrow(state: S, milestone: S): boolean;
-  /** `false` when this growing operation is never the last on the way to the milestone. */
+  /** Returns `false` if this growing operation can never be the last step that reaches the milestone. */
   completes(input: I, milestone: S): boolean;
 }
 

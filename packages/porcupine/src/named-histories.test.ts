@@ -5,7 +5,10 @@ import { kv } from './models/register/kv.ts';
 import type { CellModel } from './models/register/register.ts';
 import { register } from './models/register/register.ts';
 
-/** `"3 invoke write 7"`, `"3 ok read null"`: process, type, function, value (JSON). */
+/**
+ * Checks a history whose lines look like `"3 invoke write 7"` or `"3 ok read null"`. The fields are the process, the
+ * type, the function, and the value in JSON.
+ */
 function check(model: CellModel, lines: readonly string[], key: string | null = 'k1') {
   const events = lines.map((line, index) => {
     const [process, type, f, value, current] = line.split(' ');

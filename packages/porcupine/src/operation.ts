@@ -19,7 +19,7 @@ export interface Operation<I, O> {
   readonly return: number;
 }
 
-/** Whether the operation may also never have happened. */
+/** Whether the operation is optional, which means that it may never have taken effect. */
 export function isOptional(operation: Operation<unknown, unknown>): boolean {
   return operation.return === Infinity;
 }

@@ -3,11 +3,11 @@ import type { Operation } from './operation.ts';
 import type { Progress } from './result.ts';
 
 export interface CheckOptions<I = unknown, O = unknown> {
-  /** Milliseconds after which partitions without a verdict are `unknown`. Default: no limit. */
+  /** The time limit in milliseconds. Partitions that have no verdict by then are `unknown`. Default: no limit. */
   readonly timeLimit?: number;
   /**
-   * The bytes that the check may use for all partitions together, not counting the history and the result. Default: 512
-   * MiB, or 256 bytes per operation if that is more, which is enough for every fast path.
+   * The memory limit in bytes for all partitions together, not counting the history and the result. Default: 512 MiB,
+   * or 256 bytes per operation if that is more. The default is enough for every fast path.
    */
   readonly memoryLimit?: number;
   /** Ends the check when it is aborted: partitions without a verdict are `unknown`. */
@@ -21,8 +21,8 @@ export interface CheckOptions<I = unknown, O = unknown> {
   /** Whether to explain invalid partitions. Default: true. */
   readonly explain?: boolean;
   /**
-   * Milliseconds for all explanations together, on top of the time limit. Up to half of them go into looking for a
-   * `step` that changes its state. Default: 5,000.
+   * The time limit in milliseconds for all explanations together, in addition to `timeLimit`. Up to half of this time
+   * is spent checking whether the model's `step` mutates its state. Default: 5,000.
    */
   readonly explainTimeLimit?: number;
   /** Operations that certainly did not happen. They do not affect the verdict, but explanations may mention them. */
@@ -38,7 +38,9 @@ const LEAST_MEMORY = 512 * 1024 * 1024;
 const MEMORY_PER_OPERATION = 256;
 
 /**
- * @param operations how many there are.
+ * Validates the options and fills in the defaults.
+ *
+ * @param operations the number of operations in the history.
  * @throws {ArgumentError}
  */
 export function settle<I, O>(options: CheckOptions<I, O>, operations: number): Settings<I, O> {

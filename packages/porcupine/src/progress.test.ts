@@ -5,14 +5,17 @@ import type { Model } from './model.ts';
 import type { Operation } from './operation.ts';
 import type { Progress } from './result.ts';
 
-/** Every order of operations leads to a state of its own, and -1 fits none: the search has to try them all. */
+/**
+ * Every order of operations leads to a different state, and the input -1 is illegal in every state, so the search has
+ * to try every order.
+ */
 const orders: Model<string, number, null> = {
   name: 'orders',
   init: () => '',
   step: (state, input) => (input < 0 ? ILLEGAL : `${state}.${input}`),
 };
 
-/** All at the same time, one process each. */
+/** Creates operations that all overlap, each in its own process. */
 function overlapping(inputs: readonly number[]): Operation<number, null>[] {
   return inputs.map((input, id) => ({ id, process: id, input, output: null, call: 0, return: 1 }));
 }

@@ -9,11 +9,11 @@ export interface RandomHistoryShape {
   readonly keys: number;
   readonly processes: number;
   readonly operations: number;
-  /** How many distinct values are written; 0: every value is written once. */
+  /** The number of distinct values that are written. With 0, every write has a new value. */
   readonly values: number;
-  /** How likely an operation's outcome stays unknown. */
+  /** The probability that an operation's outcome stays unknown. */
   readonly crashes: number;
-  /** How likely an answer is made up. */
+  /** The probability that a result is replaced with a made-up result. */
   readonly lies: number;
 }
 
@@ -29,8 +29,9 @@ interface Open {
 }
 
 /**
- * The history of a store that works, with random clients: each operation takes effect at a random point while
- * it is open. Crashed ones may take effect much later or never; some answers are replaced by lies.
+ * Generates the history of a correct store with random clients. Each operation takes effect at a random point while it
+ * is open. An operation whose client crashes may take effect much later, or never. Some results are then replaced with
+ * made-up results.
  */
 export function randomHistory(rng: Rng, shape: RandomHistoryShape): CellOperation[] {
   const states = new Map<unknown, CellState>();
@@ -47,7 +48,7 @@ export function randomHistory(rng: Rng, shape: RandomHistoryShape): CellOperatio
     const plain = shape.values === 0 ? written : rng.below(shape.values);
     return shape.functions.includes('append') ? `${plain}.` : plain;
   };
-  /** One that may have been written, for lies. */
+  /** Picks a value that may have been written, for use in a made-up result. */
   const old = (): Value => {
     const plain = shape.values === 0 ? 1 + rng.below(written + 1) : rng.below(shape.values);
     return shape.functions.includes('append') ? `${plain}.` : plain;
@@ -100,7 +101,7 @@ function record({ id, process, call, input }: Open, output: CellOutput | undefin
 function request(f: CellInput['f'], key: string, value: () => Value, state: CellState, rng: Rng): CellInput {
   if (f === 'read' || f === 'delete') return { f, key };
   if (f !== 'cas') return { f, key, value: value() };
-  // Half of them from a value that was there a moment ago.
+  // Half of the compare-and-sets expect the value that the key holds at the time of the call.
   const expected = rng.chance(0.5) ? (state as Value | null) : rng.chance(0.2) ? null : value();
   return { f, key, expected, value: value() };
 }

@@ -16,12 +16,12 @@ const HISTORIES = share(10_000);
 
 type CellModel = Model<CellState, CellInput, CellOutput>;
 
-/** The model without its hints: all reductions that rest on them are off. */
+/** Returns the model without its hints, which turns off all reductions that depend on hints. */
 function plain({ name, init, step, partition }: CellModel): CellModel {
   return { name, init, step, ...(partition === undefined ? {} : { partition }) };
 }
 
-/** States compared by `equal` and `hash`, as those of models with objects are. */
+/** Wraps each state in an object, so that states are compared with `equal` and `hash`. */
 function boxed(model: CellModel): Model<{ value: CellState }, CellInput, CellOutput> {
   return {
     name: model.name,
@@ -71,7 +71,7 @@ const cases: readonly { name: string; model: CellModel; shape: RandomHistoryShap
   },
 ];
 
-/** Throws unless the linearization is one. */
+/** Throws unless `order` is a valid linearization of the operations. */
 function verify(
   model: CellModel,
   operations: readonly Operation<CellInput, CellOutput>[],

@@ -4,7 +4,7 @@ import type { Model, PartitionKey } from './model.ts';
 import type { Operation } from './operation.ts';
 import type { CheckResult, PartitionResult } from './result.ts';
 
-/** The result as a person reads it in a terminal. */
+/** Formats the result as text for a terminal. */
 export function toText<S, I, O>(result: CheckResult<I, O>, model: Model<S, I, O>): string {
   const { verdict, reason, stats, partitions } = result;
   const { operations, optional, elapsed } = stats;
@@ -24,9 +24,9 @@ export function toText<S, I, O>(result: CheckResult<I, O>, model: Model<S, I, O>
 }
 
 /**
- * The result as JSON data. Operations appear as ids, except in explanations, which include them in full.
+ * Converts the result to JSON data. Operations appear as ids, except in explanations, which include them in full.
  *
- * @param orders whether to include complete orders, including the linearizations. Otherwise only the lengths of the
+ * @param orders whether to include the linearizations and the partial orders in full. If false, only the lengths of the
  * partial orders are included.
  */
 export function toJson<S, I, O>(
@@ -75,7 +75,7 @@ function find<I, O>(operations: readonly Operation<I, O>[], ids: readonly number
   return ids.flatMap((id) => {
     const operation = byId.get(id);
     if (operation === undefined) return [];
-    // Infinity is not JSON.
+    // JSON cannot represent Infinity.
     return [{ ...operation, return: operation.return === Infinity ? null : operation.return }];
   });
 }

@@ -6,20 +6,21 @@ import type { Operation } from './operation.ts';
 export type Verdict = 'valid' | 'invalid' | 'unknown';
 
 /**
- * Why there is no verdict: a limit was reached, the check was aborted, or it stopped because another partition
- * had been found invalid already. Only the commands answer `no-success`: no operation of the history succeeded.
+ * Why there is no verdict: a limit was reached, the check was aborted, or it stopped because another partition had
+ * already been found invalid. `no-success` means that no operation in the history succeeded, and is reported only by
+ * the command-line tools.
  */
 export type UnknownReason = 'time' | 'memory' | 'aborted' | 'stopped' | 'no-success';
 
-/** An order of some operations that respects time and the model. */
+/** An order of some of the operations that is consistent with real time and with the model. */
 export interface PartialLinearization {
   /** Ids, in the order in which the operations take effect. */
   readonly order: readonly number[];
   /** A description of the state after the last operation of `order`. */
   readonly state: string;
   /**
-   * Ids of the completed operations that real time allows to come next, but the model does not. Empty if there was not
-   * enough time to extend the order that far.
+   * The ids of the completed operations that could come next in real time, but that the model does not allow. Empty if
+   * there was not enough time to extend the order until it was blocked.
    */
   readonly blocked: readonly number[];
 }
@@ -32,7 +33,10 @@ export interface PartitionResult<I, O> {
   /** The method that produced the verdict, or that was tried. */
   readonly method: Method;
   readonly operations: readonly Operation<I, O>[];
-  /** With the verdict `valid`: ids in the order found. Optional operations that are not in it did not happen. */
+  /**
+   * If the verdict is `valid`: the ids of the operations, in the order that was found. An optional operation that is
+   * not listed is taken not to have happened.
+   */
   readonly linearization?: readonly number[];
   /**
    * If the verdict is not `valid`: the longest legal order that the search found. A fast path finds no such order, so
@@ -41,17 +45,20 @@ export interface PartitionResult<I, O> {
   readonly longestPartial?: PartialLinearization;
   /** Present if the verdict is `invalid`, unless the option `explain` is false. */
   readonly explanation?: Explanation;
-  /** With the verdict `invalid`, if the model's `step` was seen to change its state. The verdict may be false then. */
+  /**
+   * Set if the verdict is `invalid` and the model's `step` was caught mutating its state. In that case, the verdict may
+   * be wrong.
+   */
   readonly warning?: string;
 }
 
 /** The progress of a check. */
 export interface Progress {
   readonly partitions: number;
-  /** How many of them are done, with a verdict or without. */
+  /** The number of partitions that are done, with or without a verdict. */
   readonly done: number;
   readonly operations: number;
-  /** How many of them are in partitions that are done. */
+  /** The number of operations in partitions that are done. */
   readonly operationsDone: number;
   /** How many partitions were found invalid. */
   readonly invalid: number;
@@ -65,15 +72,15 @@ export interface Progress {
 
 export interface CheckStats {
   readonly operations: number;
-  /** How many of them are optional. */
+  /** The number of optional operations. */
   readonly optional: number;
-  /** Steps of the search, explanations not counted. */
+  /** The number of search steps, not counting the steps for explanations. */
   readonly steps: number;
-  /** Configurations remembered, over all partitions. */
+  /** The number of configurations that the search stored, summed over all partitions. */
   readonly configurations: number;
-  /** The search's own estimate of the most bytes that it held at once. */
+  /** The search's own estimate of its peak memory use, in bytes. */
   readonly peakBytes: number;
-  /** Milliseconds, explanations included. */
+  /** The duration of the check in milliseconds, including explanations. */
   readonly elapsed: number;
 }
 

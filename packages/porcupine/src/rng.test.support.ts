@@ -1,4 +1,4 @@
-/** A small seeded generator (mulberry32), so that every random history can be made again. */
+/** A small seeded generator (mulberry32), so that every random history can be reproduced. */
 export class Rng {
   #state: number;
 

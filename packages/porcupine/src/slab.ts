@@ -3,7 +3,7 @@ export class Slab {
   readonly #words: Int32Array<ArrayBuffer>;
   #end = 0;
 
-  /** @param words zeroed, and at the beginning of their buffer. */
+  /** @param words must be zeroed, and must start at the beginning of their buffer. */
   constructor(words: Int32Array<ArrayBuffer>) {
     this.#words = words;
   }
@@ -22,12 +22,12 @@ export class Slab {
     return new Float64Array(this.#words.buffer, this.#cut(count * 2), count);
   }
 
-  /** Four to a word. */
+  /** Allocates one byte for each flag, so four flags share a word. */
   flags(count: number): Uint8Array<ArrayBuffer> {
     return new Uint8Array(this.#words.buffer, this.#cut(Math.ceil(count / 4)), count);
   }
 
-  /** Where the next words begin, in bytes. */
+  /** Reserves the next words, and returns their offset in bytes. */
   #cut(words: number): number {
     const begin = this.#end;
     this.#end += words;

@@ -5,7 +5,7 @@ const MOST_WORDS = 4_096;
 /** How many buffers of each size are kept: half a megabyte in all. */
 const MOST_SPARE = 16;
 
-/** By the binary logarithm of their words. Shared by all checks. */
+/** The spare buffers, indexed by the binary logarithm of their size in words. All checks share this pool. */
 const spare: ArrayBuffer[][] = Array.from({ length: Math.log2(MOST_WORDS) + 1 }, () => []);
 
 /**
@@ -30,14 +30,14 @@ function allocate(words: number): Int32Array<ArrayBuffer> {
   }
 }
 
-/** Returns the buffer of an array that is no longer used to the pool. */
+/** Puts the buffer of an array that is no longer in use back into the pool. */
 export function recycle(words: Int32Array<ArrayBuffer>): void {
   if (words.length === 0 || words.length > MOST_WORDS) return;
   const sameSize = spare[sizeOf(words.length)]!;
   if (sameSize.length < MOST_SPARE) sameSize.push(words.buffer);
 }
 
-/** Rounds up: the size of a buffer that has room for the given number of words. */
+/** Returns the size class of a buffer for this many words, which is the binary logarithm rounded up. */
 function sizeOf(words: number): number {
   return words <= 1 ? 0 : 32 - Math.clz32(words - 1);
 }

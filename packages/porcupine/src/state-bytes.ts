@@ -1,14 +1,16 @@
 const SLOT_BYTES = 8;
-/** V8 keeps the tables of sets and maps between half full and full. */
+/**
+ * The estimated bytes for each entry. They allow for V8 keeping the tables of sets and maps between half full and full.
+ */
 const SET_ENTRY_BYTES = 30;
 const MAP_ENTRY_BYTES = 42;
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Estimates the bytes of the collections and strings in a state, at its top level or in its fields, excluding those
- * that it shares with the previous state. Deeper objects are not counted, because only a measurement of the heap can
- * tell whether they are shared.
+ * Estimates the bytes that the collections and strings of a state take. It looks at the state itself and at its fields,
+ * and excludes anything that is shared with the previous state. More deeply nested objects are not counted, because
+ * only a measurement of the heap can tell whether they are shared.
  */
 export function stateBytes(state: unknown, before?: unknown): number {
   const own = collectionBytes(state);

@@ -9,8 +9,8 @@ export interface TextOptions {
   /** Default: detected from the text. */
   readonly format?: HistoryFormat;
   /**
-   * The encoding of the bytes, such as `latin1`, by a name that `TextDecoder` knows. Default: detected from the first
-   * bytes, or else UTF-8.
+   * The name of the text encoding, such as `latin1`. It must be a name that `TextDecoder` accepts. Default: detected
+   * from the first bytes, or else UTF-8.
    */
   readonly encoding?: string;
   /** The maximum number of characters in one line, or in one operation in EDN. Default: 8 Mi. */
@@ -22,7 +22,10 @@ export class EventReader {
   readonly #parser: ReturnType<typeof historyParser>;
   readonly #format: HistoryFormat | undefined;
   #begun = false;
-  /** The parsers know only LF as a line end, and the two halves of a CRLF may come in different pieces. */
+  /**
+   * Whether the last chunk ended with CR. The parsers recognize only LF as a line end, so line ends are converted here,
+   * and the two characters of a CRLF may arrive in different chunks.
+   */
   #endsWithReturn = false;
   #isEmpty = true;
 
@@ -52,7 +55,7 @@ export class EventReader {
   }
 
   /**
-   * Ends the text, and returns the field `format` of its history.
+   * Ends the text, and returns an object with the `format` field for the history.
    *
    * @throws {HistoryTextError} if the text is malformed or has no event.
    */
@@ -66,7 +69,7 @@ export class EventReader {
 }
 
 /**
- * Passes on the raw events of a stream of bytes, and returns the field `format` of their history.
+ * Calls `emit` with each raw event in a stream of bytes, and returns an object with the `format` field for the history.
  *
  * @internal
  */

@@ -7,16 +7,19 @@ export type EventType = 'invoke' | 'ok' | 'fail' | 'info';
 
 /** A value that should be an event, before it is validated. */
 export interface RawEvent {
-  /** Line of the text, or position in the sequence, from 1. */
+  /** The event's line in the text, or its position in the sequence of events. Both count from 1. */
   readonly line: number;
   readonly value: unknown;
-  /** The position of a field in the text, or else of the event. Missing if the event did not come from text. */
+  /**
+   * Returns the position of a field in the text, or the position of the event if there is no such field. Missing if the
+   * event did not come from text.
+   */
   readonly locate?: (field?: string) => Place;
 }
 
 /** One event of a history, validated. Fields this package does not know are in {@link HistoryEvent.fields}. */
 export interface HistoryEvent {
-  /** Line of the text, or position in the array, from 1. */
+  /** The event's line in the text, or its position in the array of events. Both count from 1. */
   readonly line: number;
   readonly index: number;
   /**
@@ -26,7 +29,7 @@ export interface HistoryEvent {
   readonly process: number | 'nemesis';
   readonly type: EventType;
   readonly f: string;
-  /** Everything that was recorded, `key` and `value` among it. */
+  /** All recorded fields, including `key` and `value`. */
   readonly fields: Readonly<Record<string, unknown>>;
   /** The position of a field in the text. Missing if the event did not come from text. */
   readonly locate?: (field?: string) => Place;
@@ -63,7 +66,7 @@ export function readFields(raw: RawEvent): Record<string, unknown> {
   throw problem(raw, 'INVALID_EVENT', 'an event (a JSON object)', show(value));
 }
 
-/** The field that an error of this kind is about. */
+/** For each error code, the field of the event that the error refers to. */
 const FIELDS: Partial<Readonly<Record<HistoryErrorCode, string>>> = {
   UNKNOWN_TYPE: 'type',
   UNKNOWN_FUNCTION: 'f',
@@ -86,14 +89,14 @@ export function problem(
   return new HistoryTextError(code, event.locate(field), expected, found);
 }
 
-/** A value as it goes into an error message: JSON, cut short. */
+/** Formats a value for an error message, as truncated JSON. */
 export function show(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (typeof value === 'bigint') return cut(`${value}n`);
   try {
     return cut(JSON.stringify(value));
   } catch {
-    // JSON.stringify runs out of stack where JSON.parse does not.
+    // JSON.stringify can overflow the stack on a deeply nested value that JSON.parse accepted.
     return 'a value nested too deeply to show';
   }
 }
@@ -120,7 +123,7 @@ export function refuseRounded(raw: RawEvent, field: string, value: unknown, dept
 
 export function readIndex(fields: Record<string, unknown>, raw: RawEvent, position: number): number {
   const { index } = fields;
-  // Recorders that number their events later write null or -1 here, and do the same with times.
+  // A recorder that numbers its events afterwards writes null or -1 as the index. It does the same for the time.
   if (index === undefined || index === null || index === -1) return position;
   if (typeof index === 'number' && Number.isSafeInteger(index) && index >= 0) return index;
   throw problem(raw, 'INVALID_EVENT', '"index" to be a non-negative integer', show(index), 'index');

@@ -56,7 +56,7 @@ ${TXT.replace(/^/gm, '2026-01-05 10:00:00,002{GMT}\tINFO\t[jepsen worker 0] jeps
 \tat jepsen.core
 `;
 
-/** What was asked and answered, one line per operation. */
+/** Describes each operation in one line, with its input and output. */
 function tell({ operations, failed, nemesis }: History<unknown, unknown>): string[] {
   const line = (word: string) => (operation: (typeof operations)[number]) => {
     const { process, input, output, return: end } = operation;
@@ -78,7 +78,7 @@ describe("the logs of Porcupine's key-value labs", () => {
     ]);
   });
 
-  it('may put and append the empty text', () => {
+  it('may contain puts and appends of the empty string', () => {
     const text = `
 {:process 0, :type :invoke, :f :put, :key "0", :value ""}
 {:process 0, :type :ok, :f :put, :key "0", :value ""}
@@ -92,7 +92,7 @@ describe("the logs of Porcupine's key-value labs", () => {
 });
 
 describe("Jepsen's logs of etcd", () => {
-  it('are read with a failed compare-and-set as a refused one, and without their other lines', () => {
+  it('treat a failed compare-and-set as refused, and are read without the lines that are not operations', () => {
     expect(tell(parseHistory(LOG, register))).toEqual([
       '0 did {"f":"read","key":null} -> null',
       '1 did {"f":"cas","key":null,"expected":3,"value":4} -> false',
@@ -126,11 +126,11 @@ describe("Jepsen's EDN", () => {
     'nemesis start-partition {"id":"p1"}',
   ];
 
-  it('is read from a vector, with tags, comments and dropped values', () => {
+  it('is read from a vector that contains tags, comments and discarded values', () => {
     expect(tell(parseHistory(EDN, register))).toEqual(expected);
   });
 
-  it('is read from maps one after another, and from a list', () => {
+  it('is read from consecutive maps, and from a list of maps', () => {
     expect(tell(parseHistory(EDN.replace('[{', '{').replace(/\]$/, ''), register))).toEqual(expected);
     expect(tell(parseHistory(EDN.replace('[{', '({').replace(/\]$/, ')'), register))).toEqual(expected);
   });
@@ -139,7 +139,7 @@ describe("Jepsen's EDN", () => {
     expect(tell(parseHistory(EDN.replaceAll('\n', end), register))).toEqual(expected);
   });
 
-  it('takes keys from independent tuples, also where a failure has none', () => {
+  it('has its keys extracted from [key value] tuples, even if a failure does not repeat the tuple', () => {
     const text = `[{:process 0 :type :invoke :f :read :value ["a" nil]}
       {:process 1 :type :invoke :f :cas :value [7 [1 2]]}
       {:process 0 :type :ok :f :read :value ["a" 5]}
@@ -157,14 +157,14 @@ describe("Jepsen's EDN", () => {
     );
   });
 
-  it('does not take the pair of a compare-and-set for a key', () => {
+  it('does not have the two arguments of a compare-and-set mistaken for a key and a value', () => {
     const text = '{:process 0 :type :invoke :f :cas :value [1 2]}';
     expect(tell(parseHistory(text, register))).toEqual([
       '0 did? {"f":"cas","key":null,"expected":1,"value":2} -> undefined',
     ]);
   });
 
-  it('knows characters, escapes, keywords, sets and decimals', () => {
+  it('may contain characters, escapes, keywords, sets and decimals', () => {
     const read = (value: string) => {
       const text = `{:process 0 :type :invoke :f :write :value ${value}}`;
       const [operation] = parseHistory(text, register, { format: 'edn' }).operations;
@@ -180,7 +180,7 @@ describe("Jepsen's EDN", () => {
     expect(read('-1.5e3')).toBe(-1500);
     expect(read('2.50M')).toBe(2.5);
     expect(read('+7N')).toBe(7);
-    // As a number, this would be rounded to its neighbour.
+    // This integer becomes a string, because a JavaScript number would round it.
     expect(read('9007199254740993')).toBe('9007199254740993');
     expect(read('+9007199254740993N')).toBe('9007199254740993');
     expect(read('#inst "2014-01-01"')).toBe('2014-01-01');
@@ -241,7 +241,7 @@ describe("Jepsen's EDN", () => {
   });
 });
 
-describe('any format', () => {
+describe('reading a history in any format', () => {
   it.each([
     ['INVALID_JSON', '{"process":1', 'jsonl', 1_000],
     ['INVALID_EDN', '{:process 0 :value 1/2}', 'edn', 1_000],
@@ -249,7 +249,7 @@ describe('any format', () => {
     ['INVALID_LOG_LINE', 'INFO  jepsen.util - 0 invoke :read', 'porcupine-etcd', 1_000],
     ['EVENT_TOO_LONG', '{:process 0 :type :invoke}', 'edn', 10],
     ['EVENT_TOO_LONG', '{"process":1}', 'jsonl', 10],
-  ] as const)('tells what is wrong by a code: %s, %s', (code, text, format, maxEventLength) => {
+  ] as const)('identifies the problem with an error code: %s, %s', (code, text, format, maxEventLength) => {
     expect(() => parseHistory(text, register, { format, maxEventLength })).toThrow(
       expect.objectContaining({ code }),
     );
@@ -274,7 +274,7 @@ describe('any format', () => {
     'jepsen-log': JEPSEN_LOG,
   };
 
-  it.each(HISTORY_FORMATS)('%s is detected, however the text is split into chunks', (format) => {
+  it.each(HISTORY_FORMATS)('detects the format %s, however the text is split into chunks', (format) => {
     const model = format === 'porcupine-kv' ? kv : register;
     const whole = parseHistory(samples[format], model, { format });
     expect(tell(parseHistory(samples[format], model))).toEqual(tell(whole));
@@ -290,23 +290,23 @@ describe('any format', () => {
     ['oops', 1, 'oops'],
     ['\n\n  <html>', 3, '<html>'],
     ['\u001b[2J\u008b', 1, 'found \\u001b[2J\\u008b'],
-  ])('a text in no known format is refused: %j', (text, line, found) => {
+  ])('refuses a text in no known format: %j', (text, line, found) => {
     expect(() => parseHistory(text, kv)).toThrow(expect.objectContaining({ line }));
     expect(() => parseHistory(text, kv)).toThrow(found);
   });
 
-  it('is detected quickly even if the start of the text is crafted to be slow', () => {
+  it('finishes detecting the format quickly, even if the start of the text is crafted to be slow', () => {
     expect(() => parseHistory('#'.repeat(60_000), kv)).toThrow(expect.objectContaining({ column: 60_001 }));
   });
 
-  it('is listed in the error for an unknown format', () => {
+  it('lists the supported formats in the error for an unknown format', () => {
     expect(() => parseHistory('oops', kv)).toThrow(expect.objectContaining({ code: 'UNKNOWN_FORMAT' }));
     expect(() => parseHistory('oops', kv)).toThrow(
       'line 1, column 1: expected a history in one of the formats jsonl, edn, porcupine-kv, porcupine-etcd, json, jepsen-txt, jepsen-log, found oops',
     );
   });
 
-  it.each(HISTORY_FORMATS)('%s is refused when it is empty', (format) => {
+  it.each(HISTORY_FORMATS)('refuses an empty text in the format %s', (format) => {
     for (const text of ['', '\n', ' \n\n']) {
       expect(() => parseHistory(text, kv, { format })).toThrow(
         expect.objectContaining({ code: 'EMPTY_HISTORY' }),
@@ -319,7 +319,7 @@ function quote(text: string): string {
   return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 }
 
-it('takes the key out of a value, whatever the name of the function', () => {
+it('parseHistory extracts the key from an EDN value [key value], whatever the name of the function', () => {
   const codec = {
     readInput: ({ fields }: HistoryEvent) => [fields['key'], fields['value']],
     readOutput: () => null,

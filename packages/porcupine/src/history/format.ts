@@ -109,7 +109,10 @@ function guessFormat(head: string, isEnough: boolean): HistoryFormat | undefined
   );
 }
 
-/** A line of `jepsen.log`; the first operation may come much later. */
+/**
+ * Matches the start of any line of `jepsen.log`. It is needed because the first operation may come much later in the
+ * file.
+ */
 const LOG_HEAD = /^\d{4}-\d\d-\d\d \d\d:\d\d:\d\d[^\t\n]*\t[A-Z]+\t\[/;
 
 /** An object that continues on the next line, or is followed by a comma, cannot be JSON Lines. */

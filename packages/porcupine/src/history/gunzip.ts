@@ -22,7 +22,10 @@ export async function* gunzip(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   }
 }
 
-/** A standard `DecompressionStream` refuses a file of several members, as `cat a.gz b.gz` makes it. Node's zlib reads them all. */
+/**
+ * Prefers Node's zlib, which reads every member of a gzip file. The standard `DecompressionStream` refuses a file with
+ * several members, such as the output of `cat a.gz b.gz`.
+ */
 function createDecompressor(): Pick<DecompressionStream, 'readable' | 'writable'> {
   const node = (globalThis as { readonly process?: Partial<NodeJS.Process> }).process;
   if (node?.getBuiltinModule === undefined) return new DecompressionStream('gzip');

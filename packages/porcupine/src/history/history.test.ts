@@ -71,7 +71,7 @@ describe('parseHistory', () => {
     expect(parseHistory(lines(...events, invoke({})), kv).time).toBeUndefined();
   });
 
-  it('understands both names of reads and writes', () => {
+  it('accepts read and write as names of operations in both the kv and the register model', () => {
     const text = lines(
       invoke({ f: 'write', value: 1 }),
       ok({ f: 'write' }),
@@ -266,14 +266,14 @@ describe('a malformed history', () => {
     });
   }
 
-  it('is reported with the position as its line, and no column, if the events are objects', () => {
+  it("is reported with the event's position as the line, and without a column, if the events are objects", () => {
     const error = catchError(() => readHistory([invoke({}), ok({ value: 1 }), 'no event'], kv));
     expect(error).toMatchObject({ code: 'INVALID_EVENT', line: 3 });
     expect(error).not.toHaveProperty('column');
     expect(error.message).toMatch(/^line 3: expected an event/);
   });
 
-  it('keeps the JSON error as the cause, and quotes only a short excerpt', () => {
+  it('is reported with the JSON error as the cause, and with only a short excerpt of the text', () => {
     const error = catchError(() => parseHistory(`{"value":"${'x'.repeat(10_000)}`, kv));
     expect(error.cause).toBeInstanceOf(SyntaxError);
     expect(error.message.length).toBeLessThan(200);
@@ -305,7 +305,7 @@ describe('a malformed history', () => {
     ['value', { f: 'put', value: {} }, '{}'],
     ['time', { time: 'noon' }, '"noon"'],
     ['index', { index: 1.5 }, '1.5'],
-  ])('is reported at the column of a wrong %s', (field, fields, text) => {
+  ])('is reported at the column of the invalid field %s', (field, fields, text) => {
     const line = JSON.stringify(invoke(fields));
     const { column } = catchError(() => parseHistory(line, kv));
     expect(line.slice(column - 1)).toMatch(text);
@@ -338,7 +338,8 @@ describe('a malformed history', () => {
     const deep = `{"process":1,"type":"invoke","f":"get","key":${'['.repeat(100_000)}${']'.repeat(100_000)}}`;
     const error = catchError(() => parseHistory(deep, kv));
     expect(error).toMatchObject({ code: 'INVALID_KEY', column: 46 });
-    // The JSON.stringify of Node.js 26 needs no stack, so the message has the beginning of the value there.
+    // In Node.js 26, JSON.stringify does not overflow the stack, so the message shows the beginning of the value
+    // instead.
     expect(error.message).toMatch(/found (a value nested too deeply to show|\[{77}\.{3})/);
   });
 
@@ -358,7 +359,7 @@ describe('a malformed history', () => {
     throw new Error('expected a HistoryError');
   }
 
-  /** All cases are wrong in their last line. */
+  /** Returns the number of the last line, which is where every test case has its error. */
   function findLine(text: string): number {
     return text.split('\n').length;
   }

@@ -14,19 +14,19 @@ export interface HistoryCodec<I, O> {
   /** Reads the output of an operation from its `ok` completion. */
   readOutput(input: I, completion: HistoryEvent): O;
   /**
-   * Whether a value `[key, value]` is split into key and value if the first operation has that form. In EDN it always
-   * is.
+   * Whether a value `[key, value]` is split into key and value if the first operation has that form. In EDN, such
+   * values are split regardless of this setting.
    */
   readonly separatesKeys?: boolean;
-  /** With `separatesKeys`: whether the value `[key, expected, new]` of a `cas` is taken apart too. */
+  /** With `separatesKeys`: whether the key is also extracted from a `cas` whose value is `[key, expected, new]`. */
   readonly readsFlatCas?: boolean;
   /** @internal Whether a value that looks like `[key, value]` stays whole even in Jepsen's formats. */
   readonly isKeyless?: boolean;
   /**
-   * Replaces each operation that does not take effect at a single point with several operations that do. Returns the
-   * same list if there is no such operation.
+   * Replaces each operation that does not take effect at a single point in time with several operations that each do.
+   * Returns the same list if there is nothing to replace.
    *
-   * @param freeId is greater than all ids.
+   * @param freeId a number that is greater than all existing ids.
    */
   expand?(operations: readonly Operation<I, O>[], freeId: number): readonly Operation<I, O>[];
 }
@@ -51,8 +51,8 @@ export interface History<I, O> {
 export interface ReadOptions extends PairingOptions, TextOptions {}
 
 /**
- * Reads a history from a text: one event per line in JSON, in the order in which they were observed, or another
- * {@link HistoryFormat}.
+ * Reads a history from a text. The text has one JSON event per line, in the order in which the events were observed, or
+ * is in another {@link HistoryFormat}.
  *
  * @throws {HistoryTextError} naming the line, the column and what was expected there.
  */
@@ -78,7 +78,7 @@ export function readHistory<I, O>(events: Iterable<unknown>, codec: HistoryCodec
   return collector.history();
 }
 
-/** Reads a history from a text that comes in pieces, of any size. */
+/** Reads a history from a text that arrives in chunks of any size. */
 export class HistoryReader<I, O> {
   readonly #collector: Collector<I, O>;
   readonly #reader: EventReader;

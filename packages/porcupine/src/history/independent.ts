@@ -9,15 +9,19 @@ type Fields = Readonly<Record<string, unknown>>;
  */
 export class IndependentKeys {
   #independent: boolean | undefined;
-  /** By process: an `info` or a `fail` may have put an error in place of the value. */
+  /**
+   * The key of each process's last invocation. It is remembered because an `info` or `fail` event may have an error in
+   * place of the value.
+   */
   readonly #invoked = new Map<unknown, unknown>();
   readonly #expected: string;
   readonly #readsFlatCas: boolean;
 
   /**
-   * @param expected what a value is that has its key, in the words of the format.
-   * @param readsFlatCas whether a compare-and-set may be `[key, expected, new]`. Otherwise that is left to the model.
-   * @param isKeyless whether no value has a key, whatever it looks like.
+   * @param expected describes a value with a key in the syntax of the format, for error messages.
+   * @param readsFlatCas whether a compare-and-set may be `[key, expected, new]`. If not, such a value is left to the
+   * model.
+   * @param isKeyless whether values never contain a key, whatever they look like.
    */
   constructor({ expected = '"value" to be [key, value]', readsFlatCas = false, isKeyless = false } = {}) {
     if (isKeyless) this.#independent = false;

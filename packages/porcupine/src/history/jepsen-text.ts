@@ -12,7 +12,10 @@ import { HistoryTextError } from './place.ts';
 const LOGGED = /\bjepsen\.util:\s+(?=(?:\d+|:?nemesis)\s+:\w)/g;
 const OPERATION = /\s*(\d+|:?nemesis)\s+:([\w-]+)\s+:?([\w./*+!?<>=-]+)[ \t]*/y;
 
-/** `history.txt`, as Jepsen leaves it: `0 :invoke :write 1`, with tabs between the fields, an error last. */
+/**
+ * Parses Jepsen's `history.txt`, whose lines look like `0 :invoke :write 1`. The fields are separated by tabs, and an
+ * error may follow as the last field.
+ */
 export function jepsenTextParser(
   emit: (event: RawEvent) => void,
   limit: number,
@@ -24,7 +27,10 @@ export function jepsenTextParser(
   }, limit);
 }
 
-/** `jepsen.log`: the same operations, among other log messages that are skipped. */
+/**
+ * Parses `jepsen.log`, which has the same operations as `history.txt` among other log messages. The other messages are
+ * skipped.
+ */
 export function jepsenLogParser(
   emit: (event: RawEvent) => void,
   limit: number,

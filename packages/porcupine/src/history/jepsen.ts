@@ -7,7 +7,7 @@ import type { TextParser } from './lines.ts';
 import { placeAfter } from './place.ts';
 
 type Fields = ReadonlyMap<string, EdnField>;
-/** What an event is made of, before it is validated. */
+/** The fields of an event, before they are validated. */
 export type RawFields = Record<string, unknown>;
 
 /**

@@ -25,7 +25,10 @@ export function findJsonFault(text: string): JsonFault {
   return { at: text.length, expected: 'JSON' };
 }
 
-/** The offset of the value of a field in the text of a JSON object; of the object itself if it has no such field. */
+/**
+ * Returns the offset of a field's value in the text of a JSON object. If the object has no such field, returns the
+ * offset of the object itself.
+ */
 export function locateInJson(text: string, field: string | undefined): number {
   const scan = new JsonScan(text);
   try {
@@ -48,7 +51,7 @@ class Fault extends Error implements JsonFault {
   }
 }
 
-/** Walks over JSON without making values of it. */
+/** Scans JSON text without building any values. */
 class JsonScan {
   /** Offsets of the values of the outermost object. */
   readonly fields = new Map<string, number>();

@@ -24,8 +24,10 @@ export function jsonParser(emit: (event: RawEvent) => void, limit: number): Text
 }
 
 /**
- * @param start where the text begins.
- * @throws {HistoryTextError} at the place where it stops being JSON.
+ * Parses a piece of the history as JSON.
+ *
+ * @param start the position at which `text` begins.
+ * @throws {HistoryTextError} with the position at which the text stops being valid JSON.
  */
 export function parseJson(text: string, start: Place): unknown {
   try {

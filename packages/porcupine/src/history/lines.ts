@@ -12,7 +12,7 @@ export interface TextParser {
   end(): void;
 }
 
-/** Splits a text into lines, without their line ends. Holds at most one line in memory, of limited length. */
+/** Splits a text into lines, without their line ends. At most one line is held in memory, and its length is limited. */
 export class LineSplitter implements TextParser {
   readonly #onLine: (text: string, line: number) => void;
   readonly #limit: number;

@@ -21,11 +21,11 @@ interface Open<I, O> {
   readonly operation: GrowingOperation<I, O>;
 }
 
-/** How events are understood. */
+/** Options for interpreting events. */
 export interface PairingOptions {
   /**
-   * Whether events happened in the order of their `lines` or of their `time`. By default the lines count, and a history
-   * whose times contradict them is refused.
+   * Whether the order of events is given by their `lines` or by their `time`. By default, the order of the lines is
+   * used, and a history is refused if its times contradict that order.
    */
   readonly order?: EventOrder;
   /** Whether a read that returns `nil` or `null` found an absent key, or has an unknown result. Default: `absent`. */

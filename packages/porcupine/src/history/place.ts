@@ -1,7 +1,9 @@
 import { HistoryError } from '../errors.ts';
 import type { HistoryErrorCode } from '../errors.ts';
 
-/** A place in a text; both from 1. Columns count UTF-16 code units, as editors and JavaScript do. */
+/**
+ * A position in a text. Lines and columns count from 1. Columns count UTF-16 code units, as editors and JavaScript do.
+ */
 export interface Place {
   readonly line: number;
   readonly column: number;

@@ -9,8 +9,8 @@ import type { TextParser } from './lines.ts';
 import { HistoryTextError } from './place.ts';
 
 /**
- * The logs of the key-value labs that Porcupine is tested with, one map of EDN per line:
- * `{:process 0, :type :invoke, :f :get, :key "0", :value nil}`. An absent key reads as the empty text there.
+ * Parses the logs of the key-value labs that Porcupine is tested with. Each line is an EDN map, such as `{:process 0,
+ * :type :invoke, :f :get, :key "0", :value nil}`. In these logs, a read of an absent key returns the empty string.
  */
 export function porcupineKvParser(emit: (event: RawEvent) => void, limit: number): TextParser {
   return ednParser(emit, limit, (fields) => {
@@ -25,7 +25,7 @@ function emptyText(event: RawFields): void {
   event['value'] = null;
   if (event['f'] === 'put') event['f'] = 'delete';
   if (event['f'] !== 'append') return;
-  // This operation changes nothing and reveals nothing, so it becomes a read with an unknown result.
+  // An append of the empty string changes nothing and reveals nothing, so it becomes a read with an unknown result.
   event['f'] = 'get';
   if (event['type'] === 'ok') event['type'] = 'info';
 }
@@ -34,8 +34,9 @@ const LOG_LINE = /\bjepsen\.util\s+-\s+/g;
 const OPERATION = /(:?[\w-]+)\s+:([\w-]+)\s+:([\w-]+)(?:\s+|$)/y;
 
 /**
- * Logs of Jepsen as it tested etcd, which Porcupine is tested with: `INFO  jepsen.util - 0 :invoke :cas [1 2]`. Other
- * lines of a log are passed over. A compare-and-set that failed found another value.
+ * Parses the logs of Jepsen's etcd tests that Porcupine is tested with. An operation looks like `INFO  jepsen.util - 0
+ * :invoke :cas [1 2]`, and all other lines are skipped. In these logs, a failed compare-and-set is one that found a
+ * different value than it expected.
  */
 export function porcupineEtcdParser(emit: (event: RawEvent) => void, limit: number): TextParser {
   return new LineSplitter((text, line) => {

@@ -60,7 +60,7 @@ describe('JSON as recorders write it', () => {
     expect(parseHistory(text, register).operations).toHaveLength(2);
   });
 
-  it('may repeat the arguments of a compare-and-set as its result, but no other pair', () => {
+  it('may repeat the arguments of a compare-and-set as its result, but may not give any other pair', () => {
     const text = (answer: unknown, more?: Fields) =>
       lines(
         event(0, 'invoke', 'write', 1),
@@ -104,11 +104,11 @@ describe('JSON as recorders write it', () => {
   });
 });
 
-describe('times that disagree with lines', () => {
+describe('event times that contradict the order of the lines', () => {
   const timed = (process: number, type: string, f: string, value: unknown, time: number) =>
     event(process, type, f, value, { time });
 
-  it('are accepted if they come from processes that waited for their turn to write', () => {
+  it('are accepted if the processes may merely have waited for their turn to write a line', () => {
     const text = lines(
       timed(0, 'invoke', 'write', 1, 100),
       timed(1, 'invoke', 'read', null, 90),
@@ -118,7 +118,7 @@ describe('times that disagree with lines', () => {
     expect(verdictOf(text)).toBe('valid');
   });
 
-  it('are refused in a concatenated file, unless the option order says which order counts', () => {
+  it('are refused in a concatenated file, unless the "order" option chooses between lines and times', () => {
     const text = lines(
       timed(0, 'invoke', 'write', 1, 100),
       timed(0, 'ok', 'write', 1, 200),
@@ -150,7 +150,7 @@ describe('a history from Jepsen', () => {
   const edn = (text: string) =>
     text.replace(/\( (\d+) (\w+) (\w+)/g, '{:process $1 :type :$2 :f :$3').replaceAll(' )', '}');
 
-  it('loses one value for each #_', () => {
+  it('has one value discarded for each #_', () => {
     const lost = '( 0 invoke write :value 1 ) ( 0 ok write :value 1 )';
     const rest = '( 0 invoke read ) ( 0 ok read :value 1 )';
     for (const discard of ['#_#_', '#_ #_ ', '#_ #_#a.Record', '#_#a.Record #_']) {
@@ -193,7 +193,7 @@ describe('a history from Jepsen', () => {
     expect(verdictOf(text, 'register', { nil: 'unknown' })).toBe('valid');
   });
 
-  it('is accepted with transactions only if each has a single operation', () => {
+  it('may contain transactions only if each of them has a single operation', () => {
     const text = edn(`( 0 invoke txn :value [[:append 7 1]] ) ( 0 ok txn :value [[:append 7 1]] )
       ( 1 invoke txn :value [[:r 8 nil]] ) ( 1 ok txn :value [[:r 8 nil]] )
       ( 1 invoke txn :value [[:r 7 nil]] ) ( 1 ok txn :value [[:r 7 [1]]] )`);

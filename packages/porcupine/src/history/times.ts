@@ -16,7 +16,7 @@ export class Times {
     }
   }
 
-  /** The field `time` of a history, if it has one. */
+  /** Returns an object with the `time` field for the history, or an empty object if the times are incomplete. */
   asField(): { readonly time?: (index: number) => number } {
     return this.#isComplete && this.#indices.length > 0 ? { time: (index) => this.#find(index) } : {};
   }

@@ -5,7 +5,7 @@ import type { Place } from './place.ts';
 /** Decodes UTF-8, and reports the exact position of invalid bytes. */
 export class Utf8Decoder implements Decoder {
   #place: Place = { line: 1, column: 1 };
-  /** The beginning of a character whose rest is still to come. */
+  /** The first bytes of a character whose remaining bytes have not arrived yet. */
   #held: Uint8Array = new Uint8Array();
 
   decode(chunk: Uint8Array): string {

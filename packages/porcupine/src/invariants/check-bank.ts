@@ -11,8 +11,8 @@ import type { InvariantResult, InvariantViolation } from './invariant-result.ts'
 
 export interface BankOptions {
   /**
-   * The expected sum of the balances. Default: their sum in `init`, or else in the first read that finds a balance in
-   * every account.
+   * The expected sum of the balances. By default, it is the sum in the `init` operation. Without that operation, it is
+   * the sum in the first read that finds a balance in every account.
    */
   readonly total?: number | undefined;
   /** Whether a balance may be below 0. Default: false. */
@@ -36,7 +36,8 @@ const NAMES = {
 const SHOWN_ACCOUNTS = 20;
 
 /**
- * Checks the events of Jepsen's bank workload: transfers move money and make none, so every read finds the same total.
+ * Checks the events of Jepsen's bank workload. Transfers only move money between accounts, so every read must find the
+ * same total.
  *
  * @throws {HistoryError} whose `line` is the position in the sequence, from 1.
  */
@@ -68,7 +69,10 @@ class Bank {
   readonly #inTransfers = new Set<string>();
   /** The operation with which the chaos runner creates the accounts. */
   #init: Read | undefined;
-  /** The processes that have read all accounts of `init`. The others may read a replica that has yet to get them. */
+  /**
+   * The processes that have seen all accounts that `init` created. Any other process may be reading from a replica that
+   * has not received the accounts yet.
+   */
   readonly #informed = new Set<Process>();
 
   constructor(options: BankOptions) {
@@ -143,7 +147,8 @@ class Bank {
     const { from, to } = (transfer ?? {}) as { readonly from?: unknown; readonly to?: unknown };
     for (const account of [from, to]) {
       if (typeof account !== 'string' && typeof account !== 'number') continue;
-      // A keyword loses its colon as the key of a map, and keeps it as a value.
+      // An EDN keyword is read without its colon as the key of a map, but with its colon as a value. Remove the colon
+      // so that both forms name the same account.
       this.#inTransfers.add(String(account).replace(/^:/, ''));
     }
   }

@@ -8,7 +8,10 @@ import type { InvariantResult, InvariantViolation } from './invariant-result.ts'
 /** The cost of checking a read grows with the square of its number of keys. */
 const MAX_KEYS = 1_000;
 
-/** Two rows: the first saw `key` and missed `other`, the second saw `other` and missed `key`. */
+/**
+ * Two transactions, given by their rows. The first saw `key` and missed `other`, and the second saw `other` and missed
+ * `key`.
+ */
 interface Fork {
   readonly rows: readonly [number, number];
   readonly key: number;
@@ -56,7 +59,10 @@ export function checkLongFork({ table }: TransactionHistory): InvariantResult {
   };
 }
 
-/** The keys that a row found written, and those that it found empty. Its own writes say nothing about an order. */
+/**
+ * Returns the keys in which a transaction found a value, and the keys that it found empty. Reads of its own writes are
+ * ignored, because they say nothing about the order of writes.
+ */
 function readsOf(table: TransactionTable, row: number): { seen: number[]; missed: number[] } {
   const [own, seen, missed] = [new Set<number>(), new Set<number>(), new Set<number>()];
   for (let step = table.firstStep.data[row]!; step < table.firstStep.data[row + 1]!; step++) {

@@ -12,8 +12,8 @@ interface BankRules {
 }
 
 /**
- * What is wrong with one read of all accounts, in words that follow "a read". An account may be missing while it is
- * empty, as some tests delete it then.
+ * Describes what is wrong with one read of all accounts, as a phrase that can follow the words "a read". An empty
+ * account may be missing from the read, because some tests delete empty accounts.
  *
  * @internal
  */

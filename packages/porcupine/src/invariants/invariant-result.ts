@@ -7,21 +7,23 @@ export interface InvariantViolation {
   /** Its common name, such as `negative balance`. */
   readonly name: string;
   readonly sentence: string;
-  /** The ids of the reads: the indices of their invocations, or of their completions if they have none. */
+  /**
+   * The ids of the reads. An id is the index of the read's invocation, or of its completion if there is no invocation.
+   */
   readonly operations: readonly number[];
-  /** How many reads show this kind. */
+  /** How many reads show this kind of violation. */
   readonly count: number;
 }
 
-/** Whether the reads of a history keep the invariant of its workload. */
+/** Whether the reads in a history satisfy the invariant of the workload. */
 export interface InvariantResult {
   readonly verdict: Verdict;
-  /** With `unknown`: no read found anything, or a key of `long-fork` had several values. */
+  /** Why the verdict is `unknown`: no read found anything, or a key of the `long-fork` workload had several values. */
   readonly reason?: 'no-reads' | 'multiple-writes';
   readonly model: 'bank' | 'long-fork';
   /** How many reads are `ok`. */
   readonly reads: number;
-  /** Of `bank`: what the balances must add up to. */
+  /** For the `bank` model: the expected sum of the balances. */
   readonly total?: number;
   readonly anomalies: readonly InvariantViolation[];
 }

@@ -12,7 +12,7 @@ function reads(...values: unknown[]): object[] {
   ]);
 }
 
-describe('bank', () => {
+describe('checkBank', () => {
   it.each([
     [{ a: 5, b: 6 }, 'wrong-total'],
     [{ a: 5 }, 'missing-account'],
@@ -53,13 +53,13 @@ describe('bank', () => {
   });
 });
 
-describe('long-fork', () => {
+describe('checkLongFork', () => {
   const check = (...transactions: string[]): InvariantResult => {
     const text = transactions.map((steps) => `{:type :ok :value [${steps}]}`).join('\n');
     return checkLongFork(parseTransactions(text, { model: 'rw-register' }));
   };
 
-  it('finds two reads that disagree about the order of writes that are not in the history', () => {
+  it('finds two reads that disagree about the order of two writes, even if the writes are not in the history', () => {
     const result = check('[:r 1 1] [:r 2 nil]', '[:r 1 1] [:r 2 1]', '[:r 3 1] [:r 2 1] [:r 1 nil]');
     expect(result).toMatchObject({ verdict: 'invalid', anomalies: [{ operations: [0, 2] }] });
     expect(result.anomalies[0]?.sentence).toContain('line 1 saw the write of key 1 but not that of key 2');

@@ -69,7 +69,7 @@ describe.each<[TransactionModel, Case[]]>([
   ['list-append', LISTS],
   ['rw-register', REGISTERS],
 ])('%s', (model, cases) => {
-  it.each(cases)('%s is %s, which %s forbids (%#)', (name, type, weakest, ...transactions) => {
+  it.each(cases)('%s is reported as %s, which the level %s forbids (%#)', (name, type, weakest, ...transactions) => {
     const result = checkIsolation(sequential(model, ...transactions), weakest);
     expect(result.verdict).toBe('invalid');
     expect(result.violated).toContain(weakest);
@@ -77,7 +77,7 @@ describe.each<[TransactionModel, Case[]]>([
   });
 });
 
-describe('outcomes', () => {
+describe('the outcomes of transactions', () => {
   it.each([
     ['an unknown outcome may be a rollback', 'info x+1', 'x:'],
     ['the reads of an unknown outcome say nothing', 'x+1', 'info x: y+1', 'x:1 y:1'],
@@ -88,7 +88,7 @@ describe('outcomes', () => {
     expect(lists(...transactions)).toMatchObject({ verdict: 'valid', proved: true, violated: [] });
   });
 
-  it('says how it knows that an unknown outcome was a commit', () => {
+  it('the anomaly explains why a transaction of unknown outcome must have committed', () => {
     expect(lists('info x+1 y+1', 'x:1 y:').anomalies[0]?.sentence).toContain(
       'The outcome of T0 was unknown, but it must have committed: T2 read the 1 that it wrote to key "x".',
     );
@@ -96,7 +96,7 @@ describe('outcomes', () => {
 });
 
 describe('the result', () => {
-  it('lists the strongest levels that hold, and the anomalies that the level allows', () => {
+  it('lists the strongest levels that hold, and the anomalies that the requested level allows', () => {
     const result = checkIsolation(sequential('list-append', 'x: y+1', 'y: x+1'), SNAPSHOT);
     expect(result).toMatchObject({
       verdict: 'valid',
@@ -124,7 +124,8 @@ describe('the result', () => {
   });
 
   it('does not call a level proved merely because no violation was found', () => {
-    // Whichever of the two unread appends to z comes first, its writer is in the snapshot of the other.
+    // No transaction reads the two appends to z. In either order, the writer of the first append is in the snapshot of
+    // the other writer.
     const history = sequential('list-append', 'z+1 x: y+1', 'z+2 y: x+1');
     const { verdict, proved } = checkIsolation(history, SNAPSHOT);
     expect({ verdict, proved }).toEqual({ verdict: 'valid', proved: false });
@@ -134,7 +135,7 @@ describe('the result', () => {
     ['strict-serializable', 'no-invocations'],
     ['causal', 'no-processes'],
     ['serializable', undefined],
-  ] as const)('of bare completions at %s has the reason %s', (level, reason) => {
+  ] as const)('for a history with only completions, checked at %s, has the reason %s', (level, reason) => {
     const events = [[['append', 1, 1]], [['r', 1, [1]]]].map((value) => ({ type: 'ok', value }));
     const result = checkIsolation(readTransactions(events, { model: 'list-append' }), level);
     expect([result.verdict, result.reason]).toEqual([reason === undefined ? 'valid' : 'unknown', reason]);
@@ -169,7 +170,7 @@ describe('the list of mistakes in the test', () => {
     ['read timed out', ['timeout-as-fail']],
     ['lock wait timeout', []],
     ['serialization failure', []],
-  ])('judges the error "%s" of a failed write that was read', (error, mistakes) => {
+  ])('decides from the error "%s" whether a failed write that was read suggests a misrecorded timeout', (error, mistakes) => {
     const events = [
       { type: 'fail', value: [['append', 1, 1]], error },
       { type: 'ok', value: [['r', 1, [1]]] },
@@ -182,7 +183,7 @@ describe('the list of mistakes in the test', () => {
   });
 });
 
-it('merges consecutive appends in a list into one edge', () => {
+it('checkIsolation merges consecutive appends to a list into one edge', () => {
   const { anomalies } = lists('x+1 y+2', 'x+2', 'x+3', 'x+4 y+1', 'x:1,2,3,4 y:1,2');
   expect(anomalies[0]?.cycle?.map(({ from, to }) => [from, to])).toEqual([
     [0, 6],
@@ -190,7 +191,7 @@ it('merges consecutive appends in a list into one edge', () => {
   ]);
 });
 
-it('gives a short example that uses real time as well as a long one that does not', () => {
+it('checkIsolation reports both a short cycle with a real-time edge and a long cycle without one', () => {
   const chain = Array.from({ length: 8 }, (_, key) => `k${key}:1 k${key + 1}+1`);
   const { anomalies } = lists('k0+1', ...chain, 'k8:1 k0:');
   expect(anomalies.map(({ type, cycle }) => [type, cycle?.length])).toEqual([
@@ -199,7 +200,7 @@ it('gives a short example that uses real time as well as a long one that does no
   ]);
 });
 
-it('finds a cycle that is too long for the search for short cycles', () => {
+it('checkIsolation finds a cycle that exceeds the limits of the search for short cycles', () => {
   const length = 6_000;
   const events = Array.from({ length }, (_, key) => ({
     type: 'ok',

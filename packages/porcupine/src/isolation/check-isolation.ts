@@ -18,8 +18,8 @@ const VERDICTS = {
 } as const satisfies Record<LevelStatus, IsolationResult['verdict']>;
 
 /**
- * Checks whether a history of transactions satisfies an isolation level, and says the same of all other levels.
- * The result depends on the history alone: the check has no time limit.
+ * Checks whether a history of transactions satisfies an isolation level. The result also gives the status of every
+ * other level. It depends only on the history, because the check has no time limit.
  *
  * @throws {ArgumentError} if there is no such level.
  */

@@ -3,7 +3,7 @@ type Numbers = Int32Array | Float64Array | Uint8Array;
 /** A typed array that grows at its end. */
 export class Column<T extends Numbers> {
   readonly #Type: new (length: number) => T;
-  /** Longer than {@link Column.length}, and replaced when it grows. */
+  /** The backing array. It may be longer than {@link Column.length}, and is replaced when the column grows. */
   data: T;
   length = 0;
 
@@ -21,7 +21,7 @@ export class Column<T extends Numbers> {
     this.data[this.length++] = value;
   }
 
-  /** What was pushed so far, without a copy. */
+  /** Returns the values pushed so far, without copying them. */
   view(): T {
     return this.data.subarray(0, this.length) as T;
   }

@@ -22,8 +22,8 @@ export interface Found {
   readonly anomalies: readonly Anomaly[];
   readonly graph: Graph & { readonly dependencies: number };
   /**
-   * Up to this level, finding no anomaly proves that the level holds. Undefined if a limit was reached, so that this is
-   * true of no level.
+   * Up to this level, the absence of anomalies proves that a level holds. Undefined if a limit was reached, in which
+   * case the absence of anomalies proves nothing.
    */
   readonly exactUpTo: Base | undefined;
 }
@@ -58,7 +58,8 @@ export function findAnomalies(analysis: Analysis): Found {
   }
 
   if (lists === undefined) {
-    // The writes that a transaction must see constrain the order of a register's versions, which the graph needs.
+    // Visibility is checked before the graph is built. The writes that a transaction must see constrain the order of a
+    // register's versions, and the graph is built from that order.
     orderRegisters(analysis);
     checkVisibility(writes.isCommitted);
   } else orderLists(analysis, lists);
@@ -66,7 +67,9 @@ export function findAnomalies(analysis: Analysis): Found {
   const graph = buildDependencyGraph(analysis);
   const cyclic = cyclicPart(graph, ALL_EDGES);
   findCycles(analysis, cyclic, examples);
-  // In lists a missed write is a cycle that snapshot isolation forbids too, unless a lost update has hidden its edges.
+  // With lists, a missed write forms a cycle that snapshot isolation forbids too, so only the transactions on cycles
+  // need to be checked. A lost update can hide the edges of that cycle, and then all committed transactions are
+  // checked.
   if (lists !== undefined && examples.isViolated('strong-session-snapshot-isolation'))
     checkVisibility(
       analysis.findings.byKind.has('lost-update') ? writes.isCommitted : rowsOf(cyclic, analysis),

@@ -1,12 +1,15 @@
 import { NONE } from './transaction-table.ts';
 
-/** The items of group `g` are those of `items` from `start[g]` up to `start[g + 1]`, in ascending order. */
+/**
+ * Items sorted into groups. Group `g` consists of the entries of `items` from `start[g]` up to `start[g + 1]`, in
+ * ascending order.
+ */
 export interface Groups {
   readonly start: Int32Array;
   readonly items: Int32Array;
 }
 
-/** Sorts the indices of `groupOf` by their group, in linear time. Those of the group {@link NONE} are left out. */
+/** Sorts the indices of `groupOf` by their group, in linear time. Indices whose group is {@link NONE} are left out. */
 export function groupBy(groupOf: Int32Array, groups: number): Groups {
   const start = new Int32Array(groups + 1);
   for (let item = 0; item < groupOf.length; item++) if (groupOf[item] !== NONE) start[groupOf[item]!]!++;

@@ -3,10 +3,11 @@ import type { TransactionHistory } from './transaction-history.ts';
 import type { Step, TransactionModel } from './transaction.ts';
 
 /**
- * A history in which each transaction completes before the next begins. Transaction `n` is `T(2n)`.
+ * Builds a history in which each transaction completes before the next begins. Transaction `n` is named `T(2n)`.
  *
- * Steps are `x+1` (append), `x=1` (write), `x:1,2` and `x:` (reads). Before them may stand `fail`, `info`, `p1` for a
- * process other than its own, and `@5` for a commit number.
+ * The steps are written as `x+1` (append), `x=1` (write), and `x:1,2` or `x:` (read). They may be preceded by an
+ * outcome (`fail` or `info`), a process (`p1`), and a commit number (`@5`). By default, each transaction has its own
+ * process.
  */
 export function sequential(model: TransactionModel, ...transactions: string[]): TransactionHistory {
   const events = transactions.flatMap((text, position) => {

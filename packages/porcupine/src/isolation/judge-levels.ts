@@ -18,7 +18,7 @@ export function judgeLevels(analysis: Analysis, found: Found): Record<IsolationL
 
   function isProved(level: IsolationLevel): boolean {
     const { base, order } = partsOf(level);
-    // Repeatable read has the same executions as serializable, which was tried before it.
+    // Repeatable read allows the same executions as serializable, which has already been tried.
     if (base === Base.repeatableRead) return false;
     if (base >= Base.snapshotIsolation)
       return isCommitOrderUsed && hasSchedule(analysis, found.graph, { base, order });
@@ -52,7 +52,8 @@ export function gapsOf(table: TransactionTable): (level: IsolationLevel) => Isol
   return (level) => {
     const { base, order } = partsOf(level);
     if (order === Order.realtime && lacksInvocations) return 'no-invocations';
-    // Real time includes the order of any sessions, but at causal only a session makes a write visible.
+    // Real-time order includes session order, so most real-time levels need no processes. Causal levels still need
+    // them, because at those levels a session makes a write visible and real time does not.
     return lacksProcesses && (order === Order.session || base === Base.causal) ? 'no-processes' : undefined;
   };
 }

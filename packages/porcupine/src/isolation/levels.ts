@@ -1,8 +1,9 @@
 import { ArgumentError } from '../errors.ts';
 
 /**
- * What a level guarantees about reads and writes, the weakest first. Without predicate reads, repeatable read (Adya's)
- * forbids all that snapshot isolation does, and serializable forbids nothing more.
+ * What a level guarantees about reads and writes, from weakest to strongest. These histories have no predicate reads.
+ * Adya's repeatable read therefore forbids everything that snapshot isolation forbids, and serializable forbids no more
+ * than repeatable read.
  */
 export const Base = {
   readUncommitted: 0,
@@ -15,11 +16,16 @@ export const Base = {
 } as const;
 export type Base = (typeof Base)[keyof typeof Base];
 
-/** The order of transactions that a level respects besides their dependencies, the weakest first. */
+/**
+ * The order between transactions that a level respects in addition to their dependencies, from weakest to strongest.
+ */
 export const Order = { none: 0, session: 1, realtime: 2 } as const;
 export type Order = (typeof Order)[keyof typeof Order];
 
-/** A level as its two parts. One level implies another if neither part is weaker. */
+/**
+ * An isolation level, split into its two parts. A level implies another level if both of its parts are at least as
+ * strong.
+ */
 export interface Level {
   readonly base: Base;
   readonly order: Order;
@@ -48,10 +54,10 @@ const LEVELS = {
   'strict-serializable': { base: Base.serializable, order: Order.realtime },
 } as const satisfies Record<string, Level>;
 
-/** An isolation level, by Elle's name. */
+/** An isolation level, named as in Elle. */
 export type IsolationLevel = keyof typeof LEVELS;
 
-/** All levels. Each comes after those that it implies. */
+/** All levels. Each level comes after the levels that it implies. */
 export const ISOLATION_LEVELS = Object.keys(LEVELS) as readonly IsolationLevel[];
 
 const ALIASES = {
@@ -60,7 +66,7 @@ const ALIASES = {
   'causal-cerone': 'causal',
 } as const satisfies Record<string, IsolationLevel>;
 
-/** A name of an isolation level; some have several. */
+/** The name of an isolation level, or an alias for it. */
 export type IsolationLevelName = IsolationLevel | keyof typeof ALIASES;
 
 /**

@@ -2,10 +2,10 @@ import type { Verdict } from '../result.ts';
 import type { IsolationLevel } from './levels.ts';
 import type { Scalar, Transaction, TransactionModel } from './transaction.ts';
 
-/** A kind of cycle of dependencies, by Elle's name. */
+/** A kind of dependency cycle, named as in Elle. */
 export type CycleType = 'G0' | 'G1c' | 'G-single-item' | 'G-nonadjacent-item' | 'G2-item';
 
-/** A kind of anomaly, by Elle's name where Elle has one. */
+/** A kind of anomaly. Kinds that Elle also reports have the same name as in Elle. */
 export type AnomalyType =
   | `${CycleType}${'' | '-process' | '-realtime'}`
   | 'cyclic-versions'
@@ -25,8 +25,11 @@ export interface Dependency {
   readonly from: number;
   readonly to: number;
   /**
-   * `ww`: `to` wrote a later version than `from`. `wr`: `to` read what `from` wrote. `rw`: `to` wrote a later version
-   * than `from` read. `process`: `to` followed in the same session. `realtime`: `to` began after `from` had completed.
+   * - `ww`: `to` wrote a later version than `from` wrote.
+   * - `wr`: `to` read what `from` wrote.
+   * - `rw`: `to` wrote a later version than `from` read.
+   * - `process`: `to` came after `from` in the same session.
+   * - `realtime`: `to` began after `from` had completed.
    */
   readonly type: 'ww' | 'wr' | 'rw' | 'process' | 'realtime';
   /** The key, for edges of the types `ww`, `wr` and `rw`. */
@@ -44,13 +47,16 @@ export interface Anomaly {
   readonly violates: readonly IsolationLevel[];
   /** What happened. */
   readonly sentence: string;
-  /** The transactions of the cycle in its order, then all others that a sentence names. */
+  /** The transactions of the cycle in order, followed by all other transactions that the sentences mention. */
   readonly transactions: readonly Transaction[];
-  /** Each edge ends where the next begins, and the last where the first begins. Missing if it is no cycle. */
+  /**
+   * The edges of the cycle. Each edge ends where the next begins, and the last edge ends where the first begins.
+   * Missing if the anomaly is not a cycle.
+   */
   readonly cycle?: readonly Dependency[];
-  /** Missing for a cycle. */
+  /** The key involved. Missing if the anomaly is a cycle. */
   readonly key?: Scalar;
-  /** How often the history shows this kind. Cycles are not counted. */
+  /** How often this kind of anomaly occurs in the history. Cycles are not counted. */
   readonly count?: number;
 }
 
@@ -73,23 +79,29 @@ export type LevelStatus = 'proved' | 'no-violation-found' | 'violated' | 'unknow
 
 export interface IsolationStats {
   readonly transactions: number;
-  /** How many of them have each outcome. */
+  /** The number of transactions with each outcome. */
   readonly ok: number;
   readonly fail: number;
   readonly info: number;
   readonly keys: number;
   /** Edges of the types `ww`, `wr` and `rw`. */
   readonly dependencies: number;
-  /** Milliseconds, without reading the history. */
+  /** The duration of the check in milliseconds, excluding the time to read the history. */
   readonly elapsed: number;
 }
 
 export interface IsolationResult {
   /** Whether the history satisfies {@link IsolationResult.isolation}. */
   readonly verdict: Verdict;
-  /** With `unknown`: no transaction is `ok`, or the level needs processes or invocations that the history lacks. */
+  /**
+   * Why the verdict is `unknown`: no transaction is `ok`, or the history lacks the processes or invocations that the
+   * level needs.
+   */
   readonly reason?: 'nothing-committed' | 'no-processes' | 'no-invocations';
-  /** Whether `valid` is proved; otherwise it means that no violation was found. False with the other verdicts. */
+  /**
+   * Whether a `valid` verdict is proved. If it is not, `valid` means only that no violation was found. Always false for
+   * the other verdicts.
+   */
   readonly proved: boolean;
   readonly model: TransactionModel;
   readonly isolation: IsolationLevel;
@@ -98,9 +110,9 @@ export interface IsolationResult {
   readonly violated: readonly IsolationLevel[];
   /** The strongest levels that are proved or have no violation. */
   readonly holds: readonly IsolationLevel[];
-  /** The shortest example found of each kind that the level forbids. */
+  /** For each kind of anomaly that the level forbids, the shortest example that was found. */
   readonly anomalies: readonly Anomaly[];
-  /** The same for the kinds that the level allows, and another forbids. */
+  /** Examples of the kinds of anomaly that this level allows but another level forbids. */
   readonly allowed: readonly Anomaly[];
   readonly mistakes: readonly TestMistake[];
   readonly stats: IsolationStats;

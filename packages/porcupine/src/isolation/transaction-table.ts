@@ -3,7 +3,7 @@ import { show } from '../history/event.ts';
 import { Column } from './column.ts';
 import type { Scalar, Step, Transaction, TransactionModel } from './transaction.ts';
 
-/** Stands for no row, step, list or index. */
+/** Marks a missing row, step, list or index. */
 export const NONE = -1;
 
 export const Outcome = { ok: 0, fail: 1, info: 2 } as const;
@@ -13,7 +13,7 @@ const OUTCOMES = ['ok', 'fail', 'info'] as const;
 export interface StoredList {
   readonly key: number;
   readonly elements: Scalar[];
-  /** A step that read all of it. */
+  /** A step that read the whole list. */
   read: number;
 }
 
@@ -28,24 +28,27 @@ export class TransactionTable {
   /** What a read finds in a register that has not been written. */
   readonly initial: Scalar | null;
 
-  // By row.
+  // These fields are indexed by row.
   readonly outcome = new Column(Uint8Array);
   readonly session = new Column(Int32Array);
   readonly call = new Column(Float64Array);
   readonly return = new Column(Float64Array);
-  /** The steps of a row end where those of the next begin; there is one entry more than rows. */
+  /**
+   * The first step of each row. A row's steps end where the next row's steps begin, so there is one more entry than
+   * there are rows.
+   */
   readonly firstStep = new Column(Int32Array);
   readonly commit = new Map<number, number | bigint>();
   readonly error = new Map<number, string>();
   readonly #line = new Column(Float64Array);
 
-  // By step.
+  // These fields are indexed by step.
   readonly row = new Column(Int32Array);
   readonly key = new Column(Int32Array);
   readonly isWrite = new Column(Uint8Array);
-  /** What was written, or read from a register; the length of a list that was read. */
+  /** The value that was written, or that was read from a register. For a read of a list, the length of the list. */
   readonly value: (Scalar | null)[] = [];
-  /** For a read that found elements: its index in {@link TransactionTable.lists}. */
+  /** For a read that returned a non-empty list, the index of that list in {@link TransactionTable.lists}. */
   readonly list = new Column(Int32Array);
 
   readonly lists: StoredList[] = [];
@@ -56,7 +59,7 @@ export class TransactionTable {
   readonly #sessionNumbers = new Map<number | string, number>();
   /** By key: the step that wrote each value. */
   readonly #writes: Map<Scalar, number>[] = [];
-  /** By key: the list that its last read refers to. */
+  /** For each key, the stored list that the last read of the key refers to. */
   readonly #lastList: number[] = [];
   #lastReturn = NONE;
 
@@ -71,10 +74,11 @@ export class TransactionTable {
   }
 
   /**
-   * Adds a transaction whose steps fit the model. Those that are `ok` come in the order of their completions, and
-   * those of one process in the order in which it made them.
+   * Adds a transaction, whose steps must fit the model. Transactions that are `ok` must be added in the order of their
+   * completions. The transactions of one process must be added in the order in which the process ran them.
    *
-   * @throws {HistoryError} if it writes a value that was written to the key before. The table is unusable then.
+   * @throws {HistoryError} if the transaction writes a value that was already written to the same key. The table cannot
+   * be used after this error.
    */
   add(transaction: Omit<Transaction, 'id'>): void {
     const { process, outcome, call = NONE, return: end = NONE, commit, error } = transaction;
@@ -156,7 +160,10 @@ export class TransactionTable {
     writes.set(value, step);
   }
 
-  /** Reads of a key mostly extend or repeat one list, so each is compared with the last and only its length is kept. */
+  /**
+   * Stores a list that was read. Most reads of a key repeat or extend the same list. Each read is therefore compared
+   * with the key's last stored list, and if they match, the step keeps only the length.
+   */
   #store(key: number, read: readonly Scalar[], step: number): number {
     const last = this.#lastList[key]!;
     if (last !== NONE) {

@@ -10,7 +10,10 @@ import { register } from './register/register.ts';
 import { set } from './set/model.ts';
 import { stack } from './stack/model.ts';
 
-/** A model whose types are known to itself alone: what its codec reads, it checks. */
+/**
+ * A model with hidden type parameters. This is safe because the model checks only operations that its own codec has
+ * read.
+ */
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type BuiltInModel = Model<any, any, any> & HistoryCodec<any, any>;
 

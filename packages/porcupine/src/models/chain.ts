@@ -5,7 +5,7 @@ import { hashValue } from './hash.ts';
 export interface Chain {
   readonly length: number;
   readonly last: Value;
-  /** The list without its last element, or `null` if that is empty. */
+  /** The list without its last element, or `null` if the list has only one element. */
   readonly rest: Chain | null;
   readonly hash: number;
 }
@@ -29,7 +29,7 @@ export function equalChains(a: Chain | null, b: Chain | null): boolean {
   return true;
 }
 
-/** Whether the chain holds just these values. */
+/** Whether the chain consists of exactly these values. */
 export function holds(chain: Chain | null, values: readonly Value[]): boolean {
   if (lengthOf(chain) !== values.length) return false;
   for (let i = values.length - 1; chain !== null; i--, chain = chain.rest) {

@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../history/event.ts';
 import type { CellKey, Value } from '../values/cell.ts';
 import { refuseTransaction } from './transaction.ts';
 
-/** What the event's `f` means; a model may know it by several names. */
+/** Returns the operation that the event's `f` names. A model may accept several names for one operation. */
 export function readFunction<F extends string>(
   functions: Readonly<Record<string, F>>,
   event: HistoryEvent,
@@ -30,14 +30,14 @@ export function readValue(event: HistoryEvent): Value {
   throw problem(event, 'INVALID_VALUE', expected, show(value));
 }
 
-/** The value that was found; `null` for none. */
+/** Reads the value that an operation found, which is `null` if it found nothing. */
 export function readFound(event: HistoryEvent): Value | null {
   const { value } = event.fields;
   if (value === null || isValue(value)) return value;
   throw problem(event, 'INVALID_VALUE', 'the "value" read: a string, a number or null', show(value));
 }
 
-/** All values that were found. */
+/** Reads the list of values that an operation found. */
 export function readList(event: HistoryEvent): readonly Value[] {
   const { value } = event.fields;
   if (Array.isArray(value) && value.every(isValue)) return value;

@@ -1,6 +1,6 @@
 import type { Value } from '../values/cell.ts';
 
-/** 32 bits, equal for equal values. */
+/** Hashes a value to 32 bits. Equal values have equal hashes. */
 export function hashValue(value: Value): number {
   if (typeof value === 'string') return hashText(value);
   return Number.isInteger(value) ? Math.imul(value | 0, 0x9e3779b1) : hashText(String(value));

@@ -4,7 +4,10 @@ import { HistoryError } from '../errors.ts';
 import { readHistory } from '../history/history.ts';
 import { builtInModels } from './built-in.ts';
 
-/** `"add 3"`, `"read -> 3"`, `"pop -> 2"`, one after the other; `"..."` for an outcome that is not known. */
+/**
+ * Checks a sequence of operations that are written like `"add 3"`, `"read -> 3"` or `"pop -> 2"`. An unknown outcome is
+ * written as `"..."`.
+ */
 function run(name: string, lines: readonly string[]) {
   const model = builtInModels.get(name)!;
   const events = lines.flatMap((line) => {
@@ -97,7 +100,7 @@ describe('built-in models', () => {
     expect(partitions.find((partition) => partition.verdict === 'invalid')?.explanation?.minimal).toBe(true);
   });
 
-  it('keep keys apart', () => {
+  it('check each key in a separate partition', () => {
     for (const [name, lines] of valid) {
       const model = builtInModels.get(name)!;
       const [f, value] = lines[1]!.split(' -> ')[0]!.split(' ');
@@ -171,7 +174,7 @@ describe('built-in models', () => {
   });
 });
 
-describe('what built-in models refuse to read', () => {
+describe('built-in models refuse a malformed event', () => {
   const cases: readonly (readonly [string, object, object, string, string])[] = [
     ['counter', { f: 'add' }, {}, 'INVALID_VALUE', '"value" of a add to be a whole number'],
     ['counter', { f: 'add', value: 1.5 }, {}, 'INVALID_VALUE', '"value" of a add to be a whole number'],

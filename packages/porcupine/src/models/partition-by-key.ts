@@ -17,8 +17,8 @@ export function partitionByKey<I extends { readonly key: CellKey }, O>(
 }
 
 /**
- * Counts the groups first, because a growing array reserves spare capacity, which wastes most of the memory of many
- * small arrays.
+ * Groups items by key. It counts the items of each group first, so that each array has the exact size. An array that
+ * grows reserves spare capacity, which would waste most of the memory if there are many small groups.
  */
 export function groupBy<T, K>(items: readonly T[], keyOf: (item: T) => K): Map<K, T[]> {
   const numbers = new Map<K, number>();

@@ -17,12 +17,15 @@ export function oneOperation(event: HistoryEvent): HistoryEvent {
   if (!Array.isArray(operation) || operation.length !== 3 || more.length > 0) throw refuseTransaction(event);
   const [f, key, argument] = operation as readonly unknown[];
   const name = String(f).replace(/^:/, '');
-  // Independent workloads have keys of their own.
+  // In an independent workload, the event has a key of its own, which is combined with the key inside the transaction.
   const whole = event.fields.key === undefined ? key : JSON.stringify([event.fields.key, key]);
   return { ...event, f: FUNCTIONS[name] ?? name, fields: { ...event.fields, key: whole, value: argument } };
 }
 
-/** Says that transactions are not checked for linearizability, and how they are checked. */
+/**
+ * Creates the error for a transaction in a linearizability check. The message explains how to check transactions
+ * instead.
+ */
 export function refuseTransaction(event: HistoryEvent): HistoryError {
   const expected =
     'single operations; to check transactions of several operations, use ' +

@@ -1,14 +1,14 @@
-// Copies and compares the states of a user's model. `structuredClone` would not do: it drops prototypes, which the
-// model's `equal` may need, it calls getters, and it refuses a state that holds a function.
+// Copies and compares the states of a user's model. `structuredClone` is unsuitable for three reasons. It drops
+// prototypes, which the model's `equal` may need. It calls getters. And it throws if a state contains a function.
 
-/** Returns the object that replaces `original` in the copy. `copy` is still empty when it is called. */
+/** Returns the object that replaces `original` in the copy. `copy` is still empty when this function is called. */
 export type Substitute = (original: object, copy: object) => object;
 
 export function isObject(value: unknown): value is object {
   return typeof value === 'object' && value !== null;
 }
 
-/** A deep copy that can be written to. It shares functions with the state, and lacks private fields. */
+/** Makes a writable deep copy of a state. The copy shares functions with the original, and lacks private fields. */
 export function copyState<S>(state: S, substitute: Substitute = (_, copy) => copy): S {
   const copies = new Map<object, object>();
   const unfilled: (readonly [original: object, copy: object])[] = [];
@@ -51,7 +51,7 @@ function fill(original: object, copy: object, copyOf: (value: unknown) => unknow
   }
 }
 
-/** Whether a state still holds what its copy holds. Fields that are not enumerable do not count. */
+/** Whether a state still has the same contents as its copy. Fields that are not enumerable are ignored. */
 export function hasSameContents(state: unknown, copy: unknown): boolean {
   const compared = new Set<object>();
   const pairs: (readonly [unknown, unknown])[] = [[state, copy]];

@@ -19,11 +19,11 @@ function operation(id: number, input: Input, output: boolean, call: number, end:
   return { id, process: id, input, output, call, return: end } satisfies Operation<Input, boolean>;
 }
 
-/** Linearizable, but only if the search takes back its first step. */
+/** This history is linearizable, but the search finds the order only after backtracking from its first step. */
 const CORRECT = [operation(1, 'set', true, 1, 4), operation(2, 'get', false, 2, 3)];
 const STALE = [operation(1, 'set', true, 1, 2), operation(2, 'get', false, 3, 4)];
 
-/** A flag whose step sets it in the state that it is given. */
+/** A model of a flag, whose `step` sets the flag by mutating the state that it is given. */
 function mutating<S>(init: () => S, isSet: (state: S) => boolean, set: (state: S) => unknown): Flag {
   const model: Flag<S> = {
     name: 'flag',
@@ -50,7 +50,7 @@ class Public {
   isSet = false;
 }
 
-/** Each entry makes a model from a function that may turn its `init` into one that shares its result. */
+/** Wraps a model's `init`, either leaving it unchanged or making every call return the same object. */
 type Share = <S>(init: () => S) => () => S;
 const fresh: Share = (init) => init;
 const shared: Share = (init) => {
@@ -100,19 +100,19 @@ function pure<S extends State>(make: (on: boolean) => S, touch?: (state: S) => u
   };
 }
 
-describe('a step that changes its state', () => {
+describe('a step that mutates its state', () => {
   for (const [name, make] of Object.entries(SHAPES)) {
-    it(`is noticed in ${name}`, () => expectWarning(make(fresh)));
-    it(`is noticed in ${name} without equal`, () => expectWarning(withoutEqual(make(fresh))));
-    it(`is noticed in ${name} that every init returns`, () => expectWarning(make(shared)));
+    it(`is detected if the state is ${name}`, () => expectWarning(make(fresh)));
+    it(`is detected if the state is ${name} and the model has no equal`, () => expectWarning(withoutEqual(make(fresh))));
+    it(`is detected if the state is ${name} that all calls of init share`, () => expectWarning(make(shared)));
   }
 
-  it('is noticed in a private field', () => {
+  it('is detected if the mutation is in a private field', () => {
     // prettier-ignore
     expectWarning(mutating(() => new Private(), (s) => s.get(), (s) => s.set()));
   });
 
-  it('is noticed if it happens only in a rejection deep in the search', () => {
+  it('is detected even if the mutation happens only in an illegal step deep in the search', () => {
     const model: Model<number[], number, null> = {
       name: 'list',
       init: () => [],
@@ -130,7 +130,7 @@ describe('a step that changes its state', () => {
     expect(check(operations, model).partitions[0]!.warning).toMatch(WARNING);
   });
 
-  it('is noticed in a nondeterministic model', () => {
+  it('is detected in a nondeterministic model', () => {
     const flag = SHAPES['a Set']!(fresh);
     const model = defineNondeterministicModel<unknown, Input, boolean>({
       name: 'flag',
@@ -141,14 +141,14 @@ describe('a step that changes its state', () => {
     expectWarning(model);
   });
 
-  it('is reported if no explanation was asked for', () => {
+  it('is reported even if explanations are turned off', () => {
     const model = SHAPES['an object']!(fresh);
     const result = check(CORRECT, model, { explain: false });
     expect(toText(result, model)).toMatch(WARNING);
     expect(renderPicture(CORRECT, result, { model })).toMatch(WARNING);
   });
 
-  it('is looked for only within the time limit if no explanation was asked for', () => {
+  it('is searched for only until the time limit if explanations are turned off', () => {
     let time = 0;
     const model = pure(
       (on) => ({ on }),
@@ -158,7 +158,7 @@ describe('a step that changes its state', () => {
     const history = [...sets, operation(100, 'get', false, 200, 201)];
     const result = check(history, model, { explain: false, timeLimit: 250, now: () => time });
     expect(result.verdict).toBe('invalid');
-    // The report then takes each step of the longest order once more.
+    // After the time limit, building the report replays each step of the longest order once more.
     expect(result.stats.elapsed).toBeLessThan(260 + sets.length);
   });
 
@@ -178,7 +178,7 @@ describe('a step that changes its state', () => {
     expect(code).toBe(1);
   });
 
-  it('is noticed by the streaming checker', () => {
+  it('is detected by the streaming checker', () => {
     const checker = createChecker({
       ...SHAPES['a Set']!(fresh),
       readInput: ({ f }) => f as Input,
@@ -212,13 +212,13 @@ describe('a correct model', () => {
   } as Record<string, Flag>;
 
   for (const [name, model] of Object.entries(models))
-    it(`with ${name} gets INVALID without a warning`, () => {
+    it(`with ${name} gives the verdict invalid for a stale read, without a warning`, () => {
       const [partition] = check(STALE, model).partitions;
       expect(partition).toMatchObject({ verdict: 'invalid', explanation: { operations: [1, 2] } });
       expect(JSON.stringify(partition)).not.toMatch(WARNING);
     });
 
-  it('is not watched in a check that passes', () => {
+  it('is not inspected for mutations if the history is valid', () => {
     let looks = 0;
     const ownKeys = (state: State) => {
       looks++;

@@ -1,8 +1,9 @@
-// The search returns to states that it has seen. A `step` that changes them makes it miss orders, and so a correct
-// history can be called invalid. After a failed check, this file repeats the steps and watches their states.
+// The search backtracks to earlier states. If a model's `step` mutates those states, the search misses orders, and can
+// report a correct history as invalid. After an invalid verdict, the code in this file repeats the steps and watches
+// for mutations.
 //
-// The result is a warning and never another verdict: the history may be invalid all the same, and only the model's
-// author knows whether the change matters.
+// A mutation causes a warning, but never changes the verdict. The history may be invalid anyway, and only the model's
+// author knows whether the mutation matters.
 import { describeOperation } from '../explain/describe.ts';
 import { ILLEGAL } from '../model.ts';
 import type { Model } from '../model.ts';
@@ -16,18 +17,18 @@ import { isObject } from './copy-state.ts';
 import { findSharedObjects, writesToShared } from './shared-start.ts';
 import { StepWatch } from './step-watch.ts';
 
-/** Steps of the search between two looks at the time. They are few, because each copies a state. */
+/** The number of search steps between two checks of the clock. It is small because each step copies a state. */
 const TURN = 16;
 
 type Culprit<I, O> = StepWatch<unknown, I, O>['culprit'];
 
-/** Yields `undefined` while it has found nothing, so that its caller can end it at any time. */
+/** A probe yields `undefined` as long as it has found nothing, so that the caller can stop it at any time. */
 type Probe<I, O> = Generator<Culprit<I, O>, void>;
 
 /**
- * A warning if the model's `step` is seen to change a state that it is given, and `undefined` otherwise.
+ * Returns a warning if the model's `step` is caught mutating the state that it is given, and `undefined` otherwise.
  *
- * @param deadline in the terms of `settings.now`.
+ * @param deadline a time on the clock `settings.now`.
  */
 export function* findMutation<S, I, O>(
   model: Model<S, I, O>,
@@ -50,8 +51,8 @@ export function* findMutation<S, I, O>(
         yield;
       }
     } catch {
-      // A probe may ask the model what the check did not, and a state may resist being copied. Neither shows a
-      // change, and neither may cost the user the verdict.
+      // A probe may call the model with arguments that the check never used, and a state may be impossible to copy.
+      // Such errors are no evidence of a mutation, and must not keep the user from getting the verdict.
     }
   }
   return undefined;
@@ -99,7 +100,7 @@ function* searchAgain<S, I, O>(
     ...(model.hash === undefined ? {} : { hash: model.hash.bind(model) }),
     ...(model.hints === undefined ? {} : { hints: model.hints }),
   };
-  // The twins of the states take as much memory again.
+  // Each state has a twin, which doubles the memory use, so the search gets half of the limit.
   const search = new Search(problemOf(watched, operations), new MemoryBudget(memoryLimit / 2));
   try {
     while (search.run(TURN) === 'paused') yield watch.culprit;

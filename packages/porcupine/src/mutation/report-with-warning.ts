@@ -6,10 +6,10 @@ import type { PartitionResult } from '../result.ts';
 import type { Outcome } from '../search/scheduler.ts';
 
 /**
- * The result of an invalid partition whose model changes its states. The warning opens the sentence of the
- * explanation too, because that sentence is all that many programs show.
+ * Builds the result for an invalid partition whose model mutates its states. The warning is also put at the start of
+ * the explanation's sentence, because many programs show only that sentence.
  *
- * @param describe makes the result as for any other model.
+ * @param describe builds the normal result, without the warning.
  */
 export function reportWithWarning<I, O>(
   warning: string,
@@ -22,7 +22,8 @@ export function reportWithWarning<I, O>(
   try {
     result = describe();
   } catch {
-    // Such a model answers differently each time, which breaks what an explanation relies on.
+    // A model that mutates its states can give different answers to the same call, whereas an explanation relies on
+    // repeatable answers.
     const explanation = settings.explain ? { explanation: blameAll({ key, operations }) } : {};
     result = { key, verdict, method, operations, ...explanation };
   }

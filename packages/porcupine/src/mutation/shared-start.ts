@@ -1,6 +1,6 @@
-// If `init` returns the same object every time, the failed check may have changed that object for good. A step that
-// adds 1 to a set which holds 1 by now changes nothing, so comparing states cannot show the mistake any more. The
-// step is therefore given a copy that notices writes.
+// If `init` returns the same object every time, the failed check may have changed that object permanently. Comparing
+// states then no longer reveals the mutation: for example, adding 1 to a set that already contains 1 changes nothing.
+// The step is therefore given a copy that detects writes.
 import type { Model } from '../model.ts';
 import { copyState, isBinary } from './copy-state.ts';
 import { askEqual } from './step-watch.ts';
@@ -20,7 +20,7 @@ function objectsOf(state: unknown): Set<object> {
   return objects;
 }
 
-/** Whether the step writes to a shared part of the initial state that the model's `equal` looks at. */
+/** Whether the step writes to a part of the initial state that is shared, and that the model's `equal` compares. */
 export function writesToShared<S, I, O>(
   model: Model<S, I, O>,
   shared: ReadonlySet<object>,
@@ -33,11 +33,11 @@ export function writesToShared<S, I, O>(
   );
   const wasEqual = askEqual(model, state, copy);
   if (wasEqual === undefined) return false;
-  // What `equal` has just written is not the step's doing.
+  // Discard any writes that `equal` has just made, so that they are not blamed on the step.
   erasers.length = 0;
   model.step(copy, input, output);
   if (erasers.length === 0) return false;
-  // If the state is still the same without what was written, that was a cache.
+  // If the state is still equal after the written entries are removed, the step only wrote to a cache.
   for (const erase of erasers) erase();
   return !wasEqual || askEqual(model, state, copy) === false;
 }
@@ -63,7 +63,7 @@ function watchWrites(part: object, erasers: (() => void)[]): object {
   return new Proxy(part, {
     ...(isBinary(part) ? { get } : {}),
     set: (target, key, value) => {
-      // An element of a typed array cannot be removed, so it gets another value.
+      // An element of a typed array cannot be deleted, so it is set to a different value instead.
       erasers.push(() => Reflect.deleteProperty(target, key) || Reflect.set(target, key, value ? '0' : '1'));
       return Reflect.set(target, key, value);
     },

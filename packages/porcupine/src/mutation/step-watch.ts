@@ -1,23 +1,24 @@
 import type { Illegal, Model } from '../model.ts';
 import { copyState, hasSameContents, isObject } from './copy-state.ts';
 
-/** Whether the model takes two states for equal. It is `undefined` if the model's `equal` throws. */
+/** Whether the model considers two states equal. Returns `undefined` if the model's `equal` throws. */
 export function askEqual<S, I, O>(model: Model<S, I, O>, a: S, b: S): boolean | undefined {
   try {
     return model.equal === undefined ? Object.is(a, b) : model.equal(a, b);
   } catch {
-    // A copy lacks the private fields of a class.
+    // `equal` may throw on a copy, because a copy lacks the private fields of a class.
     return undefined;
   }
 }
 
 /**
- * Takes the steps of a model, and notes the first one that changes the state that it is given.
+ * Runs the steps of a model, and records the first step that mutates the state that it is given.
  *
- * The model's own `equal` decides what a change is, so a cache in the state is none. It compares the state with a
- * copy from before the step, and with a twin: a second state that the model has built by the same steps. Only the twin
- * has private fields, and only the copy is independent of a value that every `init` returns. If `equal` is missing or
- * can use neither, the contents decide.
+ * The model's own `equal` decides what counts as a change, so updating a cache in the state does not count. The state
+ * is compared with a copy made before the step, and with a twin, which is a second state that the model has built by
+ * the same steps. Both are needed: only the twin has private fields, and only the copy is independent of an object that
+ * all calls of `init` share. If the model has no `equal`, or `equal` works on neither of them, the contents of the
+ * states are compared instead.
  */
 export class StepWatch<S, I, O> {
   culprit: { readonly input: I; readonly output: O | undefined } | undefined;

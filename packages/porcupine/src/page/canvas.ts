@@ -35,7 +35,10 @@ export function fitText(
   if (letters >= 2) ctx.fillText(`${shown.slice(0, letters).trimEnd()}…`, x, y);
 }
 
-/** Round numbers between `from` and `to`, at most about `most` of them, and how far they are apart. */
+/**
+ * Returns round numbers between `from` and `to`, and the distance between them. `most` is the approximate maximum
+ * number of ticks.
+ */
 export function ticks(
   from: number,
   to: number,

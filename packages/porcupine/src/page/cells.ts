@@ -2,7 +2,7 @@ import { fade } from './colours.ts';
 import type { PlotFrame } from './frame.ts';
 import type { BaseTheme } from './theme.ts';
 
-/** The shares of a pixel that operations must cover for it to be painted in a darker shade. */
+/** The thresholds for the darker shades, as the fraction of a pixel that operations cover. */
 const LEVELS = [0.34, 0.67];
 
 /**
@@ -15,9 +15,9 @@ export function cellColours({ dim, outcomes }: BaseTheme): string[] {
 }
 
 /**
- * Merges the operations of one row that are too narrow to draw individually, by device pixel. Where several share a
- * pixel, the highest rank wins. Rank 0 is an operation that the filter excludes, followed by ok, fail, unknown, and any
- * further ranks that have a colour.
+ * Merges the operations of one row that are too narrow to draw individually into one cell per device pixel. If several
+ * operations share a pixel, the highest rank wins. Rank 0 is for operations that the filter excludes. The next ranks
+ * are ok, fail and unknown, followed by any further ranks that have a colour.
  */
 export class Cells {
   readonly #frame: PlotFrame;
@@ -35,7 +35,7 @@ export class Cells {
     this.#covered = new Float32Array(length);
   }
 
-  /** Adds an operation of this place and width, in CSS pixels. */
+  /** Adds an operation at this position and with this width, both in CSS pixels. */
   add(x: number, width: number, rank: number): void {
     const { left, ratio } = this.#frame;
     const column = Math.floor((x - left) * ratio);
@@ -46,7 +46,9 @@ export class Cells {
     this.#last = Math.max(this.#last, column);
   }
 
-  /** Paints the collected pixels, with equal neighbours as one rectangle, and then clears them. */
+  /**
+   * Paints the collected pixels and then clears them. Adjacent pixels of the same colour are painted as one rectangle.
+   */
   paint(y: number, height: number): void {
     if (this.#last < 0) return;
     const { ctx, ratio, left, right } = this.#frame;

@@ -3,7 +3,7 @@ export const faultClasses = ['partition', 'kill', 'pause', 'clock', 'other'] as 
 /** The classes of faults that get different colours. */
 export type FaultClass = (typeof faultClasses)[number];
 
-/** @param words the name of a fault, or what is said about it. */
+/** @param words the name or description of a fault. */
 export function faultClass(words: string): FaultClass {
   if (/partition|isolate|one-way|ring|halves|bridge|cut/i.test(words)) return 'partition';
   if (/kill|crash|restart/i.test(words)) return 'kill';

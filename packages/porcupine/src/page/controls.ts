@@ -26,7 +26,7 @@ export interface Chips {
 /**
  * A group of toggle buttons. If none is on, all names are selected.
  *
- * @param mark the prefix of the class for a coloured mark before each name.
+ * @param mark the prefix of the CSS class that draws a coloured mark before each name.
  */
 export function chips(label: string, names: readonly string[], changed: () => void, mark?: string): Chips {
   const chosen = new Set<string>();

@@ -5,7 +5,7 @@ export interface Props {
   readonly id?: string;
   readonly title?: string;
   readonly on?: Readonly<Record<string, (event: Event) => void>>;
-  /** Attributes by their names; only ever set from constants of ours or as inert text. */
+  /** Attributes by name. Their values are only ever our own constants, or text that the browser does not interpret. */
   readonly attributes?: Readonly<Record<string, string>>;
 }
 
@@ -47,7 +47,7 @@ export function button(label: string, act: () => void, props: Props = {}): HTMLB
   return h('button', { ...props, attributes, on: { click: act } }, label);
 }
 
-/** A section of the page: a heading, a line beside it if there is something to say, and its content. */
+/** Creates a section of the page with a heading, an optional hint beside the heading, and the content. */
 export function section(
   id: string,
   heading: string,

@@ -22,11 +22,14 @@ interface Route {
 const HEAD = 7;
 /** The gap between a bar and an arrow, which leaves room for the bar's outline. */
 const GAP = 3;
-/** How far an arrow between two bars of one row swings out. */
+/** How far an arrow between two bars in the same row curves away from the row. */
 const SWING = 12;
-/** The room that a label takes beside a vertical arrow. */
+/** The width that a label needs beside a vertical arrow. */
 const LABEL_WIDTH = 60;
-/** The positions to try for a vertical arrow, as fractions of the overlap of its bars, the best first. */
+/**
+ * The positions to try for a vertical arrow, in order of preference. Each is a fraction of the range in which the two
+ * bars overlap.
+ */
 const SHARES = [0.5, 0.75, 0.25, 0.95, 0.05];
 
 /** Arrows from bar to bar, numbered as in the picture of the cycle. */
@@ -40,13 +43,16 @@ export function drawEdges(frame: PlotFrame, edges: readonly DrawnEdge[]): void {
   frame.ctx.restore();
 }
 
-/** The part of a bar that is in the plotted area; all of it if none is. */
+/** Returns the part of a bar that is inside the plotted area, or the whole bar if it is entirely outside. */
 function inSight({ left, right }: PlotFrame, box: Box): Box {
   const [begin, end] = [Math.max(box.x, left), Math.min(box.x + box.width, right)];
   return begin < end ? { ...box, x: begin, width: end - begin } : box;
 }
 
-/** Two arrows in opposite directions between the same bars never cover each other. */
+/**
+ * Chooses the route of an arrow, so that two arrows in opposite directions between the same bars never cover each
+ * other.
+ */
 function routeOf(from: Box, to: Box, earlier: readonly Route[]): Route {
   const isRightward = to.x > from.x;
   const heading = (from.y === to.y ? isRightward : to.y > from.y) ? 1 : -1;
@@ -64,14 +70,17 @@ function routeOf(from: Box, to: Box, earlier: readonly Route[]): Route {
   if (last < first) {
     const start = { x: isRightward ? from.x + from.width + GAP : from.x - GAP, y: from.y + from.height / 2 };
     const corner = { x: end.x, y: start.y };
-    // The point of the curve at a quarter of its parameter, which is a little past its middle.
+    // The label goes at the point of the curve for t = 1/4, which is a little past the middle horizontally.
     const label = { x: start.x + (end.x - start.x) * 0.58, y: start.y + (end.y - start.y) / 64 };
     return { points: [start, corner, corner, end], heading, label };
   }
   return routeAcross(from, to, [first, last], earlier);
 }
 
-/** A vertical arrow between bars that overlap from `first` to `last`, clear of earlier ones if there is room. */
+/**
+ * Routes a vertical arrow between two bars that overlap from `first` to `last`. It avoids earlier arrows if there is
+ * enough space.
+ */
 function routeAcross(
   from: Box,
   to: Box,
@@ -79,7 +88,8 @@ function routeAcross(
   earlier: readonly Route[],
 ): Route {
   const heading = to.y > from.y ? 1 : -1;
-  // Between bars of neighbouring rows there may be no room, so the arrow runs from middle to middle.
+  // The gap between bars in neighbouring rows may be too small for an arrow. In that case, the arrow runs from the
+  // middle of one bar to the middle of the other.
   const reach = Math.abs(to.y - from.y) - from.height < 2 * (GAP + HEAD) ? 0 : from.height / 2 + GAP;
   const top = from.y + from.height / 2 + heading * reach;
   const y = to.y + to.height / 2 - heading * (reach + HEAD);
@@ -109,7 +119,7 @@ function drawArrow(
   type: EdgeType,
   { points: [a, b, c, d], heading }: Route,
 ): void {
-  // A halo keeps the arrow visible upon bars.
+  // A halo keeps the arrow visible where it crosses bars.
   ctx.shadowColor = theme.surface;
   ctx.shadowBlur = 3;
   ctx.strokeStyle = ctx.fillStyle = theme.edges[type];

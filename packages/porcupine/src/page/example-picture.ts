@@ -2,7 +2,7 @@ import { button, h } from './dom.ts';
 import type { EdgeType, Example, ExampleEdge, ExampleTransaction } from './example.ts';
 import { count, plural } from './format.ts';
 
-/** The callbacks that show a clicked part of an anomaly on the timeline. */
+/** The callbacks that are called when the user clicks a part of an anomaly, to show that part on the timeline. */
 export interface ExampleLinks {
   readonly all: () => void;
   readonly transaction: (id: number) => void;
@@ -10,7 +10,9 @@ export interface ExampleLinks {
   readonly edge: (edge: number) => void;
 }
 
-/** A longer cycle is drawn as a column, with each sentence beside its arrow. */
+/**
+ * The longest cycle that is drawn as a ring. A longer cycle is drawn as a column, with each sentence beside its arrow.
+ */
 const LONGEST_RING = 6;
 
 const edgeNames: Readonly<Record<EdgeType, string>> = {
@@ -24,8 +26,8 @@ const edgeNames: Readonly<Record<EdgeType, string>> = {
 const outcomeWords = { ok: 'committed', fail: 'failed', info: 'outcome unknown' } as const;
 
 /**
- * An anomaly of transactions: its names, what happened, and its transactions as boxes, joined by arrows if they form a
- * cycle. A closed one is drawn when it is opened.
+ * Draws a transaction anomaly: its names, what happened, and a box for each transaction. The boxes are joined by arrows
+ * if they form a cycle. A collapsed example is not drawn until it is opened.
  */
 export function drawExample(
   example: Example,
@@ -72,7 +74,10 @@ function bodyOf(example: Example, links: ExampleLinks): HTMLElement[] {
   ].filter((part) => part !== false);
 }
 
-/** The style sheet lays the same elements out as a column, or as a ring where there is room. */
+/**
+ * Draws a cycle. The style sheet arranges the same elements as a ring if there is enough space, and otherwise as a
+ * column.
+ */
 function drawCycle({ edges, transactions }: Example, links: ExampleLinks): HTMLElement {
   const size = edges.length;
   const isRing = size >= 2 && size <= LONGEST_RING;
@@ -117,8 +122,8 @@ function drawCycle({ edges, transactions }: Example, links: ExampleLinks): HTMLE
 }
 
 /**
- * Clockwise on a grid whose odd rows and columns hold boxes: from the top left to the right, down, and up again on the
- * left. The bottom box of an odd number takes the whole row.
+ * Places a box and its arrow in a ring, on a grid whose odd rows and columns hold the boxes. The ring runs clockwise
+ * from the top left. If the number of boxes is odd, the bottom box spans the whole row.
  */
 function placeInRing(box: HTMLElement, arrow: HTMLElement, i: number, size: number): void {
   const rows = Math.ceil(size / 2);

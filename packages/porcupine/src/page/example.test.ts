@@ -17,7 +17,7 @@ function source(steps: readonly (readonly TransactionStep[])[], rest: Partial<Ex
   return { type: 'G2-item', name: 'write skew', sentence: '', violates: [], transactions, ...rest };
 }
 
-it('describes steps so that different keys and values look different', () => {
+it('describeStep makes different keys and values look different', () => {
   const steps: TransactionStep[] = [
     ['r', 1, null],
     ['r', '1', []],
@@ -36,7 +36,7 @@ it('describes steps so that different keys and values look different', () => {
   expect(describeStep(['r', 'x', upTo(100)], { isOk: true, length: 2 })).toBe('read x → [1, 2]');
 });
 
-it('shows the steps of a long transaction that its edges involve, and counts the others', () => {
+it('an example shows those steps of a long transaction that its edges involve, and counts the other steps', () => {
   const noise = upTo(200).map((i): TransactionStep => ['w', i, 0]);
   const cycle = [
     { from: 0, to: 1, type: 'rw', key: 'x', sentence: '' },
@@ -61,7 +61,7 @@ it('shows the steps of a long transaction that its edges involve, and counts the
   expect(short?.steps.map(({ kind }) => kind)).toEqual(['key', 'key', 'other']);
 });
 
-it('shows the elements at which long lists differ, and those that the example wrote', () => {
+it('an example shows the elements at which long lists differ, and the elements that its transactions wrote', () => {
   const steps: TransactionStep[][] = [
     [['r', 'x', upTo(100)]],
     [['r', 'x', upTo(100).with(49, 0)]],
@@ -73,7 +73,7 @@ it('shows the elements at which long lists differ, and those that the example wr
   );
 });
 
-it('bounds a long cycle, and says which transactions the history lacks', () => {
+it('an example truncates a long cycle, and marks the transactions that are missing from the history', () => {
   const cycle = upTo(150).map((i) => ({ from: i - 1, to: i % 150, type: 'process' as const, sentence: '' }));
   const { edges, transactions, omitted } = makeExample(source([[]], { cycle }));
   expect([edges.length, transactions.length, omitted]).toEqual([100, 100, 50]);

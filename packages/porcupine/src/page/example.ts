@@ -25,18 +25,18 @@ interface SourceTransaction {
   readonly process: number | string | undefined;
   readonly outcome: ExampleTransaction['outcome'];
   readonly steps: readonly TransactionStep[];
-  /** Where to find it: a line of a file, or a moment and a node. */
+  /** Where to find the transaction: a line of a file, or a time and a node. */
   readonly place: string;
   readonly error?: string | undefined;
 }
 
 /** An anomaly prepared for drawing: plain JSON of a bounded size, with texts that are ready to display. */
 export interface Example extends Pick<ExampleSource, 'type' | 'name' | 'sentence' | 'violates' | 'count'> {
-  /** Edge `i` leaves transaction `i`. Empty if it is no cycle. */
+  /** Edge `i` starts at transaction `i`. Empty if the anomaly is not a cycle. */
   readonly edges: readonly ExampleEdge[];
-  /** Those of the cycle in its order, then the others. */
+  /** The transactions of the cycle in order, followed by the other transactions. */
   readonly transactions: readonly ExampleTransaction[];
-  /** How many further transactions it has. */
+  /** The number of further transactions that are not shown. */
   readonly omitted: number;
 }
 
@@ -58,15 +58,18 @@ export interface ExampleTransaction {
 
 export interface ExampleStep {
   readonly text: string;
-  /** `key`: on a key of the anomaly. `omitted`: stands for several steps. */
+  /**
+   * `key` marks a step on a key that the anomaly involves. `omitted` marks a placeholder for several steps that are not
+   * shown.
+   */
   readonly kind: 'key' | 'other' | 'omitted';
-  /** Positions of the edges that begin or end at such a step. */
+  /** The positions of the edges that begin or end at this step. */
   readonly edges: readonly number[];
 }
 
 /** The maximum number of transactions of an anomaly that are drawn. */
 const MOST_EXAMPLE_TRANSACTIONS = 100;
-/** A transaction with more steps shows only those that matter, and at most this many. */
+/** The maximum number of steps in a box. Of a longer transaction, only the most relevant steps are shown. */
 const MOST_BOX_STEPS = 10;
 const MOST_KEPT_ELEMENTS = 4;
 const LONGEST_SENTENCE = 2_000;
@@ -147,13 +150,19 @@ function stepsOf(
   return shown;
 }
 
-/** The letters of `wr` and its like say what the first transaction did to the key, and what the second. */
+/**
+ * Whether an edge involves this step. In an edge type such as `wr`, the first letter says what the source did to the
+ * key, and the second letter says what the target did.
+ */
 function touches({ from, to, type, key }: SourceEdge, id: number, [f, name]: TransactionStep): boolean {
   const letter = f === 'r' ? 'r' : 'w';
   return key === name && ((from === id && type[0] === letter) || (to === id && type[1] === letter));
 }
 
-/** Positions of the steps to show: the first and the last at each edge, then by weight, from both ends. */
+/**
+ * Returns the positions of the steps to show. The first and last step involved in each edge have priority. The other
+ * steps are chosen by weight, and among equal weights, steps near the start or end of the transaction are preferred.
+ */
 function chooseSteps(weights: readonly number[], edgesAt: readonly (readonly number[])[]): number[] {
   const all = [...weights.keys()];
   if (all.length <= MOST_BOX_STEPS) return all;
@@ -169,7 +178,10 @@ function chooseSteps(weights: readonly number[], edgesAt: readonly (readonly num
   return [...chosen].slice(0, MOST_BOX_STEPS).sort((a, b) => a - b);
 }
 
-/** Positions in a list that was read: where it first differs from another read, repeats, or shows a write of the example. */
+/**
+ * Returns the positions worth showing in a list that was read. These are the first element that differs from another
+ * read, the first repeated element, and the elements that the example's transactions wrote.
+ */
 function tellingElements([, key, list]: TransactionStep, allSteps: readonly TransactionStep[]): number[] {
   if (!Array.isArray(list)) return [];
   const values = allSteps.filter(([, name]) => name === key).map(([, , value]) => value);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { count } from './format.ts';
 
-it('writes numbers as browsers do', () => {
+it('count formats numbers as Intl.NumberFormat does', () => {
   const { format } = new Intl.NumberFormat('en-US');
   const thousandths = fc.integer({ min: -1e12, max: 1e12 }).map((number) => number / 1_000);
   fc.assert(

@@ -1,4 +1,7 @@
-/** A number with commas between its thousands. `Intl` would take browsers longer to load than all the rest of a page. */
+/**
+ * Formats a number with commas as thousands separators. It avoids `Intl`, which takes a browser longer to load than all
+ * the rest of the page.
+ */
 export function count(number: number): string {
   const [whole = '', rest] = String(Number(number.toFixed(3))).split('.');
   const grouped = whole.replace(/\B(?=(\d{3})+$)/g, ',');
@@ -19,7 +22,10 @@ export function duration(nanoseconds: number): string {
   return `${Math.floor(nanoseconds / 60e9)} min ${Math.round((nanoseconds % 60e9) / 1e9)} s`;
 }
 
-/** A moment, in seconds since the start; `step` is how fine the digits have to be. Both in nanoseconds. */
+/**
+ * Formats a time as seconds since the start. `step` is the resolution that the digits must show. Both arguments are in
+ * nanoseconds.
+ */
 export function moment(nanoseconds: number, step = 1e6): string {
   const places = Math.min(9, Math.max(0, Math.ceil(9 - Math.log10(Math.max(1, step)) - 1e-9)));
   return `${(nanoseconds / 1e9).toFixed(places)} s`;

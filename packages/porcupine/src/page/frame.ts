@@ -29,7 +29,7 @@ export function toX({ left, from, scale }: PlotFrame, place: number): number {
   return left + (place - from) * scale;
 }
 
-/** The pixels of a span, cut to the plotted area; undefined when nothing of it is in view. */
+/** Returns the pixel range of a span, clipped to the plotted area, or undefined if the span is entirely out of view. */
 export function toSpan(frame: PlotFrame, from: number, to: number): { x: number; width: number } | undefined {
   if (to < frame.from || from > frame.to) return undefined;
   const x = Math.max(toX(frame, from), frame.left - 2);

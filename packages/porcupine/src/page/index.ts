@@ -1,7 +1,8 @@
 /**
- * What pages that draw histories of operations are made of: a time line on a canvas that can be zoomed and walked
- * through, an overview of it, pictures of few intervals and of cycles, and the controls around them. For browsers; the styles are
- * in `base.css` and `transactions.css`. Exported for the pages of the other Seaworthy packages only.
+ * Building blocks for pages that draw histories of operations: a zoomable, navigable timeline on a canvas, an overview
+ * of the timeline, pictures of a few intervals and of cycles, and the controls around them. They run in browsers, and
+ * their styles are in `base.css` and `transactions.css`. They are exported only for the pages of the other Seaworthy
+ * packages.
  *
  * @internal
  * @packageDocumentation

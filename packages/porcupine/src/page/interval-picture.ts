@@ -15,12 +15,12 @@ export interface Interval {
   readonly to: number;
   readonly isOpen: boolean;
   readonly text: string;
-  /** Classes for its colours. */
+  /** The CSS classes that set its colours. */
   readonly mark: string;
   readonly visit: () => void;
 }
 
-/** A place where something begins or ends, and what is written above it, if there is room. */
+/** A position at which something begins or ends. Its label is drawn above it if there is enough space. */
 export interface IntervalMoment {
   readonly at: number;
   readonly label: string;
@@ -31,13 +31,13 @@ export interface IntervalBand {
   readonly from: number;
   readonly to: number;
   readonly label: string;
-  /** A class for its colour. */
+  /** The CSS class that sets its colour. */
   readonly mark: string;
 }
 
 interface IntervalPicture {
   readonly intervals: readonly Interval[];
-  /** In order. */
+  /** The moments, in ascending order. */
   readonly moments: readonly IntervalMoment[];
   /** The relative distances between the moments, in any unit. By default they are evenly spaced. */
   readonly gaps?: readonly number[];
@@ -93,7 +93,10 @@ function draw(picture: IntervalPicture, width: number): SVGSVGElement {
   return root;
 }
 
-/** An open interval fills the rest of its row, so what its process does later gets another one. */
+/**
+ * Assigns the intervals to rows. An open interval fills the rest of its row, so later intervals of the same process go
+ * into another row.
+ */
 function rowsOf(intervals: readonly Interval[]): [Interval, ...Interval[]][] {
   const covers = (a: Interval, b: Interval): boolean => a.isOpen && a.from <= b.from;
   const rows: [Interval, ...Interval[]][] = [];
@@ -107,7 +110,10 @@ function rowsOf(intervals: readonly Interval[]): [Interval, ...Interval[]][] {
   return rows;
 }
 
-/** Maps places to pixels in order; places between two moments lie between them. */
+/**
+ * Returns a function that maps positions to pixels and preserves their order. A position between two moments is mapped
+ * between the pixels of those moments.
+ */
 function placer({ moments, gaps }: IntervalPicture, width: number): (place: number) => number {
   const weights = gaps ?? moments.slice(1).map(() => 1);
   const total = weights.reduce((sum, weight) => sum + weight, 0) || 1;
@@ -139,7 +145,7 @@ function drawBand(
   ];
 }
 
-/** Hair lines with their labels, as far as these do not run into each other. */
+/** Draws a hairline and a label for each moment. Labels that would overlap are left out. */
 function drawMoments(
   moments: readonly IntervalMoment[],
   xOf: (place: number) => number,
@@ -189,7 +195,7 @@ function drawBar(
   return group;
 }
 
-/** In the bar where there is room, otherwise beside it. */
+/** Draws the text inside the bar if it fits, and otherwise beside the bar. */
 function drawText(text: string, x: number, end: number, y: number, width: number): SVGTextElement {
   const needed = text.length * 7;
   if (end - x > needed + 14) return svg('text', { x: x + 9, y, class: 'in' }, text);

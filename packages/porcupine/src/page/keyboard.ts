@@ -24,7 +24,7 @@ export function viewKeys(pane: Pane<unknown>): Acts {
   };
 }
 
-/** Steps through the operations from the keyboard. */
+/** The keys that step through the operations. */
 export function stepKeys(pane: OperationPane<{ readonly kind: string }>): Acts {
   return {
     ArrowUp: () => pane.changeRow(-1),
@@ -34,7 +34,7 @@ export function stepKeys(pane: OperationPane<{ readonly kind: string }>): Acts {
   };
 }
 
-/** Does what the keys ask for while the element has the focus. */
+/** Runs the action for each key that is pressed while the element has the focus. */
 export function attachKeys(element: HTMLElement, acts: Acts): void {
   element.addEventListener('keydown', (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
@@ -45,7 +45,7 @@ export function attachKeys(element: HTMLElement, acts: Acts): void {
   });
 }
 
-/** The table of keyboard shortcuts, which the canvases name as their description. */
+/** Creates the table of keyboard shortcuts. The canvases refer to it as their accessible description. */
 export function keyTable(keys: KeyHelp): HTMLElement {
   return h(
     'details',

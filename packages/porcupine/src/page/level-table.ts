@@ -2,9 +2,9 @@ import { h } from './dom.ts';
 
 type Status = 'proved' | 'no-violation-found' | 'violated' | 'unknown';
 
-/** What a check of transactions knows about the isolation levels, by their names. */
+/** The results of a transaction check for the isolation levels, which are identified by name. */
 export interface Levels {
-  /** The one that was asked for. */
+  /** The level that was requested. */
   readonly isolation: string;
   readonly levels: Readonly<Record<string, Status>>;
   readonly violated: readonly string[];
@@ -13,7 +13,10 @@ export interface Levels {
 
 const COLUMNS = ['plain', 'strong session', 'strong (real time)'];
 
-/** A level implies those above it and left of it. Causal includes the order of sessions. */
+/**
+ * Each level in the grid implies the levels above it and to its left. The causal row has no plain entry, because causal
+ * consistency includes session order.
+ */
 const ROWS: readonly (readonly [name: string, ...levels: (string | undefined)[]])[] = [
   row('read-uncommitted'),
   row('read-committed'),

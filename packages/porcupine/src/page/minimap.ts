@@ -19,11 +19,14 @@ interface Grabbed extends Span {
 /** The content of the overview strip. */
 export interface MinimapContent {
   readonly theme: BaseTheme;
-  /** Faults and the like; `alpha` is how much they shade. */
+  /** Shaded periods, such as faults. `alpha` is the opacity of the shading. */
   readonly bands: readonly (Span & { readonly colour: string; readonly alpha: number })[];
-  /** Places of violations. */
+  /** The positions of the violations on the axis. */
   readonly alarms: readonly number[];
-  /** The number of operations, and for each one whether it is counted, its outcome, and where it begins. */
+  /**
+   * The number of operations. For each operation, the next three fields give whether it is counted, its outcome, and
+   * where it begins.
+   */
   readonly count: number;
   readonly mask: Uint8Array;
   readonly outcome: Uint8Array;
@@ -46,7 +49,7 @@ export class Minimap {
   #width = 0;
   #grab: Grabbed | undefined;
 
-  /** @param content asked whenever everything is drawn. */
+  /** @param content is called each time the whole strip is redrawn. */
   constructor(view: View, gutter: number, padRight: number, content: () => MinimapContent) {
     this.#view = view;
     this.#gutter = gutter;
@@ -129,7 +132,7 @@ export class Minimap {
     }
   }
 
-  /** By outcome and bar. */
+  /** Counts the operations in each bar of the strip, separately for each outcome. */
   #count({ count, mask, outcome, begin }: MinimapContent): Uint32Array[] {
     const bins = Math.ceil(this.#plotWidth / bar);
     const counts = [new Uint32Array(bins), new Uint32Array(bins), new Uint32Array(bins)];

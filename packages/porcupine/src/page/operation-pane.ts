@@ -4,9 +4,11 @@ import { Pane } from './pane.ts';
 import { lowerBound } from './search.ts';
 import type { Span } from './view.ts';
 
-/** More marked operations than this are outlined but not named. */
+/** If more operations than this are marked, they are outlined but get no labels. */
 const MOST_CALLOUTS = 12;
-/** How far into its operation the card of a pinned one points, in CSS pixels. */
+/**
+ * The distance from the start of a pinned operation's bar to the point that its tooltip is anchored at, in CSS pixels.
+ */
 const CARD_INSET = 40;
 
 /** Where an operation is drawn: its row, and its span on the axis. */
@@ -22,14 +24,15 @@ interface OperationTarget {
 /** The operations of a history, numbered in the order in which they begin. */
 interface Operations {
   readonly model: { readonly count: number };
-  /** 1 for each operation that the filter admits. */
+  /** The mask is 1 for each operation that matches the filter. */
   readonly selection: { readonly mask: Uint8Array };
   readonly rows: readonly { readonly operations: ArrayLike<number> }[];
 }
 
 /**
- * A {@link Pane} that shows operations as bars in rows: the timeline of the checker's picture, and that of a chaos report.
- * It pins operations, steps through them and marks them. A subclass says where each operation lies, and draws it.
+ * A {@link Pane} that shows operations as bars in rows. It is the base of the timelines in the checker's picture and in
+ * a chaos report. It handles pinning, marking and stepping through operations. A subclass provides the position of each
+ * operation, and draws it.
  */
 export abstract class OperationPane<T extends { readonly kind: string }> extends Pane<T | OperationTarget> {
   abstract readonly context: Operations;
@@ -38,7 +41,7 @@ export abstract class OperationPane<T extends { readonly kind: string }> extends
     return operationOf(this.pinned);
   }
 
-  /** The operation that is pinned, or else pointed at. */
+  /** The pinned operation, or else the operation under the pointer. */
   protected get shownOperation(): number | undefined {
     return operationOf(this.shown?.target);
   }
@@ -56,7 +59,7 @@ export abstract class OperationPane<T extends { readonly kind: string }> extends
     this.pin({ kind: 'operation', number }, { x: box.x, y: box.y + box.height });
   }
 
-  /** Pins the next or previous operation, of any process, that the filter admits. */
+  /** Pins the next or previous operation that matches the filter, whichever process it belongs to. */
   step(direction: 1 | -1): void {
     const { model, selection } = this.context;
     const here = this.pinnedOperation;
@@ -66,7 +69,7 @@ export abstract class OperationPane<T extends { readonly kind: string }> extends
     if (number >= 0 && number < model.count) this.pinOperation(number);
   }
 
-  /** Pins the operation in the row below or above that begins nearest to the pinned one. */
+  /** Moves the pin to the row below or above, to the operation that begins closest to the pinned operation. */
   changeRow(direction: 1 | -1): void {
     const here = this.pinnedOperation;
     const spot = here === undefined ? undefined : this.spotOf(here);
@@ -85,19 +88,19 @@ export abstract class OperationPane<T extends { readonly kind: string }> extends
     this.pinOperation(operations[closer]!);
   }
 
-  /** Where an operation begins on the axis, also if it is not shown. */
+  /** Where an operation begins on the axis, even if the operation is not shown. */
   protected abstract beginOf(number: number): number;
   /** Undefined for an operation that is not shown. */
   protected abstract spotOf(number: number): Spot | undefined;
-  /** An operation's bar as the view is now; undefined if it is not shown. */
+  /** The box of an operation's bar in the current view, or undefined if the operation is not shown. */
   protected abstract boxOf(number: number): Box | undefined;
-  /** The words beside a marked operation. */
+  /** The label that is drawn beside a marked operation. */
   protected abstract calloutOf(number: number): string;
   /** The place on the axis from which {@link step} starts while nothing is pinned. */
   protected abstract firstStepAt(): number;
   protected abstract revealRow(row: number): void;
 
-  /** Outlines the operations that have a box, and names them if they are few. */
+  /** Outlines the operations for which `boxOf` returns a box, and labels them if there are only a few. */
   protected mark(
     frame: PlotFrame,
     numbers: readonly number[],
@@ -111,7 +114,7 @@ export abstract class OperationPane<T extends { readonly kind: string }> extends
     }
   }
 
-  /** The card of a pinned operation moves with its bar, as far as the edge of the plotted area. */
+  /** The tooltip of a pinned operation follows the operation's bar, but stops at the edge of the plotted area. */
   protected cardXOf({ x, width }: Box): number {
     return Math.min(Math.max(x + Math.min(width, CARD_INSET), this.gutter), this.gutter + this.plotWidth);
   }

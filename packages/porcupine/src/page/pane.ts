@@ -13,7 +13,7 @@ export interface Point {
   readonly y: number;
 }
 
-/** A thing in the picture that is pointed at, or pinned, and where. */
+/** An item in the picture that is under the pointer or pinned, and its position. */
 export interface Shown<T> {
   readonly target: T;
   readonly point: Point;
@@ -26,13 +26,13 @@ export interface Shown<T> {
 export abstract class Pane<T> {
   readonly canvas: HTMLCanvasElement;
   readonly view: View;
-  /** Left of the plotted area, and right of it, in CSS pixels. */
+  /** The margins to the left and to the right of the plotted area, in CSS pixels. */
   readonly gutter: number;
   readonly padRight: number;
   protected readonly overlay: HTMLCanvasElement;
   protected readonly tooltip: Tooltip;
   protected readonly live: HTMLElement;
-  /** Of the canvases, in CSS pixels; 0 before they are laid out. */
+  /** The width of the canvases in CSS pixels. It is 0 until they are laid out. */
   protected width = 0;
   #waiting = false;
   #stale = true;
@@ -63,12 +63,12 @@ export abstract class Pane<T> {
     return Math.max(this.width - this.gutter - this.padRight, 1);
   }
 
-  /** What is pinned, or else pointed at. */
+  /** The pinned item, or else the item under the pointer. */
   protected get shown(): Shown<T> | undefined {
     return this.#pinned ?? this.#hovered;
   }
 
-  /** A span that is being chosen with the pointer. */
+  /** The span that the user is selecting with the pointer. */
   protected get choosing(): Span | undefined {
     return this.#choosing;
   }
@@ -113,7 +113,7 @@ export abstract class Pane<T> {
     this.refresh();
   }
 
-  /** Draws at once and says how long that took, in milliseconds. */
+  /** Draws immediately, and returns how many milliseconds that took. */
   drawNow(): number {
     const began = performance.now();
     this.#stale = true;
@@ -121,17 +121,17 @@ export abstract class Pane<T> {
     return performance.now() - began;
   }
 
-  /** Scrolls what does not fit, if anything, by `pixels`. */
+  /** Scrolls the rows by `pixels`, if they do not all fit. */
   abstract scrollRows(pixels: number): void;
   protected abstract targetAt(point: Point): T | undefined;
-  /** The cursor points at a place on the axis, or nowhere. */
+  /** Moves the cursor to a position on the axis, or hides it if `place` is undefined. */
   protected abstract moveCursor(place: number | undefined): void;
   protected abstract drawPicture(): void;
   protected abstract drawOverlay(): void;
   protected abstract describe(target: T): Description;
   /** Returns the key by which targets are compared. */
   protected abstract identify(target: T): unknown;
-  /** Where the card of a pinned thing goes when the picture moves. */
+  /** Returns the new position for the tooltip of a pinned item after the picture has moved. */
   protected abstract follow(shown: Shown<T>): Point;
 
   /** Pins an item that was chosen with the keyboard, and announces it to screen readers. */
@@ -142,7 +142,7 @@ export abstract class Pane<T> {
     this.redraw();
   }
 
-  /** Draws what changes with the pointer, before the next frame is shown. */
+  /** Redraws the parts that change with the pointer, before the next frame is shown. */
   protected refresh(): void {
     if (this.#waiting) return;
     this.#waiting = true;

@@ -93,7 +93,7 @@ function attachWheel(pane: Pane<unknown>): void {
       const { x } = pointOf(canvas, event);
       const continues = event.timeStamp - scrolledPage < wheelRest && !event.ctrlKey;
       const leaves = view.isWhole && event.deltaY > 0 && Math.abs(event.deltaY) >= Math.abs(event.deltaX);
-      // Over the names of the lanes the wheel scrolls the lanes.
+      // While the pointer is over the lane names, the wheel scrolls the lanes.
       if (x < pane.gutter) return;
       if (continues || (leaves && !event.ctrlKey)) {
         scrolledPage = event.timeStamp;

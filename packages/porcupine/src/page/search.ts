@@ -1,4 +1,4 @@
-/** The first position of a sorted list at which it reaches `value`. */
+/** Returns the first position in a sorted list whose element is at least `value`. */
 export function lowerBound(length: number, value: number, at: (position: number) => number): number {
   let low = 0;
   let high = length;

@@ -1,9 +1,12 @@
 import { clip, count, key, plural, visible } from './format.ts';
 
-/** One step of a transaction. Only a read has a list or `null`. */
+/** One step of a transaction. Only a read can have a list or `null` as its value. */
 export type TransactionStep = readonly [f: 'r' | 'w' | 'append', key: unknown, value: unknown];
 
-/** A list of up to this many elements is shown whole. Of a longer one the end matters most: it names the version. */
+/**
+ * A list of up to this many elements is shown in full. In a longer list, the end matters most, because it identifies
+ * the version.
+ */
 const WHOLE_LIST = 8;
 const LIST_END = 4;
 const LONGEST_SCALAR = 40;
@@ -11,15 +14,15 @@ const LONGEST_SCALAR = 40;
 export const MOST_STEPS = 12;
 
 export interface StepOptions {
-  /** Whether the transaction is `ok`; the reads of others say nothing. */
+  /** Whether the transaction is `ok`. In any other transaction, the results of reads are meaningless. */
   readonly isOk: boolean;
   /** How much of the list was read. Default: all of it. */
   readonly length?: number;
-  /** Positions in the list that are shown however long it is. */
+  /** Positions in the list that are always shown, however long the list is. */
   readonly keep?: readonly number[];
 }
 
-/** A step in a few signs: `read x → [1, 2]`, `append x + 3`, `write x = 3`. */
+/** Describes a step in compact notation, such as `read x → [1, 2]`, `append x + 3` or `write x = 3`. */
 export function describeStep([f, name, value]: TransactionStep, options: StepOptions): string {
   if (f !== 'r')
     return `${f === 'w' ? 'write' : 'append'} ${describeKey(name)} ${f === 'w' ? '=' : '+'} ${scalar(value)}`;
@@ -27,19 +30,22 @@ export function describeStep([f, name, value]: TransactionStep, options: StepOpt
   return `read ${describeKey(name)} → ${found}`;
 }
 
-/** The descriptions of the first steps, and how many of `total` follow. */
+/** Returns the descriptions of the first steps, followed by a note on how many of the `total` steps were left out. */
 export function withRest(first: readonly string[], total: number): readonly string[] {
   if (total === 0) return ['no steps'];
   return total > first.length ? [...first, `… ${plural(total - first.length, 'more step')}`] : first;
 }
 
-/** A string that could be taken for a number or a boolean is quoted, since those are other keys. */
+/**
+ * Formats a key. A string that looks like a number or a boolean is quoted, because the number or boolean would be a
+ * different key.
+ */
 export function describeKey(name: unknown): string {
   if (typeof name !== 'string' || /^(-?[\d.]+|true|false)$/.test(name)) return scalar(name);
   return name.length > LONGEST_SCALAR ? scalar(name) : key(name);
 }
 
-/** A long text keeps both ends, since generated names differ at either. */
+/** Formats a scalar. A long text is shortened in the middle, because generated names may differ at either end. */
 function scalar(value: unknown): string {
   if (value === null || value === undefined) return 'nothing';
   const text = JSON.stringify(value);

@@ -2,7 +2,10 @@ import { faultClasses } from './colours.ts';
 import type { FaultClass } from './colours.ts';
 import type { EdgeType } from './example.ts';
 
-/** Colours of the pictures. They come from the style sheet, so that light, dark and print are decided in one place. */
+/**
+ * The colours of the pictures. They come from the style sheet, so that the light, dark and print themes are defined in
+ * one place.
+ */
 export interface BaseTheme {
   readonly ink: string;
   readonly ink2: string;
@@ -17,15 +20,15 @@ export interface BaseTheme {
   readonly outcomes: readonly (readonly string[])[];
   readonly faults: Readonly<Record<FaultClass, string>>;
   readonly edges: Readonly<Record<EdgeType, string>>;
-  /** Of leaders or terms, to be taken in turn. */
+  /** The colours for leaders or terms, which are used in rotation. */
   readonly terms: readonly string[];
   readonly font: string;
 }
 
-/** Reads custom properties of the style sheet by their names, without the dashes in front. */
+/** Reads CSS custom properties by name, without the leading dashes. */
 export interface StyleReader {
   readonly get: (name: string) => string;
-  /** `name-1`, `name-2`, … */
+  /** Reads the properties `name-1`, `name-2`, and so on. */
   readonly list: (name: string, length: number) => string[];
 }
 
@@ -35,7 +38,7 @@ export function styleReader(): StyleReader {
   return { get, list: (name, length) => Array.from({ length }, (_, i) => get(`${name}-${i + 1}`)) };
 }
 
-/** @param shades how many there are of each outcome. */
+/** @param shades the number of shades for each outcome. */
 export function readBaseTheme({ get, list }: StyleReader, shades: number): BaseTheme {
   const faults = faultClasses.map((name) => [name, get(`fault-${name}`)] as const);
   return {

@@ -2,7 +2,7 @@ import type { Description } from './description.ts';
 import { button, h } from './dom.ts';
 import { visible } from './format.ts';
 
-/** A card beside a thing in the picture; a pinned one stays and can be copied from. */
+/** A card beside an item in the picture. A pinned card stays open, so that its text can be copied. */
 export class Tooltip {
   readonly element: HTMLElement;
   readonly #close: () => void;
@@ -18,7 +18,7 @@ export class Tooltip {
     this.#key = undefined;
   }
 
-  /** Shows what is said, beside the point (x, y) of the element it lies in. */
+  /** Shows a description beside the point (x, y), which is relative to the element that contains the tooltip. */
   show(
     key: unknown,
     describe: () => Description,

@@ -10,7 +10,7 @@ const paths: Readonly<Record<Verdict, string>> = {
   unknown: 'M7.4 7.6A2.7 2.7 0 1 1 10 10.6V12M10 14.6v.2',
 };
 
-/** The verdict, as a word and a sign. */
+/** A badge that shows the verdict as a word and an icon. */
 export function verdictBadge(verdict: Verdict): HTMLElement {
   const icon = svg(
     'svg',

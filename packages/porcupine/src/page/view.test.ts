@@ -14,7 +14,7 @@ function viewOf(whole = WHOLE): View {
 describe('View', () => {
   const places = [-1e12, -1e8, -1, 0, 1, 19_999, 1e9, 74e9, 75e9, 1e12];
   it.each(places.flatMap((a) => places.map((b) => [Math.min(a, b), Math.max(a, b)] as const)))(
-    'stays within the whole when it is told to show %d to %d',
+    'stays within the whole axis when asked to show %d to %d',
     (from, to) => {
       const shown = viewOf().fit({ from, to });
       expect(shown.from).toBeGreaterThanOrEqual(WHOLE.from);
@@ -23,7 +23,7 @@ describe('View', () => {
     },
   );
 
-  it('keeps the place under the pointer where it is while zooming', () => {
+  it('keeps the position under the pointer fixed while zooming', () => {
     const view = viewOf();
     view.show({ from: 10e9, to: 30e9 });
     const share = (12e9 - view.from) / view.span;
@@ -51,7 +51,7 @@ describe('View', () => {
 });
 
 describe('ticks', () => {
-  it('are round and not too many', () => {
+  it('fall on round numbers, and stay within the requested count', () => {
     expect(ticks(0, 75, 10).at).toEqual([0, 10, 20, 30, 40, 50, 60, 70]);
     expect(ticks(29.5, 31.5, 10).step).toBeCloseTo(0.2);
   });

@@ -33,7 +33,7 @@ export class View {
     this.show(wanted);
   }
 
-  /** Shows this span, moved and widened as little as needed to lie within the whole. */
+  /** Shows this span, after moving and widening it as little as necessary to fit the axis and the minimum length. */
   show(wanted: Span): void {
     const { from, to } = this.fit(wanted);
     if (from === this.from && to === this.to) return;
@@ -42,7 +42,10 @@ export class View {
     for (const listener of this.#listeners) listener();
   }
 
-  /** Zooms by a factor (below 1 is closer) so that the place `around` stays where it is. */
+  /**
+   * Returns the span that results from zooming by a factor, with the position `around` staying fixed. A factor below 1
+   * zooms in.
+   */
   zoomed(factor: number, around = (this.from + this.to) / 2): Span {
     const span = Math.min(Math.max(this.span * factor, this.closest), this.whole.to - this.whole.from);
     const from = around - ((around - this.from) / this.span) * span;
@@ -54,7 +57,7 @@ export class View {
     return { from: this.from + by, to: this.to + by };
   }
 
-  /** The span nearest to the wanted one that is not too short and lies within the whole. */
+  /** Returns the span closest to `wanted` that has at least the minimum length and lies within the whole axis. */
   fit(wanted: Span): Span {
     const { whole } = this;
     const length = Math.max(wanted.to - wanted.from, this.closest);
@@ -94,7 +97,9 @@ export function land(view: View): number {
   return flight;
 }
 
-/** Between two spans, with the length changing geometrically, so that zooming looks even. */
+/**
+ * Interpolates between two spans. The length changes geometrically, so that the zoom appears to run at a steady speed.
+ */
 function between(a: Span, b: Span, share: number): Span {
   const [lengthA, lengthB] = [a.to - a.from, b.to - b.from];
   const length = lengthA * (lengthB / lengthA) ** share;

@@ -15,7 +15,7 @@ const model = (name: string) => ({ module: MODULE, export: name });
 const ENDLESS = [...Array(60).keys(), -1];
 
 describe('checkParallel', () => {
-  it('finds what check finds, for each partition', async () => {
+  it('gives the same result as check for each partition', async () => {
     const rng = new Rng(7);
     const verdicts = new Set<string>();
     for (let i = 0; i < 6; i++) {
@@ -116,7 +116,7 @@ describe('checkParallel', () => {
     expect(stats.steps).toBeGreaterThan(0);
   });
 
-  it('ends threads that do not answer when it is aborted', async () => {
+  it('terminates threads that do not respond to an abort', async () => {
     const controller = new AbortController();
     const checking = checkParallel(overlapping('a', [1]), model('stuck'), { signal: controller.signal });
     controller.abort();
@@ -125,7 +125,7 @@ describe('checkParallel', () => {
     expect(await late).toMatchObject({ verdict: 'unknown', reason: 'aborted' });
   });
 
-  it('throws the error of a model that throws', async () => {
+  it('rejects with a ModelError if the model throws', async () => {
     const operations = [...overlapping('hard', ENDLESS), ...overlapping('a', [1, 13], 100)];
     const error: unknown = await checkParallel(operations, model('broken'), { workers: 2 }).catch(
       (e: unknown) => e,
@@ -180,7 +180,7 @@ describe('checkParallel', () => {
 });
 
 describe('deal', () => {
-  it('assigns every partition once, and puts the largest ones in different threads', () => {
+  it('assigns each partition to exactly one thread, and the largest partitions to different threads', () => {
     const partitions = [3, 50, 1, 40, 8].map((size, key) => ({
       key,
       operations: overlapping('', [...Array(size).keys()]),

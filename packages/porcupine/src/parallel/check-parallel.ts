@@ -23,7 +23,8 @@ export interface ParallelOptions<I = unknown, O = unknown> extends Omit<CheckOpt
 /**
  * Like `check`, but distributes the partitions over threads. The verdicts are the same. In the statistics, `peakBytes`
  * is the sum of the peaks of all threads. The threads share the memory limit, and a partition that exceeds its share is
- * checked again with the whole limit. An abort ends the threads, and the result has what they had found by then.
+ * checked again with the whole limit. An abort ends the threads, and the result contains their findings up to that
+ * point.
  *
  * The operations are copied to the threads, so `structuredClone` must accept them.
  *
@@ -85,7 +86,7 @@ class ParallelCheck<I, O> {
     return this.#result();
   }
 
-  /** One thread for each share of partitions. */
+  /** Checks each share of the partitions in its own thread. */
   async #check(shares: readonly (readonly number[])[]): Promise<void> {
     const progress = new Map<number, Progress>();
     await Promise.all(
@@ -123,7 +124,10 @@ class ParallelCheck<I, O> {
     };
   }
 
-  /** A thread cannot distinguish being stopped from being aborted, so correct the reason that it reports. */
+  /**
+   * A thread reports `aborted` even if it only stopped because another partition was invalid. This changes the reason
+   * to `stopped` in that case.
+   */
   #correct(finding: Finding): Finding {
     if (finding.reason !== 'aborted' || this.#options.signal?.aborted === true) return finding;
     return { ...finding, reason: 'stopped' };

@@ -5,8 +5,8 @@ import { mayStartAnywhere, startingAt } from '../models/register/starting-at.ts'
 import type { Model } from '../model.ts';
 
 /**
- * How another thread finds a model, since functions cannot be sent to a thread: by its name if it is built in, and
- * otherwise by the module that exports it.
+ * Identifies a model in a way that another thread can resolve, since functions cannot be sent to a thread. A built-in
+ * model is identified by its name, and any other model by the module that exports it.
  */
 export type ModelReference =
   | string

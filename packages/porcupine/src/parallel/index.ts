@@ -1,5 +1,5 @@
 /**
- * Checks in many threads of Node.js.
+ * Runs checks in several Node.js worker threads.
  *
  * @packageDocumentation
  */

@@ -40,7 +40,7 @@ export type Answer =
       readonly operation: Operation<unknown, unknown> | undefined;
     };
 
-/** The time, the same in all threads. */
+/** Returns the current time on a clock that is the same in all threads. */
 export function commonTime(): number {
   return performance.timeOrigin + performance.now();
 }

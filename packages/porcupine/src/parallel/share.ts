@@ -1,6 +1,9 @@
 import type { Partition } from '../model.ts';
 
-/** Deals partitions out to `threads` threads, so that each has about as many operations. Returns their numbers. */
+/**
+ * Distributes the partitions over `threads` threads, so that each thread gets about the same number of operations.
+ * Returns the partition numbers for each thread.
+ */
 export function deal(partitions: readonly Partition<unknown, unknown>[], threads: number): number[][] {
   const shares = Array.from({ length: Math.min(threads, partitions.length) }, () => ({
     numbers: [] as number[],

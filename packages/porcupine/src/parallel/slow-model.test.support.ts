@@ -8,8 +8,8 @@ export interface SlowInput {
 }
 
 /**
- * A slow model: every order leads to a different state, and a negative value is illegal in all, so the search tries
- * every order.
+ * A model that is slow to check. Every order leads to a different state, and a negative value is illegal in every
+ * state, so the search tries every order.
  */
 export const slow: Model<string, SlowInput, null> = {
   name: 'slow',
@@ -38,7 +38,7 @@ export const stuck: Model<number, SlowInput, null> = {
   },
 };
 
-/** Ends the thread that it is in. */
+/** Exits the thread that runs it. */
 export const leaving: Model<number, SlowInput, null> = {
   name: 'leaving',
   init: () => 0,
@@ -55,7 +55,7 @@ function byKey(operations: readonly SlowOperation[]): Partition<SlowInput, null>
   return keys.map((key) => ({ key, operations: operations.filter(({ input }) => input.key === key) }));
 }
 
-/** Operations that all overlap, one process each. */
+/** Creates operations that all overlap, each in its own process. */
 export function overlapping(key: string, values: readonly number[], firstId = 0): SlowOperation[] {
   return values.map((value, i) => {
     const id = firstId + i;

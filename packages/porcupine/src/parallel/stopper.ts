@@ -2,7 +2,10 @@ import type { Progress } from '../result.ts';
 import { ABORTED, INVALID } from './protocol.ts';
 import type { Flags, Job } from './protocol.ts';
 
-/** Stops the check as `check` would stop: once a partition is invalid anywhere, and each has had a turn. */
+/**
+ * Stops a thread's check at the same point as `check` would stop: once any thread has found an invalid partition, and
+ * each partition of this thread has had a turn.
+ */
 export class Stopper {
   readonly #flags: Flags;
   readonly #partitions: number;
@@ -16,7 +19,7 @@ export class Stopper {
     this.#stopOnInvalid = options.stopOnInvalid !== false;
   }
 
-  /** Asked before every turn of a partition, and before explanations. */
+  /** The check reads this property before every turn of a partition, and before explanations. */
   get aborted(): boolean {
     if (Atomics.load(this.#flags, ABORTED) !== 0) return true;
     if (!this.#stopOnInvalid || !this.#isDeciding) return false;

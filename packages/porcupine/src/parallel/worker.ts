@@ -43,7 +43,7 @@ function checkShare(): Answer {
   return { type: 'done', findings: results.map(({ operations: _, ...finding }) => finding), stats };
 }
 
-/** A partition may share operations with another one. */
+/** Collects the operations of all partitions without duplicates, since partitions may share operations. */
 function operationsOf({ partitions }: Job): readonly Operation<unknown, unknown>[] {
   const byId = new Map<number, Operation<unknown, unknown>>();
   for (const { operations } of partitions)

@@ -10,9 +10,9 @@ export interface Annotation {
   readonly kind: string;
   /** A longer text for the tooltip. */
   readonly detail?: string;
-  /** The name of the lane; annotations that overlap in it are drawn under one another. Default: the kind. */
+  /** The name of the lane. Annotations that overlap in a lane are drawn one below the other. Default: the kind. */
   readonly lane?: string;
-  /** The process whose lane it marks, instead of a lane of its own. */
+  /** If set, the annotation is drawn in the lane of this process instead of in an annotation lane. */
   readonly process?: number;
   /** When it began, in the same units as the calls and returns of the operations. */
   readonly from?: number;
@@ -24,7 +24,7 @@ export interface Annotation {
   readonly toMs?: number;
 }
 
-/** @throws {ArgumentError} for annotations that lie nowhere. */
+/** @throws {ArgumentError} if an annotation has no valid position. */
 export function encodeAnnotations(
   annotations: readonly Annotation[],
   clock: Clock | undefined,

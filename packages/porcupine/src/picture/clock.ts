@@ -1,10 +1,13 @@
 /** Maps between the points of a history and their times. */
 export class Clock {
-  /** The time of each point in milliseconds. It never decreases, because the order of the points takes precedence. */
+  /**
+   * The time of each point in milliseconds. A time that would run backwards is raised, because the order of the points
+   * takes precedence.
+   */
   readonly times: readonly number[];
   readonly #points: readonly number[];
 
-  /** @param points in order, each once. */
+  /** @param points in ascending order, without duplicates. */
   constructor(points: readonly number[], time: (point: number) => number) {
     let latest = -Infinity;
     this.#points = points;

@@ -8,18 +8,18 @@ export interface PictureData {
   readonly title: string;
   readonly model: string;
   readonly verdict: Verdict;
-  /** With the verdict `unknown`. */
+  /** Why there is no verdict. Set only if the verdict is `unknown`. */
   readonly reason: string | null;
   /** How long the check took, in milliseconds. */
   readonly elapsed: number;
   readonly operations: OperationColumns;
   readonly partitions: readonly PartitionData[];
-  /** States in words; orders refer to them by number. */
+  /** The descriptions of the states. Orders refer to them by index. */
   readonly states: readonly string[];
   readonly annotations: readonly AnnotationData[];
   /** Milliseconds since the start, for every point at which an operation was called or returned, in order. */
   readonly times: readonly number[] | null;
-  /** Set if the operations are transactions. There are no partitions and no states then. */
+  /** Set if the operations are transactions. In that case, there are no partitions and no states. */
   readonly transactions?: TransactionsData;
 }
 
@@ -29,21 +29,29 @@ export interface TransactionsData extends Pick<
   'isolation' | 'levels' | 'violated' | 'holds' | 'proved' | 'stats'
 > {
   readonly examples: readonly Example[];
-  /** The first this many examples are forbidden by the level, and the rest are allowed. */
+  /** The number of examples that the level forbids. They come first, and the level allows the remaining examples. */
   readonly forbidden: number;
   readonly mistakes: readonly string[];
-  /** In the whole history. */
+  /** The number of processes in the whole history. */
   readonly processCount: number;
-  /** The names of the numbers in {@link OperationColumns.process}; `null` stands for no process. */
+  /**
+   * The process name for each number in {@link OperationColumns.process}. `null` means that no process was recorded.
+   */
   readonly processes: readonly (string | null)[];
-  /** Why transactions failed, by number of operation. */
+  /** The error of each failed transaction, by operation number. */
   readonly errors: Readonly<Record<number, string>>;
 }
 
-/** Between the steps in the text of a transaction. No step contains it, and a canvas draws the line break as a space. */
+/**
+ * Separates the steps in the text of a transaction. No step contains this string, and a canvas draws its line break as
+ * a space.
+ */
 export const STEP_SEPARATOR = ';\n';
 
-/** A transaction without an invocation is drawn from its completion, and ends before the next event. */
+/**
+ * The length with which a transaction without an invocation is drawn. Its bar starts at its completion, and ends before
+ * the next event.
+ */
 export const UNRECORDED_LENGTH = 0.5;
 
 export const outcomes = ['ok', 'fail', 'info'] as const;
@@ -54,20 +62,20 @@ export interface OperationColumns {
   readonly count: number;
   readonly id: readonly number[];
   readonly process: readonly number[];
-  /** Numbers of {@link OperationColumns.types}. */
+  /** Indices into {@link OperationColumns.types}. */
   readonly type: readonly number[];
-  /** Numbers of partitions. */
+  /** Indices into the list of partitions. */
   readonly partition: readonly number[];
-  /** Numbers of {@link outcomes}. */
+  /** Indices into {@link outcomes}. */
   readonly outcome: readonly number[];
   readonly call: readonly number[];
   /** `null` when the operation never returned or its outcome is unknown. */
   readonly return: readonly (number | null)[];
-  /** Numbers of {@link OperationColumns.texts}. */
+  /** Indices into {@link OperationColumns.texts}. */
   readonly text: readonly number[];
   readonly types: readonly OperationType[];
   readonly texts: readonly string[];
-  /** By number of operation. Only operations whose outcome was inferred have an entry. */
+  /** The inferred outcomes, by operation number. Operations whose outcome was not inferred have no entry. */
   readonly inferred: Readonly<Record<number, Inference>>;
 }
 
@@ -84,30 +92,31 @@ export interface PartitionData {
   readonly reason: string | null;
   readonly method: string | null;
   /**
-   * The main order. For an invalid partition, it is followed by orders that would be legal if one outcome were unknown.
+   * The main order comes first. For an invalid partition, it is followed by orders that would be legal if the outcome
+   * of one operation were unknown.
    */
   readonly orders: readonly OrderData[];
   readonly violation: ViolationData | null;
-  /** Set if the model was seen to change its states. */
+  /** Set if the model was caught mutating its states. */
   readonly warning?: string;
 }
 
 /** An order of operations of one partition. */
 export interface OrderData {
-  /** What it is, in words. */
+  /** A description of the order. */
   readonly label: string;
-  /** Numbers of operations. */
+  /** The indices of the operations, in order. */
   readonly operations: readonly number[];
-  /** Numbers of states: the initial state, then the state after each operation. */
+  /** Indices into the list of states: the initial state, then the state after each operation. */
   readonly states: readonly number[];
-  /** Numbers of the operations that real time allows to come next, but the model does not. */
+  /** The indices of the operations that could come next in real time, but that the model does not allow. */
   readonly blocked: readonly number[];
 }
 
 export interface ViolationData {
   readonly kind: string;
   readonly sentence: string;
-  /** Numbers of operations. */
+  /** The indices of the operations that cannot be ordered. */
   readonly operations: readonly number[];
   readonly culprit: number;
   readonly minimal: boolean;

@@ -3,7 +3,7 @@ import { encodeIsolationPicture } from './encode-isolation.ts';
 import { renderIsolationPicture } from './render.ts';
 import { checked, filler, ring } from './transactions.test.support.ts';
 
-it('includes all of a short history, and the cycle of its anomaly', () => {
+it('the isolation picture includes all transactions of a short history, and the cycle of its anomaly', () => {
   const { operations, transactions, times, annotations } = encodeIsolationPicture(...checked(ring(2)));
   expect(operations).toMatchObject({ id: [0, 1], return: [2, 3], process: [0, 1] });
   expect(operations.texts[0]).toBe('T0: read k0 → [];\nappend k1 + 1');
@@ -11,7 +11,7 @@ it('includes all of a short history, and the cycle of its anomaly', () => {
   expect([times, annotations]).toEqual([null, []]);
 });
 
-it('keeps the ends of a long history and the surroundings of its anomalies, and counts what it leaves out', () => {
+it('the isolation picture of a long history keeps both ends and the surroundings of anomalies, and counts the omitted transactions', () => {
   const events = [...filler(11_000, 'before'), ...ring(2), ...filler(11_000, 'after')];
   const { operations, annotations } = encodeIsolationPicture(...checked(events));
   expect(operations.count).toBeLessThanOrEqual(20_000);
@@ -21,7 +21,7 @@ it('keeps the ends of a long history and the surroundings of its anomalies, and 
   expect(left[0]! + left[1]! + operations.count).toBe(22_002);
 });
 
-it('places transactions without processes or invocations, and names processes that are not numbers', () => {
+it('the isolation picture shows transactions without processes or invocations, and processes with non-numeric names', () => {
   const bare = { type: 'ok', value: [['r', 'x', []]] };
   const without = encodeIsolationPicture(...checked([bare, bare]));
   expect(without.operations).toMatchObject({ call: [0, 1], return: [0.5, 1.5], process: [0, 0] });
@@ -31,7 +31,7 @@ it('places transactions without processes or invocations, and names processes th
   expect(named.operations.process).toEqual([2, 1, 0]);
 });
 
-it('includes the sentences as plain text for browsers without scripts', () => {
+it('the isolation picture includes its sentences as plain text for browsers without scripts', () => {
   const [history, result] = checked(ring(2, (i) => `</script><b>${i}`));
   const html = renderIsolationPicture(history, result, { title: '<b>' });
   expect(html).not.toContain('<b>');

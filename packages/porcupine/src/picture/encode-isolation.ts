@@ -19,7 +19,7 @@ export interface IsolationPictureOptions {
   readonly title?: string | undefined;
 }
 
-/** No further step is added to the words for a transaction once they are this long. */
+/** Once the text of a transaction has reached this length, no more steps are added to it. */
 const LONGEST_TEXT = 400;
 
 /** Everything that the page shows of a history of transactions, as plain data. */
@@ -91,7 +91,7 @@ function exampleOf(anomaly: Anomaly): Example {
   return makeExample({ ...anomaly, transactions });
 }
 
-/** The sessions of these rows in the order of their lanes: numbered processes first. */
+/** Returns the sessions of these rows in the order of their lanes. Processes with numeric names come first. */
 function sessionsOf({ session, processes }: TransactionTable, rows: readonly number[]): number[] {
   const rank = (number: number): number => {
     const process = processes[number];
@@ -141,7 +141,7 @@ function describeSteps(table: TransactionTable, row: number): readonly string[] 
     step < first + Math.min(total, MOST_STEPS) && size < LONGEST_TEXT;
     step++
   ) {
-    // `stepAt` would copy the whole list, of which a few elements are shown.
+    // Avoid `stepAt` for a list. It would copy the whole list, although only a few elements are shown.
     const list = table.lists[table.list.data[step]!];
     const text =
       list === undefined

@@ -10,10 +10,10 @@ import type { OrderData, PartitionData, ViolationData } from './data.ts';
 import { replay } from './replay.ts';
 import { clip, Words } from './words.ts';
 
-/** Encodes what the check found out about partitions, with the states that its orders go through. */
+/** Encodes the results of partitions, together with the states that their orders pass through. */
 export class OrderEncoder<S, I, O> {
   readonly states = new Words();
-  /** Numbers of the operations that change the state at their position in an order. */
+  /** The indices of the operations that change the state where they appear in an order. */
   readonly changing = new Set<number>();
   readonly #model: Model<S, I, O>;
   readonly #numberOf: (partition: number, id: number) => number;
@@ -29,7 +29,7 @@ export class OrderEncoder<S, I, O> {
     this.#limits = limits;
   }
 
-  /** @param canReplay whether the model goes through the same states when it is given an order again. */
+  /** @param canReplay whether replaying an order takes the model through the same states again. */
   encode(partition: PartitionResult<I, O>, number: number, canReplay: boolean): PartitionData {
     const { key, verdict, reason, explanation, warning } = partition;
     return {

@@ -50,7 +50,8 @@ describe('the data of a picture', () => {
     const [main, ...alternatives] = orders;
     expect(ids(main!.operations)).toEqual([1, 2, 3]);
     expect(ids(main!.blocked)).toEqual([4]);
-    // With any one of the three left open, all that had been called by then can be ordered.
+    // If the outcome of any one of the three operations is treated as unknown, all operations called by then can be
+    // ordered.
     expect(alternatives.map(({ blocked }) => ids(blocked)[0])).toEqual([1, 2, 4]);
     expect(columns.inferred).toEqual({ [columns.id.indexOf(7)]: 'undetermined' });
   });
@@ -87,7 +88,7 @@ describe('the data of a picture', () => {
     expect(data.annotations[0]!.detail).toBe('n1 killed');
   });
 
-  it('places annotations by time between the points that are known', () => {
+  it('positions annotations that are given in milliseconds by interpolating between known points', () => {
     const { operations, result } = sample();
     const options = { model: kv, time: (point: number) => point * 10 };
     const last = Math.max(...operations.map(({ return: end }) => (end === Infinity ? 0 : end)));

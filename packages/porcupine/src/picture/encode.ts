@@ -22,13 +22,13 @@ export interface PictureOptions<S, I, O> {
   readonly title?: string;
   /** Faults, leaders and other context to draw. The nemesis events of a history are added automatically. */
   readonly annotations?: readonly Annotation[];
-  /** Milliseconds since the start of the run for a point at which an operation was called or returned. */
+  /** Maps a point at which an operation was called or returned to milliseconds since the start of the run. */
   readonly time?: (point: number) => number;
   /** The result of {@link inferOutcomes}, if you have already computed it. */
   readonly inferences?: ReadonlyMap<number, Inference>;
   /** The time in milliseconds for the searches that only the picture needs. Default: 5,000. */
   readonly timeLimit?: number;
-  /** Bytes that one search for the picture may hold. Default: 512 MiB. */
+  /** The memory limit in bytes for each search that the picture needs. Default: 512 MiB. */
   readonly memoryLimit?: number;
 }
 
@@ -38,8 +38,8 @@ export type PictureSource<I, O> = History<I, O> | readonly Operation<I, O>[];
 const TIME_LIMIT = 5_000;
 
 /**
- * The milliseconds for a picture that shares the time limit of its check: whatever the check left, but at least a tenth
- * of the limit.
+ * Returns the time in milliseconds for a picture that shares a time limit with its check. The picture gets the time
+ * that the check left over, but at least a tenth of the limit. It never gets more than its default time limit.
  *
  * @internal
  */
@@ -109,7 +109,7 @@ function collect<S, I, O>(
   return drawn.sort((a, b) => a.operation.call - b.operation.call || a.operation.id - b.operation.id);
 }
 
-/** The numbers of operations by partition and id. */
+/** Returns a function that looks up an operation's number by its partition and id. */
 function numberOperations<I, O>(drawn: readonly Drawn<I, O>[]): (partition: number, id: number) => number {
   const numbers: Map<number, number>[] = [];
   drawn.forEach(({ operation, partition, outcome }, number) => {

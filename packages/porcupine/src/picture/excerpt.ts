@@ -1,18 +1,18 @@
 import type { TransactionTable } from '../isolation/transaction-table.ts';
 import { lowerBound } from '../page/search.ts';
 
-/** The maximum number of transactions that are shown. A history with no more is shown whole. */
+/** The maximum number of transactions that are shown. A history up to this size is shown in full. */
 const MOST_TRANSACTIONS = 20_000;
 
-/** Transactions that are left out: how many, and the id of the last one before them. */
+/** A run of omitted transactions: the id of the last transaction before the gap, and the number omitted. */
 interface Gap {
   readonly after: number;
   readonly count: number;
 }
 
 /**
- * The rows that fit into a picture, in the order of their ids: the beginning, the end, and the named transactions with
- * their surroundings.
+ * Selects the rows that fit into a picture, in the order of their ids. It keeps the beginning and the end of the
+ * history, and the `named` transactions with their surroundings.
  */
 export function excerptOf(
   table: TransactionTable,

@@ -7,8 +7,9 @@ interface Opened {
 }
 
 /**
- * Annotations from the nemesis events of a history. An event `start…` lasts until the `stop…` of the same name
- * (or of the same `id`, if its value has one), a new leader until the next one; others are moments.
+ * Converts the nemesis events of a history to annotations. A `start…` event lasts until the `stop…` event with the same
+ * name, or with the same `id` if its value has an `id`. An event for a new leader lasts until the next such event. Any
+ * other event marks a single moment.
  */
 export function annotateNemesis(events: readonly HistoryEvent[]): Annotation[] {
   const annotations: Annotation[] = [];

@@ -14,7 +14,7 @@ describe('renderPicture', () => {
   const { operations, result } = sample();
   const html = renderPicture(operations, result, { model: kv, title: 'a run' });
 
-  it('gives one page that refers to nothing outside itself', () => {
+  it('returns a single page that refers to no external resources', () => {
     const markup = html.replace(/<(script|style)[^>]*>[\s\S]*?<\/\1>/g, '');
     expect(markup).toContain(`default-src 'none'`);
     expect(markup).not.toMatch(/\s(src|srcset|action)=/);
@@ -23,7 +23,7 @@ describe('renderPicture', () => {
     ]);
   });
 
-  it('allows its own script and style, and no others', () => {
+  it("sets a content security policy that allows only the page's own script and style", () => {
     const hashes = [...html.matchAll(/<(?:script|style)>([\s\S]*?)<\/(?:script|style)>/g)].map(
       ([, code]) => `'sha256-${createHash('sha256').update(code!).digest('base64')}'`,
     );
@@ -42,7 +42,7 @@ describe('renderPicture', () => {
     expect(noscript).toContain('returned 1, but it began after process 2&#39;s write of 2');
   });
 
-  it('holds data and two pieces of code, whatever the values are', () => {
+  it('does not let hostile values add scripts, styles or other markup to the page', () => {
     const hostile = [write(1, 1, attack, 1, 2), read(2, 2, `${attack}!`, 3, 4)];
     const page = renderPicture(hostile, check(hostile, kv), {
       model: { ...kv, name: attack },
@@ -71,7 +71,7 @@ describe('escaping', () => {
     );
   });
 
-  it('of HTML leaves nothing that begins a tag, an entity or ends an attribute', () => {
+  it('of HTML leaves no character that begins a tag or an entity, or ends an attribute', () => {
     expect(escapeHtml(`<a href="x" title='y'>&`)).toBe('&#60;a href=&#34;x&#34; title=&#39;y&#39;&#62;&#38;');
   });
 });

@@ -10,10 +10,10 @@ import { escapeHtml, escapeJson } from './html.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page.generated.ts';
 
 /**
- * Renders a checked history as one self-contained HTML page. The page has a lane for each process, and shows the
- * operations as intervals, the order that was found with its states, and the operations that cannot be ordered. It
- * loads no external resources, which its content security policy also forbids, and it shows values from the history
- * only as text.
+ * Renders a checked history as one self-contained HTML page. The page has a lane for each process. It shows the
+ * operations as intervals, the order that was found together with its states, and the operations that cannot be
+ * ordered. The page loads no external resources, and its content security policy forbids them. Values from the history
+ * are shown only as text.
  *
  * @param source the history that was checked, or its operations.
  * @throws {ArgumentError} for an annotation without a valid position.
@@ -29,9 +29,9 @@ export function renderPicture<S, I, O>(
 }
 
 /**
- * The same page about a history of transactions: which isolation levels hold, each anomaly with its cycle, and the
- * transactions on the time line. Of more than 20,000 transactions it holds the first, the last, and those around the
- * anomalies.
+ * Like {@link renderPicture}, but for a history of transactions. The page shows which isolation levels hold, each
+ * anomaly with its cycle, and the transactions on a timeline. If there are more than 20,000 transactions, it includes
+ * only those at the start, at the end, and around the anomalies.
  *
  * @param result what `checkIsolation` returned for this history.
  */
@@ -46,7 +46,7 @@ export function renderIsolationPicture(
   return renderPage(data, [...mistakes, ...told.map(({ sentence }) => sentence)]);
 }
 
-/** @param sentences are shown where scripts do not run. */
+/** @param sentences the text that is shown if scripts are disabled. */
 function renderPage(data: PictureData, sentences: readonly string[]): string {
   const title = escapeHtml(`${words[data.verdict]}: ${data.title}`);
   return `<!doctype html>
@@ -72,7 +72,9 @@ function renderPage(data: PictureData, sentences: readonly string[]): string {
 
 const words: Readonly<Record<Verdict, string>> = { valid: 'Valid', invalid: 'Invalid', unknown: 'Unknown' };
 
-/** Allows this very script and style, by their hashes, and nothing else. */
+/**
+ * The content security policy. It allows only the page's own script and style, which are identified by their hashes.
+ */
 const policy = [
   `default-src 'none'`,
   `script-src '${pageScriptHash}'`,

@@ -19,7 +19,7 @@ const base: RandomHistoryShape = {
   lies: 0,
 };
 
-/** A random history and what the check makes of it. */
+/** Returns a random history and the result of checking it. */
 export function sample(
   shape: Partial<RandomHistoryShape> = {},
   seed = 1,
@@ -54,7 +54,7 @@ export const read = (
   end: number,
 ): CellOperation => ({ id, process, input: { f: 'read', key: 'k' }, output: value, call, return: end });
 
-/** A read of a value that was written over, with others before, around and after it. */
+/** A history with a read of an overwritten value. Other operations run before, during and after the read. */
 export const staleRead: readonly CellOperation[] = [
   write(1, 1, 1, 1, 5),
   write(7, 4, 9, 2, Infinity),

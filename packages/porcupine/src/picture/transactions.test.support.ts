@@ -4,14 +4,17 @@ import { readTransactions } from '../index.ts';
 import type { Scalar, Step } from '../isolation/transaction.ts';
 import type { renderIsolationPicture } from './render.ts';
 
-/** The events of transactions that all begin, each in a process of its own, before the first one commits. */
+/**
+ * Returns the events of concurrent transactions. Each runs in its own process, and all of them begin before the first
+ * commits.
+ */
 export function together(...transactions: (readonly Step[])[]): object[] {
   return ['invoke', 'ok'].flatMap((type) =>
     transactions.map((value, process) => ({ type, process, f: 'txn', value })),
   );
 }
 
-/** A cycle of `rw` edges: each transaction finds its key empty, and appends to that of the next. */
+/** A cycle of `rw` edges. Each transaction finds its own key empty, and appends to the key of the next transaction. */
 export function ring(size: number, keyOf: (i: number) => Scalar = (i) => `k${i}`): object[] {
   return together(
     ...Array.from({ length: size }, (_, i): Step[] => [
@@ -21,7 +24,7 @@ export function ring(size: number, keyOf: (i: number) => Scalar = (i) => `k${i}`
   );
 }
 
-/** Transactions one after the other that take part in no anomaly. */
+/** Sequential transactions that are not part of any anomaly. */
 export function filler(count: number, key: string): object[] {
   return Array.from({ length: count }, (_, i) => together([['append', key, i]])).flat();
 }

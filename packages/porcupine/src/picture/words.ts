@@ -1,14 +1,14 @@
-/** No text of the picture is longer than this. */
+/** The maximum length of any text in the picture. */
 const LONGEST = 400;
 
-/** A long text keeps both ends. */
+/** Shortens a long text by cutting out its middle. */
 export function clip(text: string): string {
   if (text.length <= LONGEST) return text;
   const half = LONGEST / 2 - 2;
   return `${text.slice(0, half)}...${text.slice(-half)}`;
 }
 
-/** Numbers texts in the order in which they are first seen. */
+/** Assigns numbers to texts, in the order in which they are first seen. */
 export class Words {
   readonly list: string[] = [];
   readonly #numbers = new Map<string, number>();

@@ -6,7 +6,7 @@ import { MemoryExhausted } from '../memory-exhausted.ts';
 import { MemoryBudget } from './memory.ts';
 
 describe('ConfigSet', () => {
-  it('holds what was added, of any length, through many growths', () => {
+  it('keeps all added keys, of any length, while it grows many times', () => {
     const rng = new Rng(1);
     const budget = new MemoryBudget(64 * 1024 * 1024);
     const set = new ConfigSet(budget);
@@ -26,7 +26,7 @@ describe('ConfigSet', () => {
     expect(budget.used).toBe(0);
   });
 
-  it('tells keys apart that differ in length alone', () => {
+  it('distinguishes keys that differ only in length', () => {
     const set = new ConfigSet(new MemoryBudget(1_000_000));
     const zeros = new Int32Array(4);
     expect([1, 2, 3, 4, 1, 2].map((length) => set.add(zeros, length))).toEqual([

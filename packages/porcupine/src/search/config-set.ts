@@ -5,9 +5,12 @@ const FIRST_SLOTS = 64;
 const FIRST_WORDS = 256;
 
 /**
- * A set of keys of 32-bit words, of any length, in typed arrays: V8's `Map` throws at 16.7 million entries and
- * costs an object each. Open addressing over (hash, reference) pairs; the keys lie one after another, each
- * behind its length. Keys are compared word by word, so a collision of hashes costs time, never soundness.
+ * A set of keys, each of which is a sequence of 32-bit words of any length. It is stored in typed arrays, because V8's
+ * `Map` throws at 16.7 million entries and needs an object for each entry.
+ *
+ * The hash table uses open addressing, with a (hash, reference) pair in each slot. The keys are stored one after
+ * another, each preceded by its length. Keys are compared word by word, so a hash collision costs time but cannot cause
+ * a wrong result.
  */
 export class ConfigSet {
   readonly #budget: MemoryBudget;
@@ -24,7 +27,9 @@ export class ConfigSet {
     this.#words = budget.allocate(FIRST_WORDS);
   }
 
-  /** Adds the first `length` words of `key`; `false` when they were there already. */
+  /**
+   * Adds the key that consists of the first `length` words of `key`. Returns `false` if the set already contained it.
+   */
   add(key: Int32Array, length: number): boolean {
     const hash = hashWords(key, length);
     let slot = hash & this.#mask;
@@ -37,7 +42,7 @@ export class ConfigSet {
     this.#slots[slot * 2 + 1] = this.#store(key, length) + 1;
     this.#slots[slot * 2] = hash;
     this.size += 1;
-    // At most two thirds full.
+    // Keep the table at most two thirds full.
     if (this.size * 3 > this.#mask * 2) this.#growSlots();
     return true;
   }

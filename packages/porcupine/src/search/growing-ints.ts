@@ -1,6 +1,6 @@
 import type { MemoryBudget } from './memory.ts';
 
-/** A stack of 32-bit integers within the memory budget. */
+/** A stack of 32-bit integers whose memory counts towards the memory budget. */
 export class GrowingInts {
   readonly #budget: MemoryBudget;
   data: Int32Array<ArrayBuffer>;

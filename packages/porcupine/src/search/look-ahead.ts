@@ -2,7 +2,7 @@ import type { Operation } from '../operation.ts';
 import type { Problem } from './problem.ts';
 import type { Timeline } from './timeline.ts';
 
-/** How many of the next returns are looked at. */
+/** How many upcoming returns the look-ahead examines. */
 const RETURNS_AHEAD = 6;
 
 /**
@@ -19,8 +19,8 @@ export class LookAhead<S, I, O> {
   /** For each completed operation, the optional operations that may make it legal. Computed on demand. */
   readonly #helpers: (readonly number[] | undefined)[] = [];
   /**
-   * The return of the operation that last became impossible. The siblings of a dead end usually fail on the same
-   * operation.
+   * The return entry of the operation that most recently became impossible. It is remembered because the alternatives
+   * to a dead end usually fail on the same operation.
    */
   #goal = 0;
 
@@ -41,12 +41,12 @@ export class LookAhead<S, I, O> {
     this.#landsSomewhere = this.#landings.some((landing) => landing !== undefined);
   }
 
-  /** Whether there is anything for {@link isFutile} to look at. */
+  /** Whether a goal is set, which {@link isFutile} requires. */
   get hasGoal(): boolean {
     return this.#goal !== 0;
   }
 
-  /** Whether taking this operation next would certainly make the operation of `#goal` impossible again. */
+  /** Whether taking this operation next would certainly make the goal operation (see `#goal`) impossible again. */
   isFutile(state: S, operation: number, taken: Int32Array): boolean {
     const { hints } = this.#problem.model;
     const goal = ~this.#timeline.op[this.#goal]!;

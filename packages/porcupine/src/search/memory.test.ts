@@ -16,14 +16,14 @@ describe('MemoryBudget', () => {
     expect(budget).toMatchObject({ used: 0, peak: words * 4 });
   });
 
-  it('never hands out what is still held', () => {
+  it('never hands out a buffer that is still in use', () => {
     const budget = new MemoryBudget(1_000_000);
     budget.free(budget.allocate(64));
     const arrays = Array.from({ length: 20 }, () => budget.allocate(64));
     expect(new Set(arrays.map(({ buffer }) => buffer)).size).toBe(20);
   });
 
-  it('refuses what goes over its limit, also if it could be used again', () => {
+  it('refuses an allocation that exceeds its limit, even if a freed buffer could be reused', () => {
     const budget = new MemoryBudget(1_000);
     budget.free(budget.allocate(200));
     budget.take(500);

@@ -36,7 +36,7 @@ export class MemoryBudget {
     }
   }
 
-  /** Takes an array back that is no longer in use. */
+  /** Releases an array that is no longer in use, so that its buffer can be reused. */
   free(array: Int32Array<ArrayBuffer>): void {
     this.give(array.byteLength);
     recycle(array);

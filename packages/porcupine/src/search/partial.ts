@@ -9,9 +9,11 @@ import type { PartialLinearization } from '../result.ts';
 const PLACED_AT_ONCE = 64;
 
 /**
- * Replays an order that the search found, extends it with any legal operations (the search backtracks early), and
- * reports which operations are blocked at its end. If the order is for a prefix of the history, an operation that was
- * still open at that point may be illegal with its eventual output. The replay then stops before that operation.
+ * Replays an order that the search found, and reports which operations are blocked at its end. Because the search
+ * backtracks early, the order is first extended with any operations that are still legal.
+ *
+ * The order may have been found for a prefix of the history. An operation that was still open at the end of that prefix
+ * may be illegal with its eventual output. The replay then stops before that operation.
  *
  * @param hasTime is called regularly. If it returns false, the order ends there and no operation is reported as
  * blocked.
@@ -43,7 +45,7 @@ export function describePartial<S, I, O>(
   return { order: placed, state: describe(state), blocked };
 }
 
-/** The operations that are not placed yet, by position in order of their calls. */
+/** The operations that have not been placed yet. Each is identified by its position in call order. */
 class Rest<I, O> {
   readonly #operations: readonly Operation<I, O>[];
   /** The positions sorted by id. Undefined if they are already in that order, as in a history from a file. */
@@ -84,7 +86,7 @@ class Rest<I, O> {
     this.#isGone[position] = 1;
   }
 
-  /** The completed operations that time allows to come next. */
+  /** Returns the completed operations that could come next in real time. */
   candidates(): number[] {
     const candidates: number[] = [];
     let deadline = Infinity;
@@ -99,7 +101,7 @@ class Rest<I, O> {
     return candidates.filter((position) => this.#operations[position]!.call <= deadline);
   }
 
-  /** Whether the operation is placed, or need not be. */
+  /** Whether the operation has been placed, or is optional and so does not have to be placed. */
   #isPassed(position: number): boolean {
     const operation = this.#operations[position];
     return operation !== undefined && (this.#isGone[position] === 1 || isOptional(operation));

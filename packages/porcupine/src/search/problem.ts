@@ -6,9 +6,9 @@ import type { Model } from '../model.ts';
 /** What one search decides: whether these operations have an order that the model allows. */
 export interface Problem<S, I, O> {
   readonly model: Model<S, I, O>;
-  /** Must be ordered. In order of their calls. */
+  /** The operations that the order must include, sorted by their calls. */
   readonly completed: readonly Operation<I, O>[];
-  /** May be ordered. In order of their calls. */
+  /** The operations that the order may include, sorted by their calls. */
   readonly optional: readonly Operation<I, O>[];
   /** Applied to every state before the search uses it. */
   readonly collapse?: (state: S) => S;
@@ -18,11 +18,14 @@ export interface Problem<S, I, O> {
 
 export interface Leaps<S> {
   /**
-   * Whether `from` depends on the time. If so, linearizing even a read-only operation matters, because it advances the
-   * time.
+   * Whether the result of `from` depends on the time. If it does, it matters when even a read-only operation is
+   * linearized, because doing so advances the time.
    */
   readonly timed: boolean;
-  /** The states that may follow at a point that lies, as far as is known, between these times. */
+  /**
+   * Returns the states that a leap from `state` can reach, at a point that is known to lie between `earliest` and
+   * `latest`.
+   */
   from(state: S, earliest: number, latest: number): Iterable<S>;
 }
 

@@ -10,11 +10,11 @@ import { problemOf } from './problem.ts';
 import { Search } from './search.ts';
 
 /**
- * The steps of a turn in the first round. They are few, so that hard partitions do not delay easy ones, which may be
- * invalid.
+ * The number of steps in a turn of the first round. It is small, so that hard partitions do not delay easy partitions
+ * that may turn out to be invalid.
  */
 const FIRST_TURN = 512;
-/** The maximum number of steps in a turn, which takes a few milliseconds. */
+/** The maximum number of steps in a turn. A turn of this length takes a few milliseconds. */
 const MOST_TURN = 8_192;
 /** Milliseconds between two reports of progress. */
 const PROGRESS_INTERVAL = 100;
@@ -28,9 +28,9 @@ export interface Outcome<I, O> {
   readonly method: Method;
   /** A linearization, or the longest partial one. */
   readonly order: readonly number[];
-  /** Operations that cannot be ordered, from a fast path. */
+  /** Operations that cannot be ordered, as found by a fast path. */
   readonly witness?: readonly Operation<I, O>[];
-  /** Whether the witness is as small as can be. */
+  /** Whether the witness is already minimal. */
   readonly isCore?: true;
   readonly steps: number;
   readonly configurations: number;
@@ -38,7 +38,10 @@ export interface Outcome<I, O> {
 
 const UNTOUCHED = { method: 'search', order: [], steps: 0, configurations: 0 } as const;
 
-/** The check of one partition. It runs in turns with the others, and starts at its first turn. */
+/**
+ * The check of one partition. It takes turns with the checks of the other partitions, and does no work before its first
+ * turn.
+ */
 class Contender<S, I, O> {
   outcome: Outcome<I, O> | undefined;
   readonly operations: readonly Operation<I, O>[];
@@ -79,7 +82,7 @@ class Contender<S, I, O> {
   /** Reserves memory, or gives up if there is not enough. */
   #takes(bytes: number): boolean {
     try {
-      // About half of what a fast path holds lies in typed arrays, outside of the heap.
+      // Only about half of a fast path's memory is on the heap. The rest is in typed arrays.
       if (bytes > LARGE && this.#budget.heap.isFull(bytes / 2)) throw new MemoryExhausted();
       this.#budget.take(bytes);
       return true;

@@ -13,7 +13,7 @@ function stepsToRefuse<S, I, O>(operations: readonly Operation<I, O>[], model: M
   return result.stats.steps;
 }
 
-/** Forty operations at once, whose outcomes are unknown. */
+/** Creates forty concurrent operations of unknown outcome. */
 function lost<F extends string>(f: F, valueOf: (id: number) => number) {
   return Array.from({ length: 40 }, (_, id) => ({
     id,

@@ -15,23 +15,24 @@ const FORCED = -1;
 /** An operation number which means that the state changed by a leap. */
 const LEAP = -1;
 /**
- * The length of the header of a configuration's key, which holds the state and says which words of the window follow.
+ * The length of the header in a configuration's key. The header holds the state, and says which words of the bit set of
+ * linearized operations follow.
  */
 const KEY_HEAD = 3;
 
 /**
  * The search of Wing and Gong (1993) with Lowe's memoisation of configurations. It can be paused after any step.
  *
- * A configuration is the set of linearized operations together with the state. The search tries these candidates for
- * the next step, in this order: the completed operations that were called before the earliest return of any operation
- * that is not yet linearized, then the optional operations, then the leaps of the problem. Four reductions keep the
- * search small, and none of them loses a linearization:
+ * A configuration is the set of linearized operations together with the state. For the next step, the search first
+ * tries the completed operations that were called before the earliest remaining return. It then tries the optional
+ * operations, and finally the leaps of the problem. Four reductions keep the search small, and none of them loses a
+ * linearization:
  *
  * - A read-only operation that is legal now is linearized immediately. Any legal order in which it comes later stays
- * legal when it is moved here.
+ *   legal when it is moved here.
  * - An optional operation never has to be taken, and is skipped if it would not change the current state.
  * - Among optional operations with the same effect, the one that was called first is taken first, because it can
- * replace any of the others in any order.
+ *   replace any of the others in any order.
  * - {@link LookAhead} backtracks as soon as an operation that must come soon can no longer become legal.
  */
 export class Search<S, I, O> {
@@ -47,7 +48,7 @@ export class Search<S, I, O> {
   readonly #completed: number;
   readonly #optional: number;
   readonly #readOnly: Int32Array;
-  /** For each optional operation, the one before it with the same effect; -1 if there is none. */
+  /** For each optional operation, the previous optional operation with the same effect, or -1 if there is none. */
   readonly #twin: Int32Array;
 
   // The configuration.
@@ -57,16 +58,17 @@ export class Search<S, I, O> {
   #state: number;
   #firstReturn = 0;
   /**
-   * The next candidate to try. Values up to `timeline.entries` are timeline entries, followed by the optional
-   * operations and then the leaps.
+   * The next candidate to try. Values up to `timeline.entries` refer to timeline entries. Higher values refer to the
+   * optional operations, and then to the leaps.
    */
   #cursor = 0;
 
-  // The current path. Each step has its operation, and the state, first return and cursor from before the step.
+  // The current path. Each step records its operation, and the values that the state, the first return and the cursor
+  // had before the step.
   readonly #way: GrowingInts;
   readonly #key: Int32Array;
 
-  // The longest path so far, and how much of it the current path still shares.
+  // The longest path so far, and the length of the prefix that it shares with the current path.
   readonly #best: GrowingInts;
   #bestPlaced = -1;
   #shared = 0;
@@ -118,7 +120,7 @@ export class Search<S, I, O> {
     }
   }
 
-  /** Configurations remembered. */
+  /** The number of configurations that have been stored. */
   get configurations(): number {
     return this.#seen.size;
   }
@@ -164,7 +166,7 @@ export class Search<S, I, O> {
     return 'valid';
   }
 
-  /** Tries candidates from the cursor on until one leads to a new configuration. */
+  /** Tries the candidates, starting at the cursor, until one of them leads to a new configuration. */
   #advance(): boolean {
     const { entries, op, next } = this.#timeline;
     while (this.#cursor <= entries) {
@@ -173,7 +175,7 @@ export class Search<S, I, O> {
         this.#cursor = entries + 1;
         break;
       }
-      // If a read-only operation were legal here, it would be linearized already.
+      // Skip read-only operations. If one were legal here, it would already have been linearized.
       if (this.#readOnly[operation] === 1) this.#cursor = next[this.#cursor]!;
       else if (this.#try(operation)) return true;
     }
@@ -231,7 +233,7 @@ export class Search<S, I, O> {
     );
   }
 
-  /** Tries the operation at the cursor; if that leads nowhere new, the cursor is past it. */
+  /** Tries the operation at the cursor. If it does not lead to a new configuration, the cursor moves past it. */
   #try(operation: number): boolean {
     this.steps += 1;
     const to = this.#isFutile(operation) ? NOWHERE : this.#transitions.step(this.#state, operation);
@@ -281,9 +283,9 @@ export class Search<S, I, O> {
   }
 
   /**
-   * Adds the configuration to the set of those already seen. Every operation that was called before the oldest
-   * remaining one is linearized, and none that was called after the first return is. So the key needs only the words in
-   * between.
+   * Adds the configuration to the set of those already seen. The key needs only a window of the bit set of linearized
+   * operations. Every operation that was called before the oldest remaining operation is linearized, and no operation
+   * that was called after the first return is linearized. Only the words between these two positions can vary.
    */
   #remember(): boolean {
     const key = this.#key;
@@ -314,7 +316,7 @@ export class Search<S, I, O> {
     }
   }
 
-  /** Undoes the last step that was chosen, and all that it forced. */
+  /** Undoes the last step that was a choice, together with the forced steps after it. */
   #retreat(): boolean {
     if (this.#placed > this.#bestPlaced) this.#saveBest();
     const way = this.#way;

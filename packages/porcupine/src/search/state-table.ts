@@ -5,17 +5,20 @@ import type { MemoryBudget } from './memory.ts';
 
 /** Well below the 16.7 million entries at which V8's `Map` throws. */
 const MOST_STATES = 8_000_000;
-/** What a state costs besides its contents: its slots here and the object itself. */
+/** The bytes that a state takes in addition to its contents: its slots in this table, and the object itself. */
 const STATE_BYTES = 128;
-/** For each state, what the table allocates at once when it doubles. */
+/** The bytes per state that the table allocates in one go when it doubles in size. */
 const DOUBLING_BYTES = 64;
 
-/** Numbers the states, so that the search deals in small integers and compares each state once. */
+/** Assigns a number to each state, so that the search works with small integers and compares each state only once. */
 export class StateTable<S> {
   readonly #model: Pick<Model<S, never, never>, 'equal' | 'hash'>;
   readonly #budget: MemoryBudget;
   readonly #states: S[] = [];
-  /** By value for primitives. With an `equal`: the newest state of each hash; older ones follow in `#older`. */
+  /**
+   * For primitive states, maps each state to its number. If the model has an `equal`, maps each hash to the newest
+   * state with that hash, and `#older` links to the older states.
+   */
   readonly #ids = new Map<unknown, number>();
   readonly #older: number[] = [];
   #bytes = 0;
@@ -30,7 +33,7 @@ export class StateTable<S> {
   }
 
   /**
-   * @param before the state that it was made from, with which it may share memory.
+   * @param before the state from which this state was derived. The two may share memory.
    * @throws {MemoryExhausted}
    */
   intern(state: S, before?: S): number {

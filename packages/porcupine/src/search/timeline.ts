@@ -3,9 +3,10 @@ import type { Operation } from '../operation.ts';
 import type { Slab } from '../slab.ts';
 
 /**
- * The calls and returns of completed operations in order of time, as a doubly linked list in which an
- * operation is *lifted* out when it is linearized and put back when the search retreats (Wing and Gong 1993).
- * Entry 0 closes the ring; entry `e` is a call of operation `op[e]`, or a return of operation `~op[e]`.
+ * The calls and returns of the completed operations in time order, as a circular doubly linked list. An operation is
+ * *lifted* out of the list when it is linearized, and is put back when the search backtracks (Wing and Gong 1993).
+ * Entry 0 is the sentinel. Any other entry `e` is the call of operation `op[e]` or, if `op[e]` is negative, the return
+ * of operation `~op[e]`.
  */
 export class Timeline {
   readonly entries: number;
@@ -22,7 +23,7 @@ export class Timeline {
     return operations * 13 + 5;
   }
 
-  /** @param operations completed ones, in order of their calls. */
+  /** @param operations the completed operations, in the order of their calls. */
   constructor(operations: readonly Operation<unknown, unknown>[], slab: Slab) {
     const count = operations.length;
     this.entries = count * 2;
@@ -41,7 +42,7 @@ export class Timeline {
     }
   }
 
-  /** At equal times calls come first: intervals are closed. */
+  /** If a call and a return have the same time, the call comes first, because intervals are closed. */
   #fill(operations: readonly Operation<unknown, unknown>[], inOrderOfReturns: Uint32Array): void {
     let called = 0;
     let entry = 1;
@@ -63,12 +64,13 @@ export class Timeline {
   }
 
   lift(operation: number): void {
-    // The return first: so the call keeps a link to an entry that is still in the list, should they be neighbours.
+    // Unlink the return first. If the two entries are adjacent, the call then keeps a link to an entry that is still in
+    // the list.
     this.#unlink(this.returnEntry[operation]!);
     this.#unlink(this.callEntry[operation]!);
   }
 
-  /** Undoes {@link lift}; only in the opposite order of lifting. */
+  /** Undoes {@link lift}. Operations must be put back in the reverse of the order in which they were lifted. */
   putBack(operation: number): void {
     this.#link(this.callEntry[operation]!);
     this.#link(this.returnEntry[operation]!);

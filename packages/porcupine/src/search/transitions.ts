@@ -7,15 +7,17 @@ import type { MemoryBudget } from './memory.ts';
 import type { Problem } from './problem.ts';
 import { StateTable } from './state-table.ts';
 
-/** The answer of {@link Transitions.step} for an illegal step; states are numbered from 0. */
+/**
+ * What {@link Transitions.step} returns for an illegal step. It cannot be a state, because states are numbered from 0.
+ */
 export const NOWHERE = -1;
 
 const MIN_RECENT = 1 << 5;
 const MAX_RECENT = 1 << 15;
 
 /**
- * The model as a graph over numbered states. Operation `i` is the i-th completed one, or the
- * (i - completed)-th optional one.
+ * Presents the model as a graph over numbered states. The operations are numbered too: first the completed operations,
+ * and then the optional operations.
  */
 export class Transitions<S, I, O> {
   readonly initial: number;
@@ -58,7 +60,9 @@ export class Transitions<S, I, O> {
     return answer;
   }
 
-  /** Whether a read-only operation is legal. It produces no new state that would need a number. */
+  /**
+   * Whether a read-only operation is legal. Such an operation produces no new state, so no state has to be numbered.
+   */
   allows(state: number, operation: number): boolean {
     return stepModel(this.#problem.model, this.#states.get(state), this.#operations[operation]!) !== ILLEGAL;
   }

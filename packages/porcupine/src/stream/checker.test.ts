@@ -24,7 +24,7 @@ describe('createChecker', () => {
   const feed = (checker: ReturnType<typeof createChecker>, ...events: object[]) =>
     events.forEach(checker.add, checker);
 
-  it('holds operations only of the keys used last, and still knows the state of the others', () => {
+  it('keeps operations only for the most recently used keys, but remembers the state of the other keys', () => {
     const checker = createChecker(kv, { contextKeys: 2 });
     for (let key = 0; key < 50; key++) feed(checker, ...put(1, 1, `k${key}`), ...put(1, 2, `k${key}`));
     expect(checker.status().held).toBe(4);
@@ -32,7 +32,7 @@ describe('createChecker', () => {
     expect(checker.status().invalid.map(({ key }) => key)).toEqual(['k1']);
   });
 
-  it('tracks which operation of unknown outcome produced a value, since the other one may be needed later', () => {
+  it('tracks which of two operations of unknown outcome produced a value, since the other may be needed later', () => {
     const lost = (process: number, f: string, value: unknown) => [
       event(process, 'invoke', f, value),
       event(process, 'info', f, value),
@@ -50,7 +50,7 @@ describe('createChecker', () => {
     expect(checker.finish().verdict).toBe('valid');
   });
 
-  it('applies two operations of unknown outcome in turn if a read came between them', () => {
+  it('lets two operations of unknown outcome take effect one after the other if a read came between them', () => {
     const checker = createChecker(kv);
     for (const value of [1, 2])
       feed(checker, event(value, 'invoke', 'put', value), event(value, 'info', 'put'));
@@ -157,7 +157,7 @@ describe('createChecker', () => {
     expect(checker.finish()).toMatchObject({ verdict: 'unknown', reason: 'time' });
   });
 
-  it('partitions sets only by key, because a read of the whole set may still come', () => {
+  it('partitions a set only by key and not by value, because a read of the whole set may still come', () => {
     const add = (value: number) => [event(1, 'invoke', 'add', value), event(1, 'ok', 'add', true)];
     const checker = createChecker(set);
     feed(checker, ...add(1), ...add(2), event(2, 'invoke', 'read'), event(2, 'ok', 'read', [1]));
@@ -188,7 +188,7 @@ describe('createChecker', () => {
     );
   });
 
-  it('throws the error of a model that throws', () => {
+  it('throws a ModelError if the model throws', () => {
     const broken = {
       ...kv,
       step() {

@@ -13,9 +13,9 @@ import type { Hold, StreamPartition } from './key-checker.ts';
 
 export interface StreamOptions {
   /**
-   * The maximum number of configurations that are tracked for each key as events arrive. If a key has more, or has so
-   * many operations of unknown outcome that tracking takes too long, its operations are held for a search at the end.
-   * Default: 4,096.
+   * The maximum number of configurations that are tracked for each key as events arrive. If a key has more, its
+   * operations are held for a search at the end. The same happens if a key has so many operations of unknown outcome
+   * that tracking takes too long. Default: 4,096.
    */
   readonly maxStates?: number;
   /**
@@ -29,9 +29,12 @@ export interface StreamOptions {
   readonly contextKeys?: number;
   /** Called for each key as soon as it is found invalid. */
   readonly onInvalid?: (partition: StreamPartition) => void;
-  /** Milliseconds for the searches at the end. Default: no limit. */
+  /** The time limit in milliseconds for the searches at the end. Default: no limit. */
   readonly timeLimit?: number;
-  /** Bytes that such a search may hold, and the states that are followed for all keys. Default: 512 MiB. */
+  /**
+   * The memory limit in bytes for a search at the end. It also limits the states that are tracked for all keys
+   * together. Default: 512 MiB.
+   */
   readonly memoryLimit?: number;
 }
 
@@ -39,7 +42,7 @@ export interface StreamOptions {
 export interface StreamStatus {
   /** Operations called so far. */
   readonly operations: number;
-  /** How many of them are in memory. */
+  /** The number of operations that are held in memory. */
   readonly held: number;
   /** The keys that cannot be settled yet, and why. */
   readonly waiting: readonly {
@@ -53,7 +56,7 @@ export interface StreamStatus {
 
 export interface StreamResult {
   readonly verdict: Verdict;
-  /** With the verdict `unknown`. */
+  /** Why there is no verdict. Present only if the verdict is `unknown`. */
   readonly reason?: UnknownReason;
   readonly partitions: readonly StreamPartition[];
   readonly operations: number;
@@ -120,7 +123,7 @@ function settle(options: StreamOptions): Settings {
   return settings;
 }
 
-/** With fewer operations than this in memory, a full heap is not the checker's doing. */
+/** If fewer operations than this are in memory, the checker is not considered the cause of a full heap. */
 const MANY_HELD = 10_000;
 
 class Checker<S, I, O> implements StreamChecker {
@@ -129,7 +132,7 @@ class Checker<S, I, O> implements StreamChecker {
   readonly #settings: Settings;
   readonly #pairing: Pairing<I, O>;
   readonly #keys = new Map<PartitionKey, KeyChecker<S, I, O>>();
-  /** The keys with a context, the least recently used first. */
+  /** The keys that keep operations for explanations, the least recently used first. */
   readonly #recent = new Set<KeyChecker<S, I, O>>();
   readonly #invalid: StreamPartition[] = [];
   readonly #memory: FrontierMemory;
@@ -142,7 +145,8 @@ class Checker<S, I, O> implements StreamChecker {
     this.#model = model;
     this.#isBuiltIn = builtInModels.get(model.name) === model;
     this.#settings = settings;
-    // The growth of the heap is no measure here, because the program that produces the events also allocates.
+    // The growth of the heap does not show how much memory the checker uses, because the program that produces the
+    // events also allocates.
     this.#memory = { freeBytes: settings.memoryLimit, heap: new HeapWatch() };
     this.#pairing = new Pairing(model);
   }

@@ -11,13 +11,16 @@ export interface Pending<I, O> {
 }
 
 /**
- * The average number of model steps that one return may cost (about half a millisecond), and by how much that budget
- * may be exceeded.
+ * The average number of model steps that one return may cost, which is about half a millisecond. `OVERDRAFT` is the
+ * number of steps by which this budget may be exceeded.
  */
 const STEPS_PER_RETURN = 5_000;
 const OVERDRAFT = 1_000_000;
 
-/** The configurations of a key are held three times: as they are now, and at two anchors for explanations. */
+/**
+ * The configurations of a key are held in three copies: the current set, and the sets at the two anchors that
+ * explanations start from.
+ */
 const COPIES = 3;
 
 /** The memory that the frontiers of all keys share. */
@@ -32,12 +35,18 @@ export interface Config<S> {
   readonly taken: bigint;
 }
 
-/** A configuration on the way to a return, and the operations of unknown outcome that are worth a try from there. */
+/**
+ * A configuration that is reached while handling a return, with the operations of unknown outcome that are worth trying
+ * next.
+ */
 interface Place<S, I, O> extends Config<S> {
   readonly optional: readonly Pending<I, O>[];
 }
 
-/** The result of a return: some configuration is still possible, none is, or there are more than the limit allows. */
+/**
+ * The result of handling a return: at least one configuration is still possible, no configuration is possible, or there
+ * are more configurations than the limit allows.
+ */
 export type Step = 'possible' | 'impossible' | 'too many';
 
 /**
@@ -53,7 +62,7 @@ export class Frontier<S, I, O> {
   readonly #limit: number;
   readonly #memory: FrontierMemory;
   #configs: readonly Config<S>[];
-  /** What the configurations take of the shared memory. */
+  /** The bytes of the shared memory that the configurations use. */
   #bytes = 0;
   #pending: Pending<I, O>[] = [];
   #readOnly = new Set<Pending<I, O>>();
@@ -74,12 +83,12 @@ export class Frontier<S, I, O> {
     return this.#configs;
   }
 
-  /** In order of their calls. */
+  /** The pending operations, in the order of their calls. */
   get pending(): readonly Pending<I, O>[] {
     return this.#pending;
   }
 
-  /** An operation begins. */
+  /** Records that an operation has been called. */
   call(operation: Operation<I, O>): Pending<I, O> {
     const bit = this.#free.pop() ?? 1n << this.#bits++;
     const pending = { operation, bit };
@@ -118,7 +127,10 @@ export class Frontier<S, I, O> {
     return this.#configs.length === 0 ? 'impossible' : 'possible';
   }
 
-  /** The first state stands for the object itself, so only the additional states count towards the limit. */
+  /**
+   * Updates the memory use. The object needs one state in any case, so only the additional states count towards the
+   * limit.
+   */
   #account(): void {
     const [first, ...others] = this.#configs;
     const bytes = COPIES * others.reduce((sum, { state }) => sum + stateBytes(state, first?.state), 0);
@@ -127,8 +139,8 @@ export class Frontier<S, I, O> {
   }
 
   /**
-   * Finds all configurations in which the operation is linearized, after as many other operations as necessary, fewest
-   * first.
+   * Finds all configurations in which the operation is linearized. Any number of other operations may be linearized
+   * before it, and shorter sequences are tried first.
    */
   #explore(pending: Pending<I, O>): Config<S>[] | undefined {
     const optional = [...this.#optional];
@@ -167,8 +179,9 @@ export class Frontier<S, I, O> {
   }
 
   /**
-   * If two operations of unknown outcome are taken in a row, the second is skipped when it would have the same result
-   * without the first. Once the first has enabled something else, any operation may follow again.
+   * Tries each operation of unknown outcome as the next step. If two such operations would be taken in a row, the
+   * second is skipped when it would have the same result without the first. If the first made a read-only operation
+   * legal, however, any operation may follow.
    */
   *#takeOptional(place: Place<S, I, O>, optional: readonly Pending<I, O>[]): Generator<Place<S, I, O>> {
     const { state, taken } = place;
@@ -188,7 +201,10 @@ export class Frontier<S, I, O> {
     }
   }
 
-  /** Linearizes the read-only operations that are legal now. They would not change the state later either. */
+  /**
+   * Linearizes the read-only operations that are legal now. Nothing is lost by this, because they would not change the
+   * state later either.
+   */
   #settle({ state, taken }: Config<S>): Config<S> {
     for (const pending of this.#readOnly) {
       const { bit } = pending;
@@ -222,14 +238,14 @@ function isSame<S>(model: Comparison<S>, a: S, b: S): boolean {
 
 /**
  * A set of configurations. It omits a configuration if another one reached the same point with fewer operations of
- * unknown outcome, because anything that can follow the first can also follow the second.
+ * unknown outcome. Anything that can follow the omitted configuration can also follow the one that is kept.
  */
 class ConfigSet<S> {
   size = 0;
   readonly #model: Comparison<S>;
   /** The bits of operations of unknown outcome. */
   readonly #optional: bigint;
-  /** By hash, or by state if that is a primitive. */
+  /** The configurations, grouped by the hash of their state, or by the state itself if it is a primitive. */
   readonly #groups = new Map<unknown, { readonly state: S; readonly taken: bigint[] }[]>();
 
   constructor(model: Comparison<S>, optional: bigint) {
@@ -237,7 +253,7 @@ class ConfigSet<S> {
     this.#optional = optional;
   }
 
-  /** Adds a configuration, and returns whether it allows anything new. */
+  /** Adds a configuration. Returns false if a configuration in the set already makes it redundant. */
   add({ state, taken }: Config<S>): boolean {
     const group = this.#groupOf(state);
     if (group.some((other) => this.#isAsThrifty(other, taken))) return false;

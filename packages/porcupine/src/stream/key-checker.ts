@@ -23,15 +23,18 @@ export type Hold = 'nothing' | 'open' | 'orders';
 export interface StreamPartition {
   readonly key: PartitionKey;
   readonly verdict: Verdict;
-  /** With the verdict `unknown`. */
+  /** Why there is no verdict. Present only if the verdict is `unknown`. */
   readonly reason?: UnknownReason;
   /** How many operations were called. */
   readonly operations: number;
-  /** With the verdict `invalid`: about the operations that were still held. */
+  /** If the verdict is `invalid`: an explanation in terms of the operations that were still in memory. */
   readonly explanation?: Explanation;
   /** A description of the state in which the explanation begins. All earlier operations have been dropped. */
   readonly startingFrom?: string;
-  /** With the verdict `invalid`, if the model's `step` was seen to change its state. The verdict may be false then. */
+  /**
+   * Set if the verdict is `invalid` and the model's `step` was caught mutating its state. In that case, the verdict may
+   * be wrong.
+   */
   readonly warning?: string;
 }
 
@@ -62,7 +65,7 @@ export class KeyChecker<S, I, O> {
   readonly #calls = new Map<number, Call<I, O>>();
   /** The number of calls among the queued events. */
   #queued = 0;
-  /** Operations of the frontier whose answer is not known yet. */
+  /** The number of operations in the frontier whose result is not known yet. */
   #open = 0;
   #operations = 0;
   #finding: StreamPartition | undefined;
@@ -81,7 +84,7 @@ export class KeyChecker<S, I, O> {
     this.#older = this.#newer = this.#anchor();
   }
 
-  /** Operations in memory. */
+  /** The number of operations in memory. */
   get held(): number {
     return this.#since.length + this.#queued;
   }
@@ -95,7 +98,7 @@ export class KeyChecker<S, I, O> {
     return this.#events.length > 0 ? 'open' : 'nothing';
   }
 
-  /** What is known for certain before the end. */
+  /** The result for the key, if it is already certain before the history ends. */
   get finding(): StreamPartition | undefined {
     return this.#finding;
   }
@@ -121,7 +124,7 @@ export class KeyChecker<S, I, O> {
     this.#settle();
   }
 
-  /** Drops the operations that are held only for explanations, if all is settled. */
+  /** Drops the operations that are held only for explanations, provided that all operations of the key are settled. */
   dropContext(): void {
     if (this.#tooMany || this.#events.length > 0 || this.#calls.size > 0) return;
     this.#since = [];
@@ -178,7 +181,10 @@ export class KeyChecker<S, I, O> {
     else if (this.#isTimeToMoveOn()) this.#moveOn();
   }
 
-  /** The fewer possibilities there are at an anchor, the less there is to search from it. */
+  /**
+   * Whether to set a new anchor. A point with a single configuration is preferred, because a search from an anchor has
+   * to try each of its configurations.
+   */
   #isTimeToMoveOn(): boolean {
     const { context } = this.#settings;
     const since = this.#since.length - this.#recent;
@@ -211,7 +217,7 @@ export class KeyChecker<S, I, O> {
     const { memoryLimit } = this.#settings;
     const found = recheck(this.#model, this.key, anchor, this.#since, { memoryLimit });
     const { explanation } = found;
-    // A step that has changed the anchor's state can make the second check disagree with the first.
+    // If the model's `step` has mutated the anchor's state, this second check can disagree with the first.
     const warning = found.verdict === 'invalid' ? found.warning : this.#findMutation();
     this.#conclude({
       key: this.key,

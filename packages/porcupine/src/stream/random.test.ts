@@ -87,7 +87,7 @@ const sources: readonly {
 ];
 
 describe('createChecker', () => {
-  describe.each(sources)('agrees with every order there is: $name', ({ model, make }) => {
+  describe.each(sources)('agrees with a brute-force check: $name', ({ model, make }) => {
     it.each([
       ['as it comes', {}],
       ['with little context', { context: 1 }],

@@ -8,7 +8,7 @@ import type { Config, Pending } from './frontier.ts';
 /** A point in the history of a key, with the configurations that were possible there. */
 export interface Anchor<S, I, O> {
   readonly configs: readonly Config<S>[];
-  /** What had been called and had not returned by then. */
+  /** The operations that had been called but had not returned at that point. */
   readonly pending: readonly Pending<I, O>[];
 }
 

@@ -5,13 +5,16 @@ import type { Operation } from '../operation.ts';
 import { createChecker } from './checker.ts';
 import type { StreamOptions, StreamResult } from './checker.ts';
 
-/** Events that carry inputs and outputs as they are. */
+/** A codec for events that carry their inputs and outputs directly. */
 const codec: HistoryCodec<never, never> = {
   readInput: ({ fields }) => fields['input'] as never,
   readOutput: (_, { fields }) => fields['output'] as never,
 };
 
-/** The model as it is, but for its codec; it stays the model that it was for those who ask. */
+/**
+ * Returns a copy of the model with the codec above and, optionally, a different `partition`. All other members are
+ * unchanged.
+ */
 export function streamed<S, I, O>(
   model: Model<S, I, O>,
   partition = model.partition,
@@ -19,7 +22,7 @@ export function streamed<S, I, O>(
   return { ...model, ...codec, ...(partition === undefined ? {} : { partition }) };
 }
 
-/** A history as events; `info` tells at once, later or never what will stay unknown. */
+/** Converts a history to events. An operation of unknown outcome gets its `info` event immediately, later, or never. */
 export function eventsOf<I, O>(operations: readonly Operation<I, O>[], rng: Rng): object[] {
   const events = operations.flatMap(({ id, input, output, call, return: end }) => {
     const event = { process: id, f: 'x' };

@@ -8,14 +8,14 @@ import { parseValue } from '../models/register/starting-at.ts';
 import type { Value } from '../values/cell.ts';
 
 /**
- * What `--model` takes, besides the path of a module.
+ * The names that `--model` accepts. It also accepts the path of a module.
  *
  * @internal
  */
 export const MODEL_NAMES: readonly string[] = [...builtInModels.keys(), 'rw-register', 'bank', 'long-fork'];
 
 /**
- * The flags of a `check` command that apply to some models only, as they were typed.
+ * The unparsed values of those flags of a `check` command that apply only to some models.
  *
  * @internal
  */
@@ -71,7 +71,10 @@ export function chooseTransactionCheck(model: string, flags: ModelFlags): Transa
   return model === 'bank' ? { model, total: readTotal(total), negativeBalances } : { model };
 }
 
-/** @throws {ArgumentError} for a flag that would change what a history means, if it applied. */
+/**
+ * @throws {ArgumentError} for a flag that applies only to linearizability checks, and that would change the meaning of
+ * the history.
+ */
 export function refuseFlagsOfLinearizability({ initial, nil, order, orders }: ModelFlags): void {
   const refusals: readonly (readonly [isGiven: boolean, flag: string, reason: string])[] = [
     [initial !== undefined, '--initial', 'only the keys of rw-register can start at a value'],

@@ -7,7 +7,7 @@ const REASONS: Readonly<Record<NonNullable<InvariantResult['reason']>, string>> 
     'a key has several values, but long-fork requires that each key is written only once; try --model rw-register',
 };
 
-/** The result as a person reads it in a terminal, line by line. The first line follows the verdict. */
+/** Formats the result as lines of text for a terminal. The first line is printed after the verdict. */
 export function describeInvariant({
   verdict,
   reason,

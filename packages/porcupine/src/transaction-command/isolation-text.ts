@@ -17,7 +17,7 @@ const REASONS: Readonly<Record<NonNullable<IsolationResult['reason']>, string>> 
   'no-invocations': 'this level depends on real-time order, but the history lacks invocations',
 };
 
-/** The result as a person reads it in a terminal, line by line. The first line follows the verdict. */
+/** Formats the result as lines of text for a terminal. The first line is printed after the verdict. */
 export function describeIsolation(result: IsolationResult): string[] {
   const { stats, violated, holds, mistakes, anomalies, allowed, isolation } = result;
   const withStatus = (level: IsolationLevel): string =>

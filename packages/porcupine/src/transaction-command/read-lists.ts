@@ -8,10 +8,10 @@ import type { TransactionHistory } from '../isolation/transaction-history.ts';
 import { listAppend } from '../models/list-append/model.ts';
 
 /**
- * Reads a `list-append` history as single operations if it can, and otherwise as transactions. Standard input can be
+ * Reads a `list-append` history as single operations if possible, and otherwise as transactions. Standard input can be
  * read only once, so each event goes to both readers until one of them refuses it.
  *
- * @throws {HistoryError} if both do.
+ * @throws {HistoryError} if both readers refuse the history.
  */
 export async function readLists(
   chunks: AsyncIterable<Uint8Array>,

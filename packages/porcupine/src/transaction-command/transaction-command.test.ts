@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { run } from '../cli/run.test.support.ts';
 
-/** One transaction after the other, each by a process of its own. */
+/** Builds a history of sequential transactions, each in its own process. */
 function history(...transactions: string[]): string {
   const events = transactions.flatMap((steps, process) =>
     ['invoke', 'ok'].map(
@@ -34,18 +34,18 @@ describe('porcupine check with transactions', () => {
     ['a stale read', '[:r 1 0]', 1, /read 0 from key 1, which T0 overwrote with 1/],
     ['a key that is missing', '[:r 2 nil]', 1, /read nothing from key 2, but every key starts at 0/],
     ['a write of the initial value', '[:w 2 0]', 254, /no write of the initial value/],
-  ])('starts registers at --initial: %s', async (_name, second, code, text) => {
+  ])('checks registers against the starting value from --initial: %s', async (_name, second, code, text) => {
     const result = await check('--model rw-register --initial 0', history('[:r 1 0] [:w 1 1]', second));
     expect([result.code, result.out + result.err]).toEqual([code, expect.stringMatching(text)]);
   });
 
-  it('lists what a weaker level allows', async () => {
+  it('lists the anomalies that the requested level allows', async () => {
     const { code, out } = await check('--model list-append --isolation snapshot-isolation', SKEW);
     expect(code).toBe(0);
     expect(out).toMatch(/allowed by snapshot-isolation:[^]*write skew/);
   });
 
-  it('checks single operations for linearizability, and all else as strict serializable', async () => {
+  it('checks single operations for linearizability, and any other history for strict serializability', async () => {
     const single = history('[:append 1 1]', '[:append 1 1]', '[:r 1 [1 1]]');
     expect((await check('--model list-append', single)).out).toMatch(/^valid: 3 operations/);
     const late = history('[:append 1 1]', '[:r 1 [1]] [:r 2 nil]');
@@ -58,7 +58,7 @@ describe('porcupine check with transactions', () => {
     expect((await check('--model list-append', twice)).err).toContain('a mistake in the test');
   });
 
-  it('prints a commit order beyond numbers as JSON, and draws the result', async () => {
+  it('prints big-integer commit numbers as strings in JSON, and writes the HTML page', async () => {
     const pages: string[] = [];
     const writeFile = async (_path: string, page: string): Promise<void> => void pages.push(page);
     const { out } = await check('--model list-append --commit-order ts --json --html a.html', SKEW, {
@@ -69,7 +69,7 @@ describe('porcupine check with transactions', () => {
     expect(pages).toHaveLength(1);
   });
 
-  it('shortens long lists, and keeps control characters from the terminal', async () => {
+  it('shortens long lists, and prints no control characters', async () => {
     const text = history('[:r "\\u001b\\u009b" [1 2 3 4 5 6 7 8 9 10 11]]');
     const { out } = await check('--model list-append --isolation serializable', text);
     expect(out).toContain('[1, 2, ..., 5, 6, 7, 8, 9, 10, 11]');
@@ -77,7 +77,7 @@ describe('porcupine check with transactions', () => {
     expect((out + json.out).replaceAll('\n', '')).not.toMatch(/\p{Cc}/u);
   });
 
-  it('shows the start of a long cycle, and leaves the whole to --json', async () => {
+  it('shows only the start of a long cycle, and refers to --json for the rest', async () => {
     const ring = history(...Array.from({ length: 60 }, (_, at) => `[:r ${at} nil] [:w ${(at + 1) % 60} 1]`));
     const forbidden = (await check('--model rw-register --isolation serializable', ring)).out;
     expect(forbidden.match(/ -rw-> /g)).toHaveLength(20);
@@ -87,14 +87,14 @@ describe('porcupine check with transactions', () => {
     expect(allowed).toMatch(/write skew\): (T\d+, ){20}and 40 more;/);
   });
 
-  it('leaves out the middle of a long path in the reason of an edge', async () => {
+  it('omits the middle of a long path when it explains an edge', async () => {
     const chain = Array.from({ length: 20 }, (_, at) => `[:r ${at} 1] [:w ${at + 1} 1]`);
     const text = history('[:w :z 0]', '[:r :z 0] [:w :z 1] [:w 0 1]', ...chain, '[:r 20 1] [:r :z 0]');
     const { out } = await check('--model rw-register --isolation causal', text);
     expect(out).toContain('; 15 more dependencies lead from T8 to T38; ');
   });
 
-  it('sums up many unknown outcomes of a cycle in one sentence', async () => {
+  it('uses a single sentence if many transactions in a cycle have an unknown outcome', async () => {
     const keys = [0, 1, 2, 3, 4, 5, 6];
     const ring = history(...keys.map((key) => `[:append ${key} 1] [:append ${(key + 1) % 7} 2]`));
     const text = `${ring.replaceAll(':ok', ':info')} {:type :ok :value [${keys.map((key) => `[:r ${key} [2 1]]`).join(' ')}]}`;
@@ -102,7 +102,7 @@ describe('porcupine check with transactions', () => {
     expect(out).toContain('contradictory orders. The outcomes of 7 transactions were unknown');
   });
 
-  it('suspects the order of the lines where times contradict a stale read', async () => {
+  it('suggests that the lines are out of order if the timestamps contradict a stale read', async () => {
     const timed = (...times: number[]): string =>
       history('[:w 1 1]', '[:r 1 nil]').replaceAll(':ts', () => `:time ${times.shift()} :ts`);
     const joined = await check('--model rw-register', timed(10, 20, 1, 2));
@@ -111,7 +111,7 @@ describe('porcupine check with transactions', () => {
     expect((await check('--model rw-register', timed(10, 20, 15, 30))).out).not.toContain('at fault');
   });
 
-  it('says that a limit has no effect, and lets Ctrl-C end the check', async () => {
+  it('says that --time-limit has no effect, and lets Ctrl-C end the check', async () => {
     let isReleased = false;
     const releaseInterrupt = (): void => void (isReleased = true);
     const { code, out } = await check('--model list-append --time-limit 0.000001', SKEW, {

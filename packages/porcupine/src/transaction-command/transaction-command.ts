@@ -21,28 +21,28 @@ export interface CommandIo {
   /** Opens the history. Reading it must throw once `signal` is aborted. */
   readonly open: () => AsyncIterable<Uint8Array>;
   readonly reading: TextOptions;
-  /** Gives the error to throw where the history cannot be read. */
+  /** Returns the error to throw if the history cannot be read. */
   readonly readError: (cause: unknown) => unknown;
-  /** Missing where no picture is wanted. */
+  /** Undefined if no picture was requested. */
   readonly picture: { readonly title?: string; readonly write: (html: string) => Promise<void> } | undefined;
   readonly signal: AbortSignal;
-  /** Gives Ctrl-C its usual effect back, before a check that does not yield to the event loop. */
+  /** Restores the default behaviour of Ctrl-C. It is called before a check that does not yield to the event loop. */
   readonly releaseInterrupt: () => void;
-  /** The flags that were given to limit a search; a check of transactions says that it needs none. */
+  /** The flags for search limits that the user passed. A check of transactions reports that they have no effect. */
   readonly givenLimits: readonly string[];
 }
 
-/** The result of a check of transactions, ready to be printed. No control character is left in it but line ends. */
+/** The result of a check of transactions, ready to be printed. It contains no control characters except line ends. */
 export interface TransactionReport {
   readonly verdict: Verdict;
-  /** Follows the verdict and a colon. */
+  /** The text that is printed after the verdict and a colon. */
   readonly text: string;
   readonly json: string;
 }
 
 /**
- * What `porcupine check` and `seaworthy-chaos check` do with transactions: reads, checks and draws them. Resolves with
- * undefined if it is interrupted while it reads.
+ * Reads, checks and draws a history of transactions, for `porcupine check` and `seaworthy-chaos check`. Resolves with
+ * undefined if the command is interrupted while reading.
  *
  * @internal
  */
@@ -73,7 +73,7 @@ async function checkTransactions(
 }
 
 /**
- * The result for a history that does not fit into the heap. Throws any other error again.
+ * Returns the report for a history that does not fit into the heap. Rethrows any other error.
  *
  * @internal
  */
@@ -99,8 +99,8 @@ async function* whileHeapHasRoom(
 /**
  * Reads the history with `read`. Returns `undefined` if the command is interrupted in the meantime.
  *
- * @param reserve the bytes of heap that the check will need for what was read so far.
- * @throws {MemoryExhausted} for {@link reportFullHeap}.
+ * @param reserve returns the bytes of heap that the check will need for the events read so far.
+ * @throws {MemoryExhausted} if the heap is full. {@link reportFullHeap} turns this error into a report.
  * @internal
  */
 export async function readOrStop<T>(

@@ -1,7 +1,7 @@
 import { ILLEGAL } from '../model.ts';
 import type { Illegal } from '../model.ts';
 
-/** What can be written. */
+/** A value that can be written to a key. */
 export type Value = string | number;
 
 /** Stands for all values that the operations under consideration cannot distinguish. */
@@ -76,7 +76,7 @@ export function isRefused(output: CellOutput | undefined): output is false | Ref
   return output === false || (typeof output === 'object' && output !== null);
 }
 
-/** The one state in which the operation is legal; `undefined` when there are many. */
+/** Returns the only state in which the operation is legal, or `undefined` if it is legal in more than one state. */
 export function neededState(input: CellInput, output: CellOutput | undefined): Value | null | undefined {
   if (output === undefined) return undefined;
   switch (input.f) {

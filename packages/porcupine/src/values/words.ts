@@ -15,21 +15,23 @@ export function describeValue(value: Value | boolean): string {
   return shorten(JSON.stringify(value));
 }
 
-/** How many values are taken from each end of a long list. That is more than `shorten` leaves. */
+/**
+ * How many values are taken from each end of a long list. `shorten` keeps fewer than this, so the cut is never visible.
+ */
 const SHOWN = 12;
 
-/** `[1, 2, 3]` */
+/** Formats a list of values, such as `[1, 2, 3]`. */
 export function describeValues(values: readonly Value[], open: string, close: string): string {
   const shown = values.length > 2 * SHOWN ? [...values.slice(0, SHOWN), ...values.slice(-SHOWN)] : values;
   return shorten(`${open}${shown.map((value) => JSON.stringify(value)).join(', ')}${close}`);
 }
 
-/** A long value keeps both ends: appends differ at the end. */
+/** Shortens a long text in the middle. The end is kept because values that were built by appends differ there. */
 function shorten(text: string): string {
   return text.length <= 60 ? text : `${text.slice(0, 28)}...${text.slice(-28)}`;
 }
 
-/** `write 7`, `read -> 7`, `cas 1 to 2 -> refused`. */
+/** Describes an operation, such as `write 7`, `read -> 7` or `cas 1 to 2 -> refused`. */
 export function describeOperation(input: CellInput, output: CellOutput | undefined): string {
   const answer = describeAnswer(input, output);
   return answer === '' ? describeRequest(input) : `${describeRequest(input)} -> ${answer}`;
@@ -65,7 +67,7 @@ function describeAnswer(input: CellInput, output: CellOutput | undefined): strin
   }
 }
 
-/** `process 3's write of 7 (index 12–15)`. */
+/** Names an operation, such as `process 3's write of 7 (index 12–15)`. */
 export function nameOperation(operation: CellOperation): string {
   return `process ${operation.process}'s ${noun(operation.input)} (${describeInterval(operation)})`;
 }
@@ -87,7 +89,7 @@ function describeInterval({ call, return: end }: CellOperation): string {
   return end === Infinity ? `index ${call}, outcome unknown` : `index ${call}–${end}`;
 }
 
-/** What the operation saw, as a verb: `returned 7`. */
+/** Describes what the operation saw, as a verb phrase such as `returned 7`. */
 export function sight(operation: CellOperation): string {
   const { input, output } = operation;
   if (input.f === 'read') return `returned ${describeState(output as CellState)}`;

@@ -13,7 +13,7 @@ export class QueueClient {
   #sequence = 0;
 
   /**
-   * @param {Send[]} processes one for each process, such as {@link overHttp}.
+   * @param {Send[]} processes a function that sends requests, such as {@link overHttp}, for each process of the queue.
    * @param {{ attempts?: number, sleep?: (ms: number) => Promise<void> }} [options]
    */
   constructor(processes, { attempts = 30, sleep = setTimeout } = {}) {
@@ -28,7 +28,7 @@ export class QueueClient {
   }
 
   /**
-   * The next job, which other workers do not get for `visibilityMs`; null if there is none.
+   * Claims the next job, and hides it from other workers for `visibilityMs`. Returns null if no job is available.
    * @param {number} visibilityMs
    */
   async claim(visibilityMs) {
@@ -36,7 +36,7 @@ export class QueueClient {
   }
 
   /**
-   * False if another worker has claimed the job since.
+   * Completes a job. Returns false if another worker has claimed the job in the meantime.
    * @param {{ id: string, attempt: number }} job
    */
   async complete({ id, attempt }) {
@@ -53,7 +53,7 @@ export class QueueClient {
    */
   async #write(route, body) {
     this.#session ??= (await this.#send({ route: 'POST /sessions' })).session;
-    // All attempts carry the same key, by which the cluster recognises a repetition.
+    // All attempts carry the same key, so that the cluster recognises a retry.
     return this.#send({ route, body, key: `${this.#session}.${++this.#sequence}` });
   }
 
@@ -63,7 +63,8 @@ export class QueueClient {
       const tried = this.#current;
       const { status, body } = await this.#processes[tried](request);
       if (status === 200) return body;
-      // The session has expired. An earlier attempt may have taken effect, so only the next write opens a new one.
+      // The session has expired. An earlier attempt may have taken effect, so this write is not retried. The next write
+      // opens a new session.
       if (status === 410) this.#session = null;
       if (status !== 503 || attempt >= this.#attempts) throw new Error(`${request.route}: ${body.error}`);
       this.#current = (tried + 1) % this.#processes.length;
@@ -73,7 +74,7 @@ export class QueueClient {
 }
 
 /**
- * Sends requests to the process at `url`. No answer counts as 503.
+ * Sends requests to the process at `url`. If the process does not answer, the result has the status 503.
  * @param {string} url
  * @returns {Send}
  */

@@ -10,7 +10,7 @@ const COMMAND = z.discriminatedUnion('type', [
 
 /** The replicated state. It does no I/O, and knows the time only from the log. */
 export class JobQueue {
-  /** How many jobs there have ever been. It numbers them. */
+  /** The number of jobs that have ever been enqueued. It provides the ids of new jobs. */
   enqueued = 0;
   /** The open jobs by id, in the order in which they are offered. */
   jobs = new Map();
@@ -66,7 +66,7 @@ export class JobQueue {
     for (const job of this.jobs.values()) {
       if (job.visibleAt > now) continue;
       const claimed = { ...job, attempt: job.attempt + 1, visibleAt: now + visibilityMs };
-      // The job moves to the back, so that one that always fails does not hold up the others.
+      // The job moves to the back, so that a job that always fails does not hold up the others.
       this.jobs.delete(job.id);
       this.jobs.set(job.id, claimed);
       return { job: claimed };

@@ -5,11 +5,14 @@ import { ReplicaError } from '@seaworthy/replica';
 /** @typedef {{ route: string, key?: string, body?: any }} Request `key` is `SESSION.SEQUENCE`. */
 /** @typedef {{ status: number, body: any }} Response */
 
-/** Shorter than the client's patience, so that the client hears why and tries another process. */
+/**
+ * Shorter than the client's timeout, so that the client receives the reason for a failure and tries another process.
+ */
 const timeoutMs = 2000;
 
 /**
- * Any other error of a replica is 503: the request may have taken effect, and another process may help.
+ * The HTTP status for each error code. Any other error of a replica gets 503, which means that the request may have
+ * taken effect, and that a retry on another process may succeed.
  * @type {Record<string, number>}
  */
 const STATUS_OF = { invalid_argument: 400, proposal_conflict: 409, session_expired: 410 };

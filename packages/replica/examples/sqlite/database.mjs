@@ -7,8 +7,8 @@ import sqlite from 'node-sqlite3-wasm';
 const SCHEMA = `CREATE TABLE tickets (seat TEXT PRIMARY KEY, buyer TEXT NOT NULL, sold_at INTEGER NOT NULL)`;
 
 /**
- * A command names one of these, since SQL from a client could call `random()` or `datetime('now')`, which differ
- * between members. `:now` is the log's time.
+ * The statements that a command can name. Clients cannot send their own SQL, since it could call `random()` or
+ * `datetime('now')`, whose results differ between members. `:now` is the time of the log entry.
  * @type {Record<string, { sql: string, values: string[] }>}
  */
 const STATEMENTS = {
@@ -23,11 +23,12 @@ export class Tickets {
   #db;
   #copies = 0;
 
-  /** Results are copies of rows, so `apply` can take many entries at a time. */
+  /** Results are copies of rows, which later commands cannot change, so `apply` can accept many entries at a time. */
   takesBatches = true;
 
   /**
-   * `folder` is emptied: the replica's log and snapshots are the durable copy, and bring the rows back.
+   * Empties `folder`. The replica's log and snapshots are the durable copy of the data, and the rows are restored from
+   * them.
    * @param {string} folder
    */
   constructor(folder) {
@@ -49,7 +50,7 @@ export class Tickets {
   }
 
   /**
-   * One transaction for the whole batch. A statement that fails undoes only itself.
+   * Applies the whole batch in one transaction. If a statement fails, only that statement is rolled back.
    * @param {readonly { data: Uint8Array, time: number }[]} entries
    */
   apply(entries) {
@@ -59,7 +60,9 @@ export class Tickets {
     return results;
   }
 
-  /** The copy is made before the first `yield`, so it has exactly the commands up to this call. */
+  /**
+   * The file is copied before the first `yield`, so the copy reflects exactly the commands applied before this call.
+   */
   async *snapshot() {
     const copy = join(this.#folder, `snapshot-${++this.#copies}.db`);
     try {
@@ -85,7 +88,8 @@ export class Tickets {
 
   #open() {
     const db = new sqlite.Database(this.#file);
-    // Between two transactions the file is complete, and no crash has to leave it so.
+    // The file has to be complete only between transactions. It does not have to survive a crash, because the replica
+    // rebuilds it.
     db.exec('PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF');
     return db;
   }
@@ -101,7 +105,8 @@ export class Tickets {
     try {
       return { rows: this.#db.all(sql, bound) };
     } catch (error) {
-      // All members meet the same constraint. A full disk is this member's alone, and must stop it.
+      // A constraint fails in the same way on all members, so it becomes the result. Any other error, such as a full
+      // disk, affects only this member and must stop it.
       if (!(error instanceof Error) || !error.message.includes('constraint failed')) throw error;
       return { error: error.message };
     }

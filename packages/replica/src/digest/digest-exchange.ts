@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { KEPT_DIGESTS } from './digest-table.ts';
 
 const REQUEST = 'digests';
-/** A member that does not answer is asked again after this long, and then twice as long each time. */
+/** The delay before a member that did not answer is asked again. It doubles with each further attempt. */
 const FIRST_RETRY_MS = 500;
 const LAST_RETRY_MS = 60_000;
 
@@ -23,7 +23,7 @@ const report = z.object({
   uncovered: z.int(),
 });
 
-/** What a member tells another, both as the request and as its answer. */
+/** The report that members exchange. Both the request and the response contain one. */
 export type DigestReport = z.infer<typeof report>;
 
 /** What the exchange needs of the transport. */
@@ -40,7 +40,7 @@ export interface DigestExchangeOptions {
 }
 
 interface Peer {
-  /** The index of the newest digest of this member that the peer has been given. */
+  /** The index of this member's newest digest that the peer has received. */
   given: number;
   isAsked: boolean;
   retryMs: number;
@@ -52,8 +52,8 @@ export function isDigestRequest(question: unknown): boolean {
 }
 
 /**
- * Push-pull exchange of digests. Of two members, the one that finishes a digest later brings both up to date, so
- * neither has to poll. A member whose release has no digests refuses the request, and is treated as if it were down.
+ * A push-pull exchange of digests. Whichever of two members finishes a digest later updates both of them, so neither
+ * has to poll. A member that runs a release without digests refuses the request, and is treated as if it were down.
  */
 export class DigestExchange {
   readonly #options: DigestExchangeOptions;
@@ -69,12 +69,12 @@ export class DigestExchange {
     for (const id of others) if (this.#peerOf(id).given < index) void this.send(id);
   }
 
-  /** Whether a member has not been given the digest at `index`. */
+  /** Whether some member has not yet received the digest at `index`. */
   isLacking(index: number): boolean {
     return [...this.#peers.values()].some(({ given }) => given < index);
   }
 
-  /** Exchanges reports with a member, unless a request is under way or has failed lately. */
+  /** Exchanges reports with a member, unless a request to it is in progress or has recently failed. */
   async send(id: NodeId): Promise<void> {
     const { clock, network, ownReport } = this.#options;
     const peer = this.#peerOf(id);

@@ -13,7 +13,7 @@ class Member {
   applied = 0;
   captures = 0;
   wrapped = 0;
-  /** How far its clock is ahead because of the time that digests took. */
+  /** How far this member's clock is ahead, because of the time that its digests took. */
   spentMs = 0;
   isConnected = true;
   identity = 'cluster';
@@ -23,7 +23,7 @@ class Member {
   monitor!: DigestMonitor;
 }
 
-/** Members around one log; the first is the leader. */
+/** Members that share one log. The first member is the leader. */
 class Cluster {
   readonly clock = new VirtualClock();
   readonly log: (number | typeof CHECKPOINT)[] = [];
@@ -94,7 +94,7 @@ class Cluster {
     return member;
   }
 
-  /** Lets time pass, with a command in each step if `isBusy`. */
+  /** Advances the time. If `isBusy` is set, a command is appended to the log in each step. */
   async run(ms: number, isBusy = false): Promise<void> {
     for (let passed = 0; passed < ms; passed += 250) {
       if (isBusy) this.log.push(1);
@@ -116,7 +116,7 @@ class Cluster {
   }
 }
 
-it('the monitor reports once on every member who has diverged and since when, and reports when they agree again', async () => {
+it('every member reports once which member has diverged and since when, and reports when all agree again', async () => {
   const cluster = new Cluster();
   await cluster.write(2);
   cluster.at('c').count += 4;
@@ -126,7 +126,7 @@ it('the monitor reports once on every member who has diverged and since when, an
   expect(cluster.events).toMatchObject([diverged, diverged, diverged]);
   expect(cluster.at('c').events).toMatchObject([{ digests: { a: '4', b: '4', c: '8' } }]);
 
-  // The absence of a sound member does not put the blame on the other one.
+  // While one healthy member is absent, the other healthy member is not blamed.
   cluster.at('b').isConnected = false;
   await cluster.write(1);
   expect([...cluster.at('a').monitor.diverged.keys()]).toEqual(['c']);
@@ -137,7 +137,7 @@ it('the monitor reports once on every member who has diverged and since when, an
   expect(cluster.events.map(({ type }) => type)).toEqual(['diverged', 'converged', 'diverged', 'converged']);
 });
 
-it('names all members if no majority agrees, after waiting for one that is down', async () => {
+it('if no majority agrees, the monitor waits for a member that is down, and then names all the members that it compared', async () => {
   const cluster = new Cluster();
   cluster.at('b').isConnected = false;
   cluster.at('c').count++;
@@ -152,7 +152,7 @@ it('names all members if no majority agrees, after waiting for one that is down'
   expect([...cluster.at('a').monitor.diverged]).toEqual([['c', { index: 2, agreedAt: 0, isOutvoted: true }]]);
 });
 
-it('the monitor writes and sends nothing while idle, but compares a member that installed a snapshot', async () => {
+it('the monitor writes and sends nothing while idle, but still checks a member that installed a snapshot', async () => {
   const cluster = new Cluster();
   await cluster.write(1);
   const { requests } = cluster;
@@ -165,7 +165,7 @@ it('the monitor writes and sends nothing while idle, but compares a member that 
   expect(cluster.at('a').events).toMatchObject([{ members: ['c'], index: 3, agreedAt: 2 }]);
 });
 
-it('raises no alarm for members that lag or replay, and digests no old checkpoint in a replay', async () => {
+it('the monitor raises no alarm for members that lag or replay the log, and skips old checkpoints during a replay', async () => {
   const cluster = new Cluster();
   cluster.at('b').isConnected = false;
   await cluster.run(30_000, true);
@@ -177,7 +177,7 @@ it('raises no alarm for members that lag or replay, and digests no old checkpoin
   for (const { monitor } of cluster.members.values()) expect(monitor.comparedAt).toBe(cluster.log.length);
 });
 
-it('the monitor does not compare digests of another version or from another cluster', async () => {
+it('the monitor ignores digests that have a different version or come from another cluster', async () => {
   const cluster = new Cluster('abcd');
   cluster.at('c').capture = () => ({ version: '2', value: 'other' });
   cluster.start('d', { member: Object.assign(new Member(), { identity: 'other', count: 7 }) });
@@ -186,7 +186,7 @@ it('the monitor does not compare digests of another version or from another clus
   expect(cluster.at('a').monitor.comparedAt).toBe(2);
 });
 
-it("spaces checkpoints by the cost of the slowest member's digest", async () => {
+it("the monitor spaces out checkpoints according to the cost of the slowest member's digest", async () => {
   const cluster = new Cluster();
   const slow = cluster.at('c');
   function* work(count: number): Generator<void, string, undefined> {
@@ -202,7 +202,7 @@ it("spaces checkpoints by the cost of the slowest member's digest", async () => 
   expect(cluster.events).toEqual([]);
 });
 
-it('warns once about a digest that throws, and compares the other members', async () => {
+it('the monitor warns once if a digest throws, and still compares the other members', async () => {
   const cluster = new Cluster();
   cluster.at('a').capture = () => {
     throw new Error('no such field');
@@ -215,13 +215,13 @@ it('warns once about a digest that throws, and compares the other members', asyn
   expect([cluster.checkpoints, cluster.at('b').monitor.comparedAt]).toEqual([2, 4]);
 });
 
-it('does nothing with an interval of 0', async () => {
+it('the monitor does nothing if its interval is 0', async () => {
   const cluster = new Cluster('abc', 0);
   await cluster.write(1);
   expect([cluster.checkpoints, cluster.requests]).toEqual([0, 0]);
 });
 
-it('the monitor restarts checksums that cannot be compared, even in an idle cluster, and then goes idle', async () => {
+it('the monitor restarts running checksums that cannot be compared, even in an idle cluster, and then goes idle', async () => {
   const cluster = new Cluster();
   cluster.at('c').capture = () => ({ version: cluster.restarts === 0 ? 'apart' : '1', value: 'wrong' });
   await cluster.write(2);
@@ -230,7 +230,7 @@ it('the monitor restarts checksums that cannot be compared, even in an idle clus
   expect(cluster.at('a').events).toMatchObject([{ type: 'diverged', members: ['c'] }]);
 });
 
-it('the monitor calls wrapSlow only for a digest that follows a slow one or a restart', async () => {
+it('the monitor calls wrapSlow only for the first digest after a restart, or after a slow digest', async () => {
   const cluster = new Cluster();
   const [a, b] = [cluster.at('a'), cluster.at('b')];
   b.capture = () => ((b.spentMs += 25), { version: '1', value: String(b.count) });
@@ -242,7 +242,7 @@ it('the monitor calls wrapSlow only for a digest that follows a slow one or a re
   expect(Math.min(b.captures, c.captures)).toBeGreaterThan(1);
 });
 
-it('sets no timer once all members have been compared', async () => {
+it('the monitor sets no timer once all members have been compared', async () => {
   const cluster = new Cluster();
   await cluster.write(1);
   const schedule = vi.spyOn(cluster.clock, 'schedule');

@@ -16,14 +16,17 @@ export const DEFAULT_COMPARE_EVERY_MS = 1_000;
  */
 const PAUSE_PER_COST = 100;
 /**
- * A member that is catching up reaches checkpoints in quick succession. It skips those that follow within this multiple
- * of a digest's cost.
+ * A member that is catching up reaches checkpoints in quick succession. After a digest, it skips checkpoints for this
+ * multiple of the time that a digest takes.
  */
 const SKIP_PER_COST = 25;
 /** After a digest that took this long, the next one may be slow enough to need `wrapSlow`. */
 const SLOW_MS = 20;
 const MAX_TICK_MS = 5_000;
-/** Without a majority, the verdict waits this many ticks, plus a multiple of the cost, for missing digests. */
+/**
+ * If no majority agrees, the verdict is delayed to wait for missing digests. The delay is this many ticks, plus a
+ * multiple of the time that a digest takes.
+ */
 const GRACE_TICKS = 3;
 const GRACE_PER_COST = 10;
 
@@ -34,17 +37,23 @@ export type DigestEvent =
 
 export interface DigestMonitorOptions {
   readonly clock: Clock;
-  /** The least time between two comparisons. With 0, this member takes no part in them. */
+  /** The minimum time between two comparisons. If it is 0, this member takes no part in comparisons. */
   readonly intervalMs: number;
-  /** The entry at which the state machine calls `onCheckpoint`; null while not all members can read it. */
+  /**
+   * Creates the log entry at which the state machine calls `onCheckpoint`. Returns null as long as some member cannot
+   * read such an entry.
+   */
   readonly checkpoint: (restarts: boolean) => Uint8Array | null;
-  /** Whether the members' versions at one index call for a checkpoint that `restarts` their running checksums. */
+  /**
+   * Given the versions of the members' digests at one index, returns whether a checkpoint must restart the members'
+   * running checksums.
+   */
   readonly needsRestart?: (versions: readonly string[]) => boolean;
   /** Captures the digest of the state as it is now. May throw. */
   readonly capture: () => CapturedDigest;
   /**
-   * Wraps the computation of a digest that follows a slow one or a restart. It may call `compute` later, provided that
-   * it keeps the state from changing until then.
+   * Wraps the computation of a digest that may be slow, which is the first digest after a restart or after a slow
+   * digest. The wrapper may delay the call of `compute`, provided that it keeps the state from changing until then.
    */
   readonly wrapSlow?: (compute: () => Promise<void>) => Promise<void>;
   /** Paces a digest that is computed in pieces. Default: the clock. */
@@ -64,7 +73,10 @@ export interface DigestMember {
 interface Running extends DigestMember {
   readonly table: DigestTable;
   readonly exchange: DigestExchange;
-  /** The end of the log at the start. Checkpoints up to it are replayed, and skipped unless they end the log. */
+  /**
+   * The last index of the log when the monitor started. Checkpoints up to this index are being replayed, and are
+   * skipped unless they are the last entry of the log.
+   */
   readonly replayed: number;
 }
 
@@ -103,7 +115,7 @@ export class DigestMonitor {
     this.#tickMs = Math.min(options.intervalMs / 2, MAX_TICK_MS);
   }
 
-  /** The members that differ now. */
+  /** The members whose state currently differs. */
   get diverged(): ReadonlyMap<string, Divergence> {
     return this.#running?.table.diverged ?? new Map();
   }
@@ -118,7 +130,7 @@ export class DigestMonitor {
     return this.#costs[1];
   }
 
-  /** Starts comparing, now that Raft runs. */
+  /** Starts comparing. Call it once Raft is running. */
   attach(member: DigestMember): void {
     const { clock, intervalMs } = this.#options;
     if (intervalMs === 0) return;
@@ -161,7 +173,7 @@ export class DigestMonitor {
     void (mayBeSlow && wrapSlow !== undefined ? wrapSlow(compute) : compute());
   }
 
-  /** Answers another member's request for digests. Null while this member takes no part. */
+  /** Answers another member's request for digests. Returns null while this member is not taking part in comparisons. */
   answer(request: unknown): DigestReport | null {
     return this.#running?.exchange.answer(request) ?? null;
   }
@@ -225,7 +237,7 @@ export class DigestMonitor {
     this.#judge(running);
   }
 
-  /** Returns whether a checkpoint, an exchange or a verdict is still to come. */
+  /** Returns whether a checkpoint, an exchange or a verdict is still pending. */
   #tick(running: Running): boolean {
     const { role, leader, applied } = running.node.status();
     const others = othersOf(running);
@@ -251,7 +263,10 @@ export class DigestMonitor {
     return applied > this.#covered ? applied : 0;
   }
 
-  /** Calls are also blocked while `wrapSlow` waits, so that time counts towards the spacing of slow digests. */
+  /**
+   * The cost of this member's digest. For a slow digest, it includes the time that `wrapSlow` waited, because calls are
+   * blocked during that wait too.
+   */
   get #ownCostMs(): number {
     const costMs = Math.min(...this.#costs);
     return costMs < SLOW_MS ? costMs : costMs + this.#waitedMs;
@@ -288,7 +303,7 @@ export class DigestMonitor {
     running.exchange.spread(othersOf(running), this.#finished.at(-1)?.index ?? 0);
   }
 
-  /** The newest index whose verdict no longer waits for missing digests. */
+  /** The newest index for which the grace period for missing digests has expired. */
   get #overdue(): number {
     const { clock } = this.#options;
     const before = clock.monotonicNow() - GRACE_TICKS * this.#tickMs - GRACE_PER_COST * this.#highestCostMs;
@@ -305,7 +320,7 @@ function othersOf({ node }: DigestMember): readonly NodeId[] {
   return membersOf(node.status().configuration).filter((id) => id !== node.id);
 }
 
-/** Adds the peer request for digests to the hooks. */
+/** Adds the handler for digest requests to the peer hooks. */
 export function withDigests(
   { facts, judge, onObjection, answer }: PeerHooks,
   monitor: DigestMonitor,

@@ -10,7 +10,10 @@ import type { CapturedDigest } from './types.ts';
 /** A longer digest is hashed, so that messages between members stay small. */
 const MAX_CHARACTERS = 64;
 
-/** The version of a default digest with results. It differs from those of releases that compared the texts of results. */
+/**
+ * Matches the version of a default digest that covers results. Older releases, which compared results as text, use
+ * versions that do not match.
+ */
 const WITH_RESULTS = /^(level \d+), results since \d+$/;
 
 export interface MachineFacts {
@@ -21,10 +24,10 @@ export interface MachineFacts {
 }
 
 /**
- * The digest of a user's state machine. If the machine has a `digest()`, that is used. Otherwise the digest is the
- * checksum of its results, and for a JSON machine also the checksum of its snapshot as a value. The bytes of a snapshot
- * are never used, since equal states may have different bytes. Throws if `digest()` throws or returns an unsupported
- * type.
+ * Computes the digest of a user's state machine. If the machine has a `digest()`, that is used. Otherwise the digest is
+ * the checksum of the machine's results. For a JSON machine, it also includes a checksum of the snapshot's value. The
+ * bytes of a snapshot are never used, since equal states may have different bytes. Throws if `digest()` throws or
+ * returns an unsupported type.
  */
 export function digestOfMachine(
   machine: AnyStateMachine,
@@ -41,8 +44,8 @@ export function digestOfMachine(
 }
 
 /**
- * Whether members that are otherwise comparable began their checksums of results at different indexes. A member
- * restarts that checksum when it restores a snapshot of an earlier release.
+ * Whether members that are otherwise comparable started their result checksums at different indexes. This happens
+ * because a member restarts its checksum when it restores a snapshot that an earlier release wrote.
  */
 export function resultsBeginApart(versions: readonly string[]): boolean {
   const levels = [...new Set(versions)].flatMap((version) => WITH_RESULTS.exec(version)?.[1] ?? []);

@@ -1,16 +1,16 @@
 import type { ConvergedEvent, Digest, DivergedEvent } from './types.ts';
 
-/** How many digests of each member are kept, so that one that lags is still compared. */
+/** How many digests of each member are kept, so that a lagging member can still be compared. */
 export const KEPT_DIGESTS = 8;
 
-/** Where a member's difference was first seen, and where it agreed last. */
+/** The index at which a member was first seen to differ, and the last index at which it agreed. */
 export interface Divergence extends Pick<DivergedEvent, 'index' | 'agreedAt'> {
-  /** False if no majority agrees, so that this member may be the one that is right. */
+  /** False if no majority agrees on a digest. In that case, this member may be the one with the correct state. */
   readonly isOutvoted: boolean;
 }
 
 interface Row {
-  /** The oldest first. */
+  /** The member's digests, oldest first. */
   digests: readonly Digest[];
   /** The newest index at which the member was judged. */
   judgedAt: number;
@@ -22,7 +22,7 @@ interface Row {
   divergence: Divergence | null;
 }
 
-/** The recent digests of all members, and the verdict on each member, as one of them sees it. */
+/** One member's view of the recent digests of all members, and of the verdict on each member. */
 export class DigestTable {
   readonly #self: string;
   readonly #rows = new Map<string, Row>();
@@ -38,7 +38,7 @@ export class DigestTable {
     return this.#comparedAt;
   }
 
-  /** The members that differ now. */
+  /** The members whose state currently differs. */
   get diverged(): ReadonlyMap<string, Divergence> {
     const all = new Map<string, Divergence>();
     for (const [member, { divergence }] of this.#rows) if (divergence !== null) all.set(member, divergence);
@@ -57,8 +57,8 @@ export class DigestTable {
   }
 
   /**
-   * Compares the digests of `members`, and returns what has changed. For indexes up to `overdue`, missing digests are
-   * no longer waited for.
+   * Compares the digests of `members`, and returns an event for each change in the verdicts. For indexes up to
+   * `overdue`, it no longer waits for missing digests.
    */
   judge(members: readonly string[], overdue: number): readonly (DivergedEvent | ConvergedEvent)[] {
     for (const member of this.#rows.keys())
@@ -88,8 +88,8 @@ export class DigestTable {
     if (values.size < Math.min(2, members.length)) return null;
     let right = majorityOf([...values.values()], values.size + missing);
     if (right === null && missing > 0 && !isOverdue) return null;
-    // Members that are known to differ do not count towards the majority. Otherwise all members would be blamed while a
-    // healthy one is absent.
+    // Members that are known to differ do not count towards the majority. Otherwise, the absence of one healthy member
+    // would cause all members to be blamed.
     const { diverged } = this;
     const trusted = [...values].filter(([member]) => !diverged.has(member)).map(([, value]) => value);
     right ??= majorityOf(trusted, trusted.length);

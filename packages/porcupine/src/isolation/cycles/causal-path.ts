@@ -9,7 +9,7 @@ import type { Edge } from './edge.ts';
 export function causalPath(analysis: Analysis, from: number, to: number): Edge[] {
   const { session, outcome } = analysis.table;
   const own = outcome.data[from] === Outcome.ok ? session.data[from]! : NONE;
-  /** By row: the first edge of its path. */
+  /** For each row that the search has reached, the first edge of the path from that row to `to`. */
   const next = new Map<number, Edge | undefined>([[to, undefined]]);
   for (const row of next.keys()) {
     forEachPredecessor(analysis, row, (before, version) => {

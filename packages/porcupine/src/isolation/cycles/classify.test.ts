@@ -3,7 +3,7 @@ import { checkIsolation } from '../check-isolation.ts';
 import { readTransactions } from '../read/read-transactions.ts';
 
 describe('a cycle with one rw edge', () => {
-  it('violates causal consistency if reads alone lead to the reader', () => {
+  it('violates causal consistency if all its other edges are wr edges', () => {
     const steps = [
       '[["w", "x", 1]]',
       '[["r", "x", 1], ["w", "y", 1]]',

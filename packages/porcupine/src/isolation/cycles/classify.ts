@@ -32,7 +32,7 @@ export interface Cycle {
 
 const SUFFIXES = { [Order.none]: '', [Order.session]: '-process', [Order.realtime]: '-realtime' } as const;
 
-/** Names a closed path by its edges alone, whichever search found it. */
+/** Classifies a cycle by its edges alone, regardless of which search found it. */
 export function classify(analysis: Analysis, path: readonly Edge[]): Cycle {
   const edges = simplify(analysis, path);
   const levels = edges.map(({ level }) => level);
@@ -42,7 +42,8 @@ export function classify(analysis: Analysis, path: readonly Edge[]): Cycle {
   };
   const isOneKey = new Set(edges.map((edge) => keyOfEdge(analysis, edge))).size === 1;
   const [kind, name, ...bases] = shapeOf(edges, needed, isOneKey, analysis.lists === undefined);
-  // Causal consistency has no form without sessions; joining it without them would give snapshot isolation.
+  // Causal consistency is defined only with session order, so that order is added here. Without it, `joinLevels` would
+  // return snapshot isolation.
   const forbidding = bases.map((base) => ({
     base,
     order: base === Base.causal ? Order.session : Order.none,
@@ -52,7 +53,10 @@ export function classify(analysis: Analysis, path: readonly Edge[]): Cycle {
   return { edges, kind, type, name, violates };
 }
 
-/** The kind, the common name, and the weakest levels that forbid the shape if its edges hold at them. */
+/**
+ * Returns the kind of the cycle, its common name, and the weakest levels that forbid a cycle of this shape, provided
+ * that the edges hold at those levels.
+ */
 function shapeOf(
   edges: readonly Edge[],
   needed: Level,
@@ -86,7 +90,7 @@ function shapeOf(
 }
 
 function simplify(analysis: Analysis, path: readonly Edge[]): Edge[] {
-  // The second pass joins a run that is divided between the two ends.
+  // The second pass merges a run of edges that wraps around from the end of the path to its start.
   const edges = joinEdges(analysis, rotate(joinEdges(analysis, withoutRepeats(path)), 1));
   const conflict = edges.find((edge) => edge.type === 'conflict');
   // A conflict edge is also an `rw` edge, and is shown as one unless another `rw` edge is next to it.
@@ -97,8 +101,9 @@ function simplify(analysis: Analysis, path: readonly Edge[]): Edge[] {
 }
 
 /**
- * A path through the begins and commits may pass a transaction twice. Of the two cycles that meet there, at least one
- * has no two `rw` edges in a row.
+ * Removes repeated transactions from a cycle. A cycle through the begin and commit nodes may visit a transaction twice.
+ * It then consists of two cycles that meet at that transaction, and at least one of them has no two consecutive `rw`
+ * edges.
  */
 function withoutRepeats(path: readonly Edge[]): readonly Edge[] {
   const kept: Edge[] = [];

@@ -39,7 +39,7 @@ export class CycleSearch {
     this.#finder = new PathFinder(graph);
   }
 
-  /** Tries one edge after another, each for a shorter cycle of the kind than the best so far. */
+  /** Tries each seed edge in turn, looking for a cycle of the wanted kind that is shorter than the best so far. */
   findShortest({ kind, seeds, rest }: Wanted): void {
     const { size, first, label } = this.#graph;
     const least = kind === 'G-nonadjacent-item' ? 4 : 2;
@@ -58,7 +58,10 @@ export class CycleSearch {
     }
   }
 
-  /** Every cycle of the graph violates this level, so the search finds one, however long it is. */
+  /**
+   * Makes sure that the level has an example. Every cycle in the graph violates the level, so this search runs without
+   * limits and accepts a cycle of any length.
+   */
   requireViolation(level: IsolationLevel): void {
     if (this.#graph.size === 0 || this.#examples.isExplained(level)) return;
     const path = this.#finder.cycleThrough(0, 0, ALL_EDGES, Infinity, Infinity);
@@ -85,7 +88,9 @@ export class CycleSearch {
       .map(({ at }) => at);
   }
 
-  /** The positions of the edges that enter a transaction, with its row. */
+  /**
+   * Returns the position of each edge of the path that enters a transaction, together with the row of that transaction.
+   */
   #transactionsOn(path: readonly number[]): { readonly at: number; readonly row: number }[] {
     const { row, target, label } = this.#graph;
     return path
@@ -93,7 +98,10 @@ export class CycleSearch {
       .filter((entered) => entered.row !== NONE);
   }
 
-  /** Replaces each path through extra nodes with one edge, which has the kind of the edge that leaves those nodes. */
+  /**
+   * Replaces each path through extra nodes with one edge, which has the kind of the edge that leaves the last extra
+   * node.
+   */
   #edgesOf(path: readonly number[]): Edge[] {
     const entered = this.#transactionsOn(path);
     return entered.map(({ at, row: to }, index): Edge => {

@@ -27,8 +27,8 @@ export function keyOfEdge({ writes }: Analysis, edge: Edge): number {
 }
 
 /**
- * Merges consecutive edges of a transitive order into one edge. The orders are a session, real time, and a list that
- * was read.
+ * Merges consecutive edges of the same transitive order into one edge. The transitive orders are session order,
+ * real-time order, and the order of the elements in a list that was read.
  */
 export function joinEdges(analysis: Analysis, path: readonly Edge[]): Edge[] {
   const joined: Edge[] = [];

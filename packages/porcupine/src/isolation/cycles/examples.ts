@@ -8,13 +8,13 @@ import type { Edge } from './edge.ts';
 /** A cycle with at most this many edges counts as easy to follow. */
 const SHORT = 6;
 
-/** The shortest cycles found so far, and the levels that they and the other anomalies violate. */
+/** The shortest cycles found so far, and the levels that are violated by these cycles or by other anomalies. */
 export class Examples {
   readonly #analysis: Analysis;
   readonly #others: readonly IsolationLevel[];
   readonly #shortest = new Map<string, Cycle>();
 
-  /** @param violated the levels that the anomalies without a cycle violate. */
+  /** @param violated the levels that are violated by anomalies other than cycles. */
   constructor(analysis: Analysis, violated: readonly IsolationLevel[]) {
     this.#analysis = analysis;
     this.#others = violated;

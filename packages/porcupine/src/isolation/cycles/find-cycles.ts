@@ -18,7 +18,10 @@ const G_SINGLE: Wanted = { kind: 'G-single-item', seeds: RW, rest: edgesWhere((k
 const G_NONADJACENT: Wanted = { kind: 'G-nonadjacent-item', seeds: RW, rest: ALL_EDGES };
 const G2: Wanted = { kind: 'G2-item', seeds: RW, rest: edgesWhere((kind) => kind !== Kind.conflict) };
 
-/** For each level up to snapshot isolation: its edges that are not `rw`, and the cycles of them that it adds. */
+/**
+ * One search pass for each level up to snapshot isolation. `edges` selects the edges that hold at the level, except for
+ * `rw` edges. `wanted` describes the cycles of such edges that the level forbids in addition to weaker levels.
+ */
 const PLAIN_PASSES = ISOLATION_LEVELS.filter((name) => partsOf(name).base <= Base.snapshotIsolation).map(
   (name): { name: IsolationLevel; edges: EdgeFilter; wanted: Wanted } => {
     const level = partsOf(name);
@@ -35,8 +38,8 @@ const PLAIN_PASSES = ISOLATION_LEVELS.filter((name) => partsOf(name).base <= Bas
 );
 
 /**
- * Finds a cycle for each level that has one, and short ones of each kind. Whether a level has one is decided by
- * strongly connected components alone, in linear time.
+ * Finds a cycle for each level that is violated by a cycle, and looks for short cycles of each kind. Whether a level is
+ * violated is decided from the strongly connected components alone, in linear time.
  *
  * @param cyclic the cyclic part of the dependency graph.
  */
@@ -52,7 +55,7 @@ export function findCycles(analysis: Analysis, cyclic: Subgraph, examples: Examp
   }
 
   for (const order of [Order.none, Order.session, Order.realtime]) {
-    // Sessions and real time are brought in only for the levels that have no short example without them.
+    // Session and real-time edges are considered only for the levels that do not have a short example yet.
     const open = ISOLATION_LEVELS.filter(
       (name) => partsOf(name).order === order && (order === Order.none || !examples.isExplained(name)),
     );

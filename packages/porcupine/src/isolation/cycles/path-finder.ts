@@ -8,7 +8,7 @@ export class PathFinder {
   /** Edges looked at so far. */
   steps = 0;
   readonly #graph: Subgraph;
-  // By node.
+  // These arrays are indexed by node.
   readonly #visitedIn: Int32Array;
   readonly #distance: Int32Array;
   readonly #parent: Int32Array;
@@ -24,8 +24,8 @@ export class PathFinder {
   }
 
   /**
-   * The edges of a shortest cycle that starts with the edge `seed` of the node `source`, and goes on by edges that pass
-   * the filter; undefined if there is none within the limits.
+   * Returns the edges of a shortest cycle that leaves the node `source` by the edge `seed` and continues along edges
+   * that match the filter. Returns undefined if there is no such cycle within the limits.
    */
   cycleThrough(
     source: number,

@@ -3,10 +3,10 @@ import type { Evidence, VersionPair } from './evidence.ts';
 import { listWithout, wrote } from './verify.ts';
 import { describeWrite, nameOf, show, verbOf } from './words.ts';
 
-/** How many edges at each end of a long path a sentence names. */
+/** How many edges at each end of a long path are mentioned in a sentence. */
 const PATH_ENDS = 3;
 
-/** Why the source of an edge comes before its target, without a full stop. */
+/** Explains why the source of an edge comes before its target. The sentence has no full stop. */
 export function describeEdge(model: TransactionModel, edge: Evidence): string {
   const [from, to] = [nameOf(edge.from), nameOf(edge.to)];
   switch (edge.type) {
@@ -55,7 +55,8 @@ function describeReason(model: TransactionModel, edge: Evidence & VersionPair): 
       const { first, path, second } = because;
       if (path.length === 0) return `${nameOf(second)} read ${show(earlier)} before it wrote ${show(later)}`;
       const isWriter = wrote(first, key, earlier);
-      // The sentence has named the later write already, and for a `ww` edge the earlier one too.
+      // The start of the sentence already mentions the later write. For a `ww` edge, it also mentions the earlier
+      // write.
       return [
         ...(isWriter && edge.type === 'ww'
           ? []

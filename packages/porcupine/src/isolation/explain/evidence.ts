@@ -6,7 +6,7 @@ import type { Analysis } from '../versions/analysis.ts';
 import { Reason } from '../versions/version-order.ts';
 import type { Fact } from '../versions/version-order.ts';
 
-/** An edge in the terms of the history alone: transactions, keys and values. */
+/** An edge that is expressed only in terms of the history: transactions, keys and values. */
 export type Evidence = { readonly from: Transaction; readonly to: Transaction } & (
   | { readonly type: 'process' }
   | { readonly type: 'realtime' }
@@ -29,7 +29,10 @@ export type Because =
   | { readonly kind: 'missing' }
   | { readonly kind: 'listed' | 'unread'; readonly reader: Transaction }
   | { readonly kind: 'commit-order'; readonly first: Transaction; readonly second: Transaction }
-  /** `first` wrote or read the earlier value; the path leads to `second`, which wrote or read the later one. */
+  /**
+   * `first` wrote or read the earlier value, and `second` wrote or read the later value. The path leads from `first` to
+   * `second`.
+   */
   | {
       readonly kind: 'path';
       readonly first: Transaction;
@@ -37,11 +40,9 @@ export type Because =
       readonly second: Transaction;
     };
 
-/**
- * Turns the numeric form of edges into transactions, keys and values, and collects the transactions that they involve.
- */
+/** Converts edges from their numeric form to transactions, keys and values, and collects the transactions involved. */
 export class EvidenceCollector {
-  /** By row, in the order in which they were asked for. */
+  /** The collected transactions by row, in the order in which they were requested. */
   readonly transactions = new Map<number, Transaction>();
   readonly #analysis: Analysis;
 

@@ -7,7 +7,10 @@ import type { Finding, FindingKind } from '../versions/findings.ts';
 import { EvidenceCollector } from './evidence.ts';
 import { nameOf, show, verbOf } from './words.ts';
 
-/** The type, the common name and the weakest level that forbids it, in the order in which results list them. */
+/**
+ * For each kind of finding: its anomaly type, its common name, and the weakest level that forbids it. Results list the
+ * kinds in this order.
+ */
 const KINDS: Readonly<Record<FindingKind, readonly [AnomalyType, string, IsolationLevel]>> = {
   garbage: ['garbage-read', 'garbage read', 'read-uncommitted'],
   duplicate: ['duplicate-elements', 'duplicate', 'read-uncommitted'],
@@ -22,7 +25,7 @@ const KINDS: Readonly<Record<FindingKind, readonly [AnomalyType, string, Isolati
   'lost-update': ['lost-update', 'lost update', 'snapshot-isolation'],
 };
 
-/** The first example of each anomaly that needs no graph. */
+/** Explains the first example of each kind of anomaly that is found without the dependency graph. */
 export function explainFindings(analysis: Analysis): Anomaly[] {
   return (Object.keys(KINDS) as FindingKind[]).flatMap((kind) => {
     const found = analysis.findings.byKind.get(kind);

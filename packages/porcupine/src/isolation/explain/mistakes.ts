@@ -21,7 +21,10 @@ export const NO_DEPENDENCIES: TestMistake = {
     'No transaction read or overwrote what another wrote, so the history says little. Use fewer keys, and read them.',
 };
 
-/** Signs that a violation is the fault of the test. The history cannot prove them, so they change no verdict. */
+/**
+ * Finds signs that a violation was caused by the test rather than the database. The history cannot prove such a
+ * mistake, so these signs never change a verdict.
+ */
 export function suspectMistakes(
   analysis: Analysis,
   anomalies: readonly Anomaly[],
@@ -37,7 +40,10 @@ export function suspectMistakes(
   ].filter((mistake) => mistake !== undefined);
 }
 
-/** Completions are compared, as a process may read the clock some time before it writes its invocation. */
+/**
+ * Looks for lines that are not in the order of their times. Only completions are compared, because a process may read
+ * the clock some time before it records an invocation.
+ */
 function linesOutOfOrder(
   { table, precedence }: Analysis,
   time: TransactionHistory['time'],

@@ -34,12 +34,12 @@ it.each<[string, Evidence, Partial<Evidence>]>([
   ['ww', { type: 'ww', from: a, to: b, ...listed }, { because: { kind: 'unread', reader } }],
   ['rw', { type: 'rw', from: stale, to: second, ...overwritten }, { because: inTime(second, first) }],
   ['rw', { type: 'rw', from: stale, to: second, ...overwritten }, { type: 'conflict' }],
-])('accepts a true %s edge, and refuses a false one (%#)', (_, edge, change) => {
+])('isEdge accepts a true %s edge, and refuses a false one (%#)', (_, edge, change) => {
   expect(isEdge(edge, STRICT)).toBe(true);
   expect(isEdge({ ...edge, ...change } as Evidence, STRICT)).toBe(false);
 });
 
-it('refuses an edge at a level at which its reason does not hold', () => {
+it('isEdge refuses an edge if the reason for the edge does not hold at the given level', () => {
   const edge = { type: 'ww', from: second, to: first, key: 'x', earlier: 2, later: 1 } as const;
   const evidence = { ...edge, because: inTime(second, stale) };
   expect(isEdge(evidence, STRICT)).toBe(true);

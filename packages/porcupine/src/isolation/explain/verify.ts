@@ -1,5 +1,5 @@
-// This file judges edges by the steps of their transactions alone. It shares no index or rule with the code that finds
-// them, so a fault there ends in a crash and not in a false accusation.
+// This file verifies edges using only the steps of their transactions. It shares no index or rule with the code that
+// finds the edges, so a bug in that code causes a crash rather than a false report of an anomaly.
 import { Base, includes, Order } from '../levels.ts';
 import type { Level } from '../levels.ts';
 import type { Scalar, Step, Transaction } from '../transaction.ts';
@@ -43,7 +43,7 @@ export function wrote(writer: Transaction, key: Scalar, value: Scalar | null): b
   return stepsOn(writer, key).some(([f, , written]) => f !== 'r' && written === value);
 }
 
-/** The first list that a transaction read from a key without this element. */
+/** Returns the first list that the transaction read from the key and that lacks this element. */
 export function listWithout(reader: Transaction, key: Scalar, value: Scalar): readonly Scalar[] | undefined {
   return readsOf(reader, key)
     .filter(isList)
@@ -89,7 +89,9 @@ function precedes({ key, earlier, later, because }: VersionPair, level: Level): 
   }
 }
 
-/** The weakest level at which the end of a path must see what its start wrote or read. */
+/**
+ * Returns the weakest level at which the last transaction of a path must see what the first transaction wrote or read.
+ */
 function makesVisible(path: readonly Evidence[], isWriter: boolean): Level {
   if (path.some(({ type }) => type === 'realtime'))
     return { base: Base.snapshotIsolation, order: Order.realtime };
@@ -103,7 +105,10 @@ function readsOf(reader: Transaction, key: Scalar): Step[2][] {
   return stepsOn(reader, key).flatMap(([f, , value]) => (f === 'r' ? [value] : []));
 }
 
-/** One final read of all keys may be the witness of every edge of a long cycle. */
+/**
+ * Caches the steps of each transaction by key, because a single final read of all keys may be the witness for every
+ * edge of a long cycle.
+ */
 const STEPS_BY_KEY = new WeakMap<Transaction, Map<Scalar, Step[]>>();
 
 function stepsOn(transaction: Transaction, key: Scalar): readonly Step[] {

@@ -1,15 +1,18 @@
 import { describeValue } from '../../values/words.ts';
 import type { Scalar, Transaction, TransactionModel } from '../transaction.ts';
 
-/** A longer list is shortened to its start and its end, since that is where reads differ. */
+/**
+ * The maximum number of list elements that are shown. A longer list is shortened to its start and its end, since that
+ * is where reads differ.
+ */
 const SHOWN = 10;
 
-/** `T12` */
+/** Returns the name of a transaction, such as `T12`. */
 export function nameOf({ id }: Pick<Transaction, 'id'>): string {
   return `T${id}`;
 }
 
-/** A key, a value, or what a read found. */
+/** Formats a key, a value, or the result of a read. */
 export function show(value: Scalar | readonly Scalar[] | null): string {
   if (value === null) return 'nothing';
   if (typeof value !== 'object') return describeValue(value);
@@ -19,7 +22,7 @@ export function show(value: Scalar | readonly Scalar[] | null): string {
     : `[${list(value.slice(0, 2))}, ..., ${list(value.slice(3 - SHOWN))}]`;
 }
 
-/** `appended 5 to key 7`, `wrote 5 to key 7` */
+/** Describes a write, such as `appended 5 to key 7` or `wrote 5 to key 7`. */
 export function describeWrite(model: TransactionModel, key: Scalar, value: Scalar | null): string {
   return `${verbOf(model)} ${show(value)} to key ${show(key)}`;
 }
@@ -28,7 +31,7 @@ export function verbOf(model: TransactionModel): string {
   return model === 'list-append' ? 'appended' : 'wrote';
 }
 
-/** `a, b and c` */
+/** Joins words in the form `a, b and c`. */
 export function enumerate(words: readonly string[]): string {
   return words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
 }

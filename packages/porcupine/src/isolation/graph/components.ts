@@ -10,7 +10,10 @@ import type { EdgeFilter } from './labels.ts';
  */
 export function findComponents({ size, first, target, label }: Graph, filter: EdgeFilter): Int32Array {
   const component = new Int32Array(size).fill(NONE);
-  /** By node: the lowest position in `open` that it reaches, plus one; 0 before it is visited. */
+  /**
+   * For each node, one more than the lowest position in `open` that the node reaches. It is 0 until the node is
+   * visited.
+   */
   const low = new Int32Array(size);
   const open = new Int32Array(size);
   const path = new Int32Array(size);
@@ -32,7 +35,8 @@ export function findComponents({ size, first, target, label }: Graph, filter: Ed
         if (component[next] === NONE && low[next]! < low[node]!) low[node] = low[next]!;
       }
       if (edge < end) {
-        // The node looks at this edge again when the search returns to it, and takes over the target's `low` then.
+        // When the search returns to this node, it examines this edge again, and picks up the target's `low` at that
+        // point.
         nextEdge[node] = edge;
         open[opened] = path[++depth] = target[edge]!;
         low[target[edge]!] = ++opened;
@@ -47,7 +51,10 @@ export function findComponents({ size, first, target, label }: Graph, filter: Ed
   return component;
 }
 
-/** The nodes and edges that lie on a cycle of the edges that pass the filter. No edge may be a loop. */
+/**
+ * Returns the nodes and edges that lie on a cycle, considering only the edges that match the filter. The graph must
+ * have no self-loops.
+ */
 export function cyclicPart(graph: Subgraph, filter: EdgeFilter): Subgraph {
   if (graph.size === 0) return graph;
   const { first, target, label, cause } = graph;

@@ -14,8 +14,9 @@ const PROCESS = labelOf(Kind.process, Base.readUncommitted, Order.session);
 const REALTIME = labelOf(Kind.realtime, Base.readUncommitted, Order.realtime);
 
 /**
- * The graph of the committed transactions (Adya 1999). Their rows are its first nodes. The extra nodes after them keep
- * the number of edges linear, where each of many transactions precedes each of many others.
+ * Builds the dependency graph of the committed transactions (Adya 1999). The first nodes are the rows of the
+ * transactions, and extra nodes follow them. Where each of many transactions precedes each of many others, the edges go
+ * through an extra node, which keeps the number of edges linear.
  */
 export function buildDependencyGraph(analysis: Analysis): Subgraph & { readonly dependencies: number } {
   return new DependencyGraphBuilder(analysis).build();
@@ -39,7 +40,8 @@ class DependencyGraphBuilder {
 
   build(): Subgraph & { readonly dependencies: number } {
     const { table, writes } = this.#analysis;
-    // Of parallel edges an example shows the first, so the kinds that are easiest to follow come first.
+    // If several edges connect the same transactions, an example shows the first of them. The kinds that are easiest to
+    // follow are therefore added first.
     this.#addReads();
     this.#addSessionsAndRealTime();
     this.#addWrites();
@@ -62,7 +64,10 @@ class DependencyGraphBuilder {
       this.#addDependency(writes.writerOf(version), row, WR, version);
   }
 
-  /** Each `ok` transaction leads to the node of its completion, and that to the next such node. */
+  /**
+   * Adds the session and real-time edges. For real time, each `ok` transaction has an edge to an extra node that
+   * represents its completion, and each completion node has an edge to the next completion node.
+   */
   #addSessionsAndRealTime(): void {
     const { table, writes, precedence } = this.#analysis;
     const completions = this.#size;
@@ -87,7 +92,7 @@ class DependencyGraphBuilder {
       const from = writes.writerOf(order.earlier.data[fact]!);
       if (from === NONE) continue;
       const to = this.#writerAfter(fact);
-      // That a read shows a write proves its commit only from read committed up.
+      // Only at read committed and above does reading a write prove that the writer committed.
       const isKnown = outcome[from] === Outcome.ok && outcome[to] === Outcome.ok;
       const label = this.#labelOf(fact, Kind.ww, isKnown ? Base.readUncommitted : Base.readCommitted);
       this.#addDependency(from, to, label, fact);
@@ -103,8 +108,8 @@ class DependencyGraphBuilder {
     for (let at = readers.start[version]!; at < readers.start[version + 1]!; at++) {
       const reader = accesses.row[readers.items[at]!]!;
       if (accesses.write[readers.items[at]!] !== NONE) {
-        // A reader that writes the key would reach itself through the extra node. A second such reader is a lost
-        // update, which decides the verdict without its edges.
+        // A reader that also writes the key gets direct edges, because it would reach itself through the extra node. A
+        // second such reader is a lost update, which decides the verdict, so the edges of that reader are not needed.
         if (!hasUpdate || successors === 1) this.#addSuccessors(reader, version, true);
         hasUpdate = true;
       } else if (count * successors <= 2 * (count + successors)) {
@@ -132,7 +137,10 @@ class DependencyGraphBuilder {
     }
   }
 
-  /** Two `rw` edges between the transactions of a lost update would look like write skew. */
+  /**
+   * Whether the transaction read this version. It is used to omit the `rw` edges between the two transactions of a lost
+   * update, which would look like write skew.
+   */
   #hasRead(row: number, version: number): boolean {
     const { accesses, writes } = this.#analysis;
     return accesses.read[accesses.find(row, writes.keyOf(version))] === version;

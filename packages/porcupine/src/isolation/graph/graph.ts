@@ -1,13 +1,18 @@
 import { Column } from '../column.ts';
 
-/** A directed graph in compressed rows: the edges of node `n` are those from `first[n]` up to `first[n + 1]`. */
+/**
+ * A directed graph in compressed sparse row form. The edges of node `n` are numbered from `first[n]` up to `first[n +
+ * 1]`.
+ */
 export interface Graph {
   readonly size: number;
   readonly first: Int32Array;
-  // By edge.
+  // The remaining arrays are indexed by edge.
   readonly target: Int32Array;
   readonly label: Uint8Array;
-  /** The version that a `wr` edge reads; the fact behind a `ww`, `rw` or `conflict` edge. */
+  /**
+   * For a `wr` edge, the version that was read. For a `ww`, `rw` or `conflict` edge, the fact that justifies the edge.
+   */
   readonly cause: Int32Array;
 }
 

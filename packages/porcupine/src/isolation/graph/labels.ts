@@ -7,16 +7,16 @@ export const Kind = {
   wr: 1,
   rw: 2,
   /**
-   * An `rw` edge whose source writes the key too. From snapshot isolation up two writers of a key do not overlap, so it
-   * counts as `ww`.
+   * An `rw` edge whose source also writes the key. At snapshot isolation and above, two writers of a key cannot
+   * overlap, so the edge counts as `ww`.
    */
   conflict: 3,
-  /** From a reader to the extra node of the version that it read. The `rw` edges start there. */
+  /** An edge from a reader to the extra node of the version that it read. The `rw` edges start at that extra node. */
   reader: 4,
   process: 5,
-  /** To, between or from the extra nodes that stand for points in time. */
+  /** An edge to, from or between the extra nodes that represent points in time. */
   realtime: 6,
-  /** From the begin of a transaction to its commit, where these are two nodes. */
+  /** An edge from the begin node of a transaction to its commit node, in a graph that has both nodes. */
   inner: 7,
 } as const;
 export type Kind = (typeof Kind)[keyof typeof Kind];
@@ -34,12 +34,12 @@ export function levelOf(label: number): Level {
   return { base: ((label >> 3) & 7) as Base, order: (label >> 6) as Order };
 }
 
-/** Whether an edge starts at the begin of its transaction, and not at its commit. */
+/** Whether an edge starts at the begin node of its transaction rather than at the commit node. */
 export function leavesBegin(label: number): boolean {
   return kindOf(label) === Kind.rw || kindOf(label) === Kind.reader;
 }
 
-/** By label: 1 for the edges that a pass follows. */
+/** Indexed by label. The entry is 1 if a search follows the edges with that label. */
 export type EdgeFilter = Uint8Array;
 
 export function edgesWhere(isFollowed: (kind: Kind, level: Level) => boolean): EdgeFilter {
@@ -48,7 +48,7 @@ export function edgesWhere(isFollowed: (kind: Kind, level: Level) => boolean): E
 
 export const ALL_EDGES = edgesWhere(() => true);
 
-/** The edges that hold from snapshot isolation up, for each order that such a level may respect. */
+/** For each order that a level may respect, the edges that hold at snapshot isolation and above. */
 export const EDGES_UP_TO_ORDER: Readonly<Record<Order, EdgeFilter>> = {
   [Order.none]: edgesWhere((_, { order }) => order === Order.none),
   [Order.session]: edgesWhere((_, { order }) => order <= Order.session),

@@ -7,7 +7,10 @@ import type { Graph } from './graph.ts';
 import { EDGES_UP_TO_ORDER, Kind, kindOf, leavesBegin } from './labels.ts';
 import type { EdgeFilter } from './labels.ts';
 
-/** How often the events may wait for a key, for each transaction; more would take quadratic time. */
+/**
+ * The limit on how often events may wait for a key, as an average per transaction. Without a limit, scheduling could
+ * take quadratic time.
+ */
 const WAITS_PER_TRANSACTION = 32;
 
 /**
@@ -19,20 +22,23 @@ export function hasSchedule(analysis: Analysis, graph: Graph, level: Level): boo
   return new Scheduler(analysis, graph, level).run();
 }
 
-/** The _events_ of node `n` are `2n`, its begin, and `2n + 1`, its commit. Of those that are ready the lowest is next. */
+/**
+ * Node `n` has two _events_: `2n` is its begin, and `2n + 1` is its commit. The scheduler always picks the lowest event
+ * that is ready.
+ */
 class Scheduler {
   readonly #analysis: Analysis;
   readonly #graph: Graph;
   readonly #filter: EdgeFilter;
   /** Whether each transaction commits directly after it begins. */
   readonly #isSerial: boolean;
-  /** By event: how many edges lead to it from events that are still to come. */
+  /** For each event, the number of incoming edges from events that have not been scheduled yet. */
   readonly #inDegree: Int32Array;
   readonly #ready: Heap;
   readonly #readyExtraNodes: number[] = [];
   /** By version: how many of its readers have not begun. */
   readonly #unread: Int32Array;
-  // By key.
+  // These fields are indexed by key.
   readonly #current: Int32Array;
   readonly #isLocked: Uint8Array;
   readonly #waiting = new Map<number, number[]>();
@@ -85,7 +91,10 @@ class Scheduler {
     return uncommitted === 0;
   }
 
-  /** A writer begins when no other writer of its keys runs, and commits when nobody needs the versions it replaces. */
+  /**
+   * A writer may begin only when no other writer of its keys is running. It may commit only when no other transaction
+   * still needs the versions that it replaces.
+   */
   #mustWait(event: number, begins: boolean, commits: boolean): boolean {
     const { accesses } = this.#analysis;
     for (let access = accesses.first[event >> 1]!; access < accesses.first[(event >> 1) + 1]!; access++) {
@@ -103,7 +112,7 @@ class Scheduler {
     return false;
   }
 
-  /** @returns whether its snapshot has what it read. */
+  /** @returns whether the transaction's snapshot contains the versions that the transaction read. */
   #begin(row: number): boolean {
     const { accesses } = this.#analysis;
     for (let access = accesses.first[row]!; access < accesses.first[row + 1]!; access++) {

@@ -7,9 +7,9 @@ import { Kind, kindOf, labelOf, leavesBegin } from './labels.ts';
 const INNER = labelOf(Kind.inner, Base.readUncommitted, Order.none);
 
 /**
- * Gives each transaction two nodes, its begin and its commit. An `rw` edge leads from a begin to a commit, and any other
- * from a commit to a begin. So no path has two `rw` edges in a row, and the cycles are exactly those that snapshot
- * isolation forbids (Cerone and Gotsman 2016).
+ * Splits each transaction into a begin node and a commit node. An `rw` edge leads from a begin to a commit, and any
+ * other edge leads from a commit to a begin. As a result, no path has two consecutive `rw` edges, and the cycles are
+ * exactly those that snapshot isolation forbids (Cerone and Gotsman 2016).
  */
 export function splitTransactions({ size, first, target, label, cause, row }: Subgraph): Subgraph {
   const begin = new Int32Array(size + 1);

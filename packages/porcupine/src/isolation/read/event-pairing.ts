@@ -7,13 +7,13 @@ type Fields = Record<string, unknown>;
 export type Process = number | string | undefined;
 
 /**
- * Numbers events and pairs invocations with completions, as leniently as histories of transactions need it: `index`,
- * `process` and invocations may be missing.
+ * Numbers events and pairs invocations with completions. It is lenient, because a history of transactions may lack
+ * `index`, `process` and even the invocations.
  */
 export class EventPairing<Open extends { readonly call: number }> {
   readonly #nemesis: HistoryEvent[] = [];
   readonly #times = new Times();
-  /** By process. An entry stays when it is closed, since deleting is slow. */
+  /** The open invocation of each process. A closed entry is set to `undefined`, since deleting it would be slow. */
   readonly #open = new Map<number | string, Open | undefined>();
   readonly #anonymous = new Set<Open>();
   #index = -1;
@@ -47,9 +47,10 @@ export class EventPairing<Open extends { readonly call: number }> {
   }
 
   /**
-   * The invocation that a completion of this process belongs to, if there is one.
+   * Closes and returns the invocation that a completion by this process belongs to, if there is one.
    *
-   * @param chosen which of those without a process it is. Default: the oldest.
+   * @param chosen the invocation to close if the completion has no process. Default: the oldest invocation without a
+   * process.
    */
   close(process: Process, chosen?: Open): Open | undefined {
     if (process === undefined) {

@@ -19,7 +19,7 @@ function stepsOf(text: string, options: typeof LISTS | typeof REGISTERS = LISTS)
 }
 
 describe('reading transactions', () => {
-  it('takes the steps of an ok transaction from its completion, and those of any other from its invocation', () => {
+  it('takes the steps from the completion if the transaction is ok, and otherwise from the invocation', () => {
     const history = parseTransactions(
       `{:process 0 :type :invoke :value [[:r :a [9]] [:append :a 1]]}
        {:process 1 :type :invoke :value [[:append :a 2]]}
@@ -40,7 +40,7 @@ describe('reading transactions', () => {
     expect(history).toMatchObject({ format: 'edn', nemesis: [{ index: 2 }] });
   });
 
-  it('pairs events without a process in order, and raises an index that does not increase', () => {
+  it('pairs events without a process in order, and renumbers events whose index does not increase', () => {
     const events = ['invoke', 'ok', 'invoke', 'ok', 'ok'].map((type) => ({ type, index: 5, value: [] }));
     expect(rowsOf(readTransactions(events, LISTS))).toMatchObject([
       { process: undefined, call: 5, return: 6 },
@@ -59,7 +59,7 @@ describe('reading transactions', () => {
     );
   });
 
-  it('keeps keys apart that look alike', () => {
+  it('distinguishes keys that look alike', () => {
     const text = '{:type :ok :value [[:w 1 1] [:w "1" 1] [:w :x 1] [:w x 1] [:w [1 2] 1] [:w ["1" 2] 1]]}';
     expect(parseTransactions(text, REGISTERS).table.keys).toEqual([1, '1', ':x', 'x', '[1,2]', '["1",2]']);
   });
@@ -72,7 +72,7 @@ describe('reading transactions', () => {
     expect(stepsOf(single)).toBe('[["append","k",1],["r","k",[1]]]');
   });
 
-  it('reads independent keys without invocations', () => {
+  it('reads independent keys in a history without invocations', () => {
     const single = '{:type :ok :f :write :value [1 5]} {:type :ok :f :read :value [2 nil]}';
     expect(stepsOf(single, REGISTERS)).toBe('[["w",1,5],["r",2,null]]');
     expect(stepsOf('{:type :ok :f :txn :value [7 [[:w 1 2]]]}', REGISTERS)).toBe('[["w","[7,1]",2]]');
@@ -86,7 +86,7 @@ describe('reading transactions', () => {
     ]);
   });
 
-  it('reads the commit order exactly', () => {
+  it('reads large commit numbers without rounding them', () => {
     const text =
       '{:type :ok :value [] :ts 3} {:type :ok :value [] :ts 9007199254740993} {:type :ok :value []}';
     const commits = rowsOf(parseTransactions(text, { ...LISTS, commitOrder: 'ts' })).map(

@@ -32,8 +32,8 @@ export function parseTransactions(
 }
 
 /**
- * Reads transactions from bytes that come in pieces: UTF-8 or UTF-16, also packed by gzip. Holds no more of the text
- * than one event.
+ * Reads transactions from a stream of bytes in UTF-8 or UTF-16, which may be compressed with gzip. It holds the text of
+ * at most one event in memory.
  *
  * @throws {HistoryError} naming the line and what was expected there.
  */

@@ -22,12 +22,15 @@ const FUNCTIONS: ReadonlyMap<unknown, Step[0]> = new Map(
 const MAX_DEPTH = 16;
 const OPENING_BRACKET = 0x5b;
 
-/** The step that a function of this name makes. */
+/** Returns the kind of step that a function name denotes. */
 export function stepFunction(name: unknown): Step[0] | undefined {
   return FUNCTIONS.get(name);
 }
 
-/** Validates the steps of transactions, and makes scalars of their keys and values: a vector becomes its JSON. */
+/**
+ * Validates the steps of transactions, and converts their keys and values to scalars. A vector is converted to its JSON
+ * text.
+ */
 export class StepReader {
   readonly #isList: boolean;
   readonly #write: 'append' | 'w';

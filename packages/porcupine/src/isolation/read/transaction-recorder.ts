@@ -11,7 +11,7 @@ import { EventPairing, readSession } from './event-pairing.ts';
 import type { Process } from './event-pairing.ts';
 import { stepFunction, StepReader } from './step-reader.ts';
 
-/** What the events of a history of transactions mean. */
+/** Options for interpreting the events in a history of transactions. */
 export interface TransactionOptions {
   readonly model: TransactionModel;
   /**
@@ -19,9 +19,15 @@ export interface TransactionOptions {
    * a timestamp: a number, a bigint or a string of digits.
    */
   readonly commitOrder?: string | undefined;
-  /** Whether a history is refused in which no `ok` event has that field, as its name is likely wrong. Default: true. */
+  /**
+   * Whether to refuse a history in which no `ok` event has the `commitOrder` field. That usually means that the name of
+   * the field is wrong. Default: true.
+   */
   readonly requireCommitOrder?: boolean | undefined;
-  /** With `rw-register`: what every register holds at first, which no transaction may write. Default: nothing. */
+  /**
+   * For `rw-register`: the initial value of every register. No transaction may write this value. By default, registers
+   * start empty.
+   */
   readonly initial?: string | number | undefined;
 }
 
@@ -37,7 +43,7 @@ interface Invocation {
 }
 
 const NO_STEPS: readonly Step[] = [];
-/** The key of single operations that name none. */
+/** The key that is used for single operations without a key. */
 const ONLY_KEY = 'value';
 
 /** Builds a history of transactions from events that are added one by one, in the order in which they happened. */
@@ -48,7 +54,10 @@ export class TransactionRecorder {
   readonly #requiresCommit: boolean;
   readonly #pairing = new EventPairing<Invocation>();
   readonly #independent = new IndependentKeys();
-  /** Open invocations without a process that an earlier completion may have belonged to. Their time is not used. */
+  /**
+   * The open invocations without a process that also matched an earlier completion. That completion may really have
+   * been theirs, so the time of these invocations is not used.
+   */
   readonly #interchangeable = new Set<Invocation>();
   #position = 0;
   #hasInvocations = false;
@@ -77,7 +86,10 @@ export class TransactionRecorder {
     this.#requiresCommit = requireCommitOrder && commitOrder !== undefined;
   }
 
-  /** @throws {HistoryError} whose `line` is the position of the event, from 1. The recorder is unusable then. */
+  /**
+   * @throws {HistoryError} whose `line` is the position of the event, from 1. The recorder cannot be used after an
+   * error.
+   */
   add(event: unknown): void {
     if (this.#history !== undefined)
       throw new ArgumentError('expected no event after the end of the history');
@@ -155,8 +167,9 @@ export class TransactionRecorder {
   }
 
   /**
-   * Finds the invocation of a completion that has no process: the oldest open one with the same steps. Choosing a later
-   * invocation than the true one would invent a real-time order, and could report a false anomaly.
+   * Finds the invocation for a completion that has no process, by choosing the oldest open invocation with the same
+   * steps. Choosing an invocation later than the true one would invent a real-time order, which could lead to a false
+   * anomaly.
    */
   #identify(fields: Fields, raw: RawEvent): Invocation {
     const steps = Array.isArray(fields['value'])
@@ -175,7 +188,7 @@ export class TransactionRecorder {
   }
 
   #readAnswer(fields: Fields, key: unknown, invoked: readonly Step[], raw: RawEvent): readonly Step[] {
-    // Where nothing was read, recorders may leave the value out.
+    // If a transaction reads nothing, recorders may omit the value from its completion.
     if (!Array.isArray(fields['value']) && invoked.length > 0 && invoked.every(isWrite)) return invoked;
     const steps = this.#readSteps(fields, key, true, raw);
     if (invoked.length === 0 || haveSameWrites(invoked, steps)) return steps;
@@ -194,7 +207,7 @@ export class TransactionRecorder {
   }
 }
 
-/** Whether the value of an event looks like the steps of a transaction, and not like that of a single operation. */
+/** Whether the value of an event looks like the steps of a transaction rather than the value of a single operation. */
 export function beginsWithStep(value: unknown): boolean {
   return Array.isArray(value) && Array.isArray(value[0]) && stepFunction(value[0][0]) !== undefined;
 }
@@ -224,7 +237,7 @@ function readCommit(fields: Fields, name: string, raw: RawEvent): Transaction['c
   const commit = Object.hasOwn(fields, name) ? (fields[name] ?? undefined) : undefined;
   if (commit === undefined || typeof commit === 'bigint') return commit;
   if (typeof commit === 'number' && Math.abs(commit) <= Number.MAX_SAFE_INTEGER) return commit;
-  // An integer of EDN that is too large for a number arrives as its text.
+  // An EDN integer that is too large for a JavaScript number arrives as a string.
   if (typeof commit === 'string' && /^\d+N?$/.test(commit)) return BigInt(commit.replace('N', ''));
   const expected = `${show(name)} to be a number within ±(2^53 - 1), or a string of digits`;
   throw problem(raw, 'INVALID_VALUE', expected, show(commit), name);

@@ -1,22 +1,27 @@
 import { NONE } from '../transaction-table.ts';
 import type { TransactionTable } from '../transaction-table.ts';
 
-/** A transaction with more keys than this gets a map to find them. */
+/** The maximum number of keys that are searched linearly. A transaction with more keys gets a map. */
 const SCANNED = 16;
 
 /**
  * What each transaction looks like from outside: for every key that it uses, the version it read and the one it wrote.
  */
 export class Accesses {
-  /** By row: its accesses end where those of the next begin. */
+  /** The first access of each row. A row's accesses end where the next row's accesses begin. */
   readonly first: Int32Array;
   readonly row: Int32Array;
   readonly key: Int32Array;
-  /** The version that it read from another transaction, if that version has a place in the version order. */
+  /**
+   * For each access, the version that was read from another transaction, if that version has a place in the version
+   * order.
+   */
   readonly read: Int32Array;
-  /** Its last write. */
+  /** For each access, the transaction's last write to the key. */
   readonly write: Int32Array;
-  /** Reads that show a committed write and have no place in the version order. Each belongs to an anomaly. */
+  /**
+   * Reads that returned a committed write but have no place in the version order. Each such read is part of an anomaly.
+   */
   readonly otherReads: { readonly row: number; readonly version: number }[] = [];
   length = 0;
   readonly #byKey = new Map<number, Map<number, number>>();

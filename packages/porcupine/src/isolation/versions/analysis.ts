@@ -10,7 +10,7 @@ import { resolveReads } from './reads.ts';
 import { VersionOrder } from './version-order.ts';
 import { Writes } from './writes.ts';
 
-/** Who read and wrote which version: all that the later passes work on. */
+/** Records which transaction read and wrote which version. All later passes work on this data. */
 export interface Analysis {
   readonly table: TransactionTable;
   readonly writes: Writes;
@@ -21,7 +21,7 @@ export interface Analysis {
   readonly readers: Groups;
   readonly precedence: Precedence;
   readonly findings: Findings;
-  /** Empty at first. */
+  /** The version order. It starts empty, and later passes fill it in. */
   readonly order: VersionOrder;
 }
 
@@ -36,7 +36,10 @@ export function analyze(table: TransactionTable): Analysis {
   return { table, writes, lists, accesses, readers, precedence, findings, order: new VersionOrder() };
 }
 
-/** The finding holds the version that both transactions read, and their writes. */
+/**
+ * Finds pairs of transactions that read the same version of a key and both wrote that key. Each finding holds the
+ * version and the two writes.
+ */
 function findLostUpdates(accesses: Accesses, writes: Writes, findings: Findings): void {
   const update = new Int32Array(writes.versions).fill(NONE);
   for (let access = 0; access < accesses.length; access++) {

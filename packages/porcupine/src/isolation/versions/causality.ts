@@ -9,16 +9,20 @@ import { Reason } from './version-order.ts';
 import { MAX_MISSED, requireVisible } from './visibility.ts';
 import type { MissedWrite } from './visibility.ts';
 
-/** The work allowed for a history, and for each of its steps. Several hundred sessions that last throughout fit. */
+/**
+ * The work budget of the check: a base amount, plus an amount for each step of the history. It is enough for several
+ * hundred sessions that last for the whole history.
+ */
 const BASE_BUDGET = 20_000_000;
 const BUDGET_PER_STEP = 500;
-/** A fact costs memory too. */
+/** The work that is charged for recording a fact, which also takes memory. */
 const COST_OF_FACT = 100;
 
 /**
- * Checks causal consistency: a transaction must see every write from which a path of reads and sessions leads to it.
+ * Checks causal consistency. If a path of `wr` and session edges leads from a writer to a transaction, that transaction
+ * must see the writer's writes.
  *
- * @param isMember by row: the transactions that can be on such a path.
+ * @param isMember for each row, whether the transaction can be on such a path.
  */
 export function findCausalViolations(
   analysis: Analysis,
@@ -40,12 +44,21 @@ class CausalCheck {
   readonly #placeOf: Int32Array;
   /** By key: the last place that reads it. */
   readonly #lastRead: Int32Array;
-  /** By row: the last place in the current session that is this transaction or precedes it. */
+  /**
+   * For each row, the place of the last transaction in the current session that causally precedes this row, or is this
+   * row.
+   */
   readonly #clock: Int32Array;
-  /** By key: the latest write of a session so far, as an access. By access: the write before. */
+  /**
+   * `#latest` holds, for each key, the access that is the session's latest write so far. `#before` holds, for each such
+   * access, the session's previous write to the key.
+   */
   readonly #latest: Int32Array;
   readonly #before: Int32Array;
-  /** By row. A transaction that is not `ok` precedes nothing in its process, so it is a session of its own. */
+  /**
+   * The session of each row. A transaction that is not `ok` does not precede the later transactions of its process, so
+   * it gets a session of its own.
+   */
   readonly #session: Int32Array;
   #budget: number;
 
@@ -128,7 +141,10 @@ class CausalCheck {
     }
   }
 
-  /** At places that the current session has not visited, the clocks are left over from another session. */
+  /**
+   * Returns the clock of a row, or NONE if the pass for the current session has not visited the row. The stored clock
+   * of such a row is left over from another session.
+   */
   #clockOf(row: number, start: number, end: number): number {
     const place = this.#placeOf[row]!;
     return place >= start && place < end ? this.#clock[row]! : NONE;
@@ -142,7 +158,8 @@ class CausalCheck {
     if (visible === NONE) return;
     const writer = writes.writerOf(accesses.read[access]!);
     const place = this.#placeOf[accesses.row[access]!]!;
-    // Where the visible write precedes the writer of the version that was read, the graph has that path already.
+    // If the visible write precedes the writer of the version that was read, the graph already has a path between the
+    // two.
     if (writer !== NONE && this.#clockOf(writer, start, place) >= this.#placeOf[accesses.row[visible]!]!)
       return;
     if (lists === undefined) this.#budget -= COST_OF_FACT;
@@ -150,7 +167,10 @@ class CausalCheck {
   }
 }
 
-/** Calls `visit` with the transaction before this one in its session, and with those that it read from. */
+/**
+ * Calls `visit` with the previous transaction in this transaction's session, and with each transaction that this one
+ * read from.
+ */
 export function forEachPredecessor(
   { accesses, writes, precedence }: Analysis,
   row: number,

@@ -2,7 +2,10 @@ import { NONE } from '../transaction-table.ts';
 import type { Analysis } from './analysis.ts';
 import { Reason } from './version-order.ts';
 
-/** At most this many writers of a key with one commit number are ordered before the next; more would take quadratic time. */
+/**
+ * The maximum number of writers of a key with the same commit number that are ordered before the writers with the next
+ * number. Without a limit, this could take quadratic time.
+ */
 const MAX_TIED = 16;
 
 /**
@@ -12,7 +15,7 @@ const MAX_TIED = 16;
  */
 export function orderByCommit({ table, accesses, order }: Analysis): boolean {
   const rows = [...table.commit].sort(([, a], [, b]) => (a < b ? -1 : a > b ? 1 : 0));
-  /** By key: the writes with the latest number so far, and those with the number before. */
+  /** For each key, the writes with the latest commit number so far, and the writes with the previous commit number. */
   const latest = new Map<number, { commit: number | bigint; tied: number[]; before: number[] }>();
   let isComplete = true;
   for (const [row, commit] of rows) {

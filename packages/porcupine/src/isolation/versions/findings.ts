@@ -1,6 +1,6 @@
 import { NONE } from '../transaction-table.ts';
 
-/** The anomalies that need no graph. */
+/** The kinds of anomaly that are found without the dependency graph. */
 export type FindingKind =
   | 'garbage'
   | 'duplicate'
@@ -14,14 +14,17 @@ export type FindingKind =
   | 'non-repeatable'
   | 'lost-update';
 
-/** A read that shows an anomaly, and the steps that it conflicts with. For garbage in a list, `first` is its position. */
+/**
+ * A read that shows an anomaly, and the steps that it conflicts with. For a garbage element in a list, `first` is the
+ * position of that element.
+ */
 export interface Finding {
   readonly read: number;
   readonly first: number;
   readonly second: number;
 }
 
-/** The maximum number of findings of a kind that are searched for signs of a mistake of the test. */
+/** The maximum number of findings of each kind that are kept and examined for signs of a mistake in the test. */
 const KEPT = 1_000;
 
 export class Findings {

@@ -5,8 +5,8 @@ import { Reason } from './version-order.ts';
 
 /** Orders the appends of each key as they appear in its longest read, followed by the appends that nobody read. */
 export function orderLists({ table, writes, order }: Analysis, lists: Lists): void {
-  // At read uncommitted a transaction of unknown outcome may have been rolled back although it was seen, so the
-  // appends of `ok` transactions are ordered among themselves too.
+  // At read uncommitted, a transaction of unknown outcome may have been rolled back even though a read saw its append.
+  // The appends of `ok` transactions are therefore also ordered directly among themselves.
   const lastCommitted = Int32Array.from(table.keys, (_, key) => writes.initialOf(key));
   const lastOk = lastCommitted.slice();
   const isOk = (append: number): boolean => table.outcome.data[writes.writerOf(append)] === Outcome.ok;

@@ -3,15 +3,18 @@ import type { StoredList, TransactionTable } from '../transaction-table.ts';
 import type { Findings } from './findings.ts';
 import type { Writes } from './writes.ts';
 
-/** The lists that were read, with the step that appended each element. The longest read of a key is its version order. */
+/**
+ * The lists that were read, with the step that appended each element. The longest list that was read from a key gives
+ * the key's version order.
+ */
 export class Lists {
-  /** By key: the first of its longest lists. */
+  /** For each key, the longest list that was read. If several are equally long, this is the first of them. */
   readonly longest: Int32Array;
-  /** By step: the first position of what it appended in the longest list of its key. */
+  /** For each append step, the first position of its element in the longest list of the key. */
   readonly position: Int32Array;
-  /** By list: how many elements it has in common with the start of the longest. */
+  /** For each list, the length of the prefix that it shares with the longest list of the key. */
   readonly common: Int32Array;
-  /** By step: the last list that shows what it appended. */
+  /** For each append step, the last list that contains its element. */
   readonly shownBy: Int32Array;
   readonly #start: Int32Array;
   readonly #appends: Int32Array;
@@ -64,7 +67,7 @@ export class Lists {
     }
   }
 
-  /** @param failed the append of a failed transaction directly before this one, if there is one. */
+  /** @param failed the append directly before this one in the list, if that append belongs to a failed transaction. */
   #checkCommitted(append: number, list: number, failed: number): void {
     const { read } = this.#table.lists[list]!;
     const previous = this.#writes.previous[append]!;

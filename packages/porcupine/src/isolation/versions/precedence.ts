@@ -3,9 +3,12 @@ import type { TransactionTable } from '../transaction-table.ts';
 
 /** What precedes each transaction in its session and in real time. Only an `ok` transaction precedes any other. */
 export class Precedence {
-  /** By row: the last `ok` transaction of its session before it. */
+  /** For each row, the previous `ok` transaction in the same session. */
   readonly inSession: Int32Array;
-  /** By row: the last `ok` transaction that completed before it began. All `ok` rows before that one did too. */
+  /**
+   * For each row, the last `ok` transaction that completed before the row's transaction began. All earlier `ok` rows
+   * also completed before it began.
+   */
   readonly inTime: Int32Array;
 
   constructor(table: TransactionTable) {
@@ -28,7 +31,10 @@ export class Precedence {
   }
 }
 
-/** Searches from the end, because the answer is usually near it. */
+/**
+ * Counts the values below `limit`. The search starts at the end of the array, because the answer is usually near the
+ * end.
+ */
 function countBelow(ascending: Float64Array, length: number, limit: number): number {
   let distance = 1;
   while (distance < length && ascending[length - distance]! >= limit) distance *= 2;

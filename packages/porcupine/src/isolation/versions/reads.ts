@@ -5,7 +5,10 @@ import type { Findings } from './findings.ts';
 import type { Lists } from './lists.ts';
 import type { Writes } from './writes.ts';
 
-/** Finds the version that each read shows, and the anomalies that one transaction and the writers of its reads prove. */
+/**
+ * Finds the version that each read returned. It also reports the anomalies that can be proved from a single transaction
+ * and the transactions that it read from.
+ */
 export function resolveReads(
   table: TransactionTable,
   writes: Writes,
@@ -24,11 +27,11 @@ class ReadResolver {
   readonly #lists: Lists | undefined;
   readonly #findings: Findings;
 
-  // By key, for the transaction at hand.
+  // These arrays are indexed by key, and describe the current transaction.
   readonly #access: Int32Array;
   readonly #firstRead: Int32Array;
   readonly #firstVersion: Int32Array;
-  /** Its longest read so far that is a prefix of the longest list. */
+  /** The transaction's longest read so far that is a prefix of the key's longest list. */
   readonly #longestRead: Int32Array;
 
   constructor(table: TransactionTable, writes: Writes, lists: Lists | undefined, findings: Findings) {
@@ -107,7 +110,7 @@ class ReadResolver {
     );
   }
 
-  /** @param isPlaced whether all that the read shows agrees with the version order. */
+  /** @param isPlaced whether everything that the read returned agrees with the version order. */
   #addVersion(step: number, key: number, version: number, isPlaced: boolean): void {
     const access = this.#access[key]!;
     const first = this.#firstRead[key]!;
@@ -121,7 +124,8 @@ class ReadResolver {
       else this.#addOtherRead(step, version);
       return;
     }
-    // Edges from both reads to later versions would report this anomaly again, as a cycle.
+    // Neither read gets a place in the version order. Otherwise, their edges to later versions would report the same
+    // anomaly again, as a cycle.
     this.#findings.add('non-repeatable', step, first);
     this.#addOtherRead(step, version);
     if (this.accesses.read[access] !== NONE) this.#addOtherRead(step, this.accesses.read[access]!);

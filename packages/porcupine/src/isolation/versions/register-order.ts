@@ -3,7 +3,10 @@ import { NONE, Outcome } from '../transaction-table.ts';
 import type { Analysis } from './analysis.ts';
 import { Reason } from './version-order.ts';
 
-/** At most this many concurrent versions of a key are ordered before what follows them; more would take quadratic time. */
+/**
+ * The maximum number of concurrent versions of a key that are ordered before later versions. Without a limit, this
+ * could take quadratic time.
+ */
 const MAX_FRONTIER = 64;
 
 /**
@@ -28,7 +31,7 @@ export function orderRegisters(analysis: Analysis): void {
 function orderBySession(analysis: Analysis): void {
   const { table, accesses, writes } = analysis;
   const sessions = groupBy(table.session.view(), table.processes.length);
-  /** By key: the last access of an `ok` transaction that shows a version. */
+  /** For each key, the last access by an `ok` transaction that read or wrote a version. */
   const latest = new Int32Array(table.keys.length).fill(NONE);
   for (const row of sessions.items) {
     if (writes.isCommitted[row] === 0) continue;
@@ -43,7 +46,10 @@ function orderBySession(analysis: Analysis): void {
   }
 }
 
-/** The frontier of a key holds the completed accesses whose version no other completed access is known to follow. */
+/**
+ * Orders versions by real time, using a frontier for each key. The frontier holds the completed accesses whose version
+ * is not yet known to precede the version of another completed access.
+ */
 function orderByRealTime(analysis: Analysis): void {
   const { table, accesses, writes, precedence } = analysis;
   const beginAfter = groupBy(precedence.inTime, table.length);
@@ -88,7 +94,10 @@ function follow(analysis: Analysis, before: number, access: number, ifWritten: R
   order.add(earlier, later, reason, accesses.row[before], accesses.row[access]);
 }
 
-/** The version that an access read, or else wrote. The initial one is left out, since it precedes all others anyway. */
+/**
+ * Returns the version that an access read, or else the version that it wrote. A read of the initial version is ignored,
+ * since that version precedes all others anyway.
+ */
 function firstVersion({ accesses, writes }: Analysis, access: number): number {
   const read = accesses.read[access]!;
   return read === NONE || writes.isInitial(read) ? accesses.write[access]! : read;

@@ -4,23 +4,24 @@ import type { Level } from '../levels.ts';
 import { NONE } from '../transaction-table.ts';
 
 /**
- * Why one version of a key precedes another. `first` and `second` are the witnesses of a {@link Fact}. From `readFirst`
- * on, `first` wrote or read the earlier version and precedes `second`, which wrote or read the later one.
+ * Why one version of a key precedes another. `first` and `second` are the witnesses of a {@link Fact}. For `readFirst`
+ * and all reasons after it, `first` wrote or read the earlier version, `second` wrote or read the later version, and
+ * `first` precedes `second`.
  */
 export const Reason = {
   initial: 0,
-  /** `first` read a list with both. */
+  /** `first` read a list that contains both versions. */
   listed: 1,
-  /** `first` read a list with the earlier one only. */
+  /** `first` read a list that contains only the earlier version. */
   unread: 2,
   /** The database says that `first` committed before `second`. */
   commitOrder: 3,
-  /** The two are one transaction. */
+  /** `first` and `second` are the same transaction. */
   readFirst: 4,
   /** `second` read another key from `first`. */
   writtenAfterRead: 5,
   readAfterRead: 6,
-  /** Reads and sessions lead from `first` to `second`. */
+  /** A path of `wr` and session edges leads from `first` to `second`. */
   readCausallyAfter: 7,
   writtenLaterInSession: 8,
   readLaterInSession: 9,
@@ -29,7 +30,10 @@ export const Reason = {
 } as const;
 export type Reason = (typeof Reason)[keyof typeof Reason];
 
-/** The weakest level at which each reason holds. At any other it would cause false alarms. */
+/**
+ * The weakest level at which each reason holds. Using a reason at a level where it does not hold would cause false
+ * alarms.
+ */
 export const LEVEL_OF_REASON: Readonly<Record<Reason, Level>> = {
   [Reason.initial]: { base: Base.readUncommitted, order: Order.none },
   [Reason.listed]: { base: Base.readUncommitted, order: Order.none },

@@ -10,8 +10,9 @@ export type MissedWrite = Fact;
 export const MAX_MISSED = 16;
 
 /**
- * Requires that a read shows a write that its transaction must see, or a later write (Biswas and Enea 2019). For a
- * list, the known order shows whether it does. For a register, the requirement adds a fact about the version order.
+ * Requires that a read returns either a write that its transaction must see, or a later write (Biswas and Enea 2019).
+ * For a list, the version order is known, so the requirement can be checked directly. For a register, the requirement
+ * adds a fact about the version order.
  */
 export function requireVisible(
   { accesses, writes, lists, order }: Analysis,
@@ -33,7 +34,10 @@ export function requireVisible(
     missed.push({ earlier: read, later: write, reason: Reason.initial, first, second });
 }
 
-/** Read atomic: a transaction that reads one write of another must see all of them. */
+/**
+ * Checks read atomic: a transaction that reads one write of another transaction must see all writes of that
+ * transaction.
+ */
 export function findFracturedReads(analysis: Analysis): MissedWrite[] {
   const { accesses, writes, lists, order, table } = analysis;
   const missed: MissedWrite[] = [];
@@ -53,7 +57,8 @@ export function findFracturedReads(analysis: Analysis): MissedWrite[] {
     const writer = accesses.read[access] === NONE ? NONE : writes.writerOf(accesses.read[access]!);
     if (writer === NONE || lastReader[writer] === reader) continue;
     lastReader[writer] = reader;
-    // Going through the keys of the smaller one bounds the time by n^1.5 (Møldrup and Pavlogiannis 2025, AWDIT).
+    // Iterating over the keys of the smaller transaction bounds the time by n^1.5 (Møldrup and Pavlogiannis 2025,
+    // AWDIT).
     if (accesses.countOf(writer) < accesses.countOf(reader)) {
       for (let source = accesses.first[writer]!; source < accesses.first[writer + 1]!; source++)
         see(accesses.find(reader, accesses.key[source]!), source);

@@ -4,16 +4,23 @@ import type { TransactionTable } from '../transaction-table.ts';
 /**
  * The writes of a history, and which of them are committed.
  *
- * A _version_ is the number of the step that wrote it. The initial versions of the keys follow the last step.
+ * A _version_ is identified by the number of the step that wrote it. The initial versions of the keys are numbered
+ * after the last step.
  */
 export class Writes {
   /** By step: the latest earlier write of the same transaction to the same key. */
   readonly previous: Int32Array;
-  /** By step: whether its transaction writes the key again, so that no other may see this write. */
+  /** For each step, whether its transaction writes the key again later. No other transaction may see such a write. */
   readonly isIntermediate: Uint8Array;
-  /** By row. A transaction of unknown outcome counts as committed once a read shows one of its writes. */
+  /**
+   * For each row, whether the transaction is committed. A transaction of unknown outcome counts as committed once a
+   * read returns one of its writes.
+   */
   readonly isCommitted: Uint8Array;
-  /** By row of such a transaction: that read, and the write. */
+  /**
+   * For each transaction of unknown outcome that counts as committed, by row: the read that proves the commit, and the
+   * write that it returned.
+   */
   readonly seen = new Map<number, { readonly read: number; readonly write: number }>();
   readonly versions: number;
   readonly #table: TransactionTable;
@@ -46,7 +53,7 @@ export class Writes {
     return version >= this.#steps;
   }
 
-  /** {@link NONE} for an initial version. */
+  /** Returns the row that wrote the version, or {@link NONE} for an initial version. */
   writerOf(version: number): number {
     return version >= this.#steps ? NONE : this.#table.row.data[version]!;
   }
@@ -59,7 +66,7 @@ export class Writes {
     return this.#table.outcome.data[this.writerOf(write)] === Outcome.fail;
   }
 
-  /** Notes that a read shows a write of a transaction that has not failed. */
+  /** Records that a read returned this write. The writing transaction must not have failed. */
   markSeen(write: number, read: number): void {
     const row = this.writerOf(write);
     if (this.isCommitted[row] === 1) return;

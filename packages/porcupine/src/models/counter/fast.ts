@@ -11,9 +11,10 @@ type CounterOperation = Operation<CounterInput, CounterOutput>;
 type Outcome = FastOutcome<CounterInput, CounterOutput>;
 
 /**
- * Counters whose additions all have the same amount. Each read then shows how many additions came before it. The
- * additions are like jobs to be scheduled between the reads, each with a release time and a deadline, and earliest
- * deadline first is optimal for that (Jackson 1955). See packages/porcupine/proofs/fast-paths.md.
+ * The fast path for counters whose additions all have the same amount. Each read then shows how many additions came
+ * before it. The additions are like jobs to be scheduled between the reads, each with a release time and a deadline.
+ * Scheduling the earliest deadline first is optimal for this problem (Jackson 1955). See
+ * packages/porcupine/proofs/fast-paths.md.
  */
 export const uniformCounter: FastPath<CounterInput, CounterOutput> = {
   method: 'counter',
@@ -65,12 +66,12 @@ function isCount(count: number, most: number): boolean {
 
 /** The reads that returned the same number. */
 interface Group {
-  /** How many additions come before. */
+  /** How many additions must precede these reads. */
   readonly count: number;
   readonly reads: CounterOperation[];
 }
 
-/** In order of their counts. */
+/** Groups the reads by their counts, and sorts the groups in ascending order. */
 function groupByCount(reads: readonly CounterOperation[], amount: number): Group[] {
   const counts = Float64Array.from(reads, ({ output }) => output! / amount);
   const groups: Group[] = [];
@@ -84,9 +85,10 @@ function groupByCount(reads: readonly CounterOperation[], amount: number): Group
 }
 
 /**
- * Places additions between groups, as many as their counts demand; what is left over comes after the last.
+ * Places as many additions before each group of reads as the group's count requires. The remaining additions come after
+ * the last group.
  *
- * @param adds in order of their calls.
+ * @param adds the additions, in the order of their calls.
  */
 function* place(
   adds: readonly CounterOperation[],
@@ -141,8 +143,8 @@ function findTorn(
 }
 
 /**
- * For each group, the read that returns first in that group or a later one. An addition that is called after this
- * return must come after the group.
+ * For each group, finds the read that returns first among that group and all later groups. An addition that is called
+ * after this read has returned must come after the group.
  */
 function firstReturns(groups: readonly Group[]): CounterOperation[] {
   const first = groups.map(({ reads }) => reads.reduce((a, b) => (b.return < a.return ? b : a)));
@@ -152,7 +154,7 @@ function firstReturns(groups: readonly Group[]): CounterOperation[] {
   return first;
 }
 
-/** Finds more additions than a read counts, all of which had returned before the read was called. */
+/** Looks for a read that counts fewer additions than had already returned when the read was called. */
 function findCrowd(
   adds: readonly CounterOperation[],
   count: number,

@@ -10,7 +10,9 @@ import { readFunction, readKey } from '../codec.ts';
 import { partitionByKey } from '../partition-by-key.ts';
 import type { CounterInput, CounterOutput } from './operations.ts';
 
-/** Counters that begin at 0, with `add` (of whole numbers, also negative ones) and `read`. */
+/**
+ * Counters that start at 0 and support `add` and `read`. The amount of an `add` is an integer, which may be negative.
+ */
 export const counter: Model<number, CounterInput, CounterOutput> & HistoryCodec<CounterInput, CounterOutput> =
   {
     name: 'counter',

@@ -11,8 +11,8 @@ type ListOperation = Operation<ListInput, ListOutput>;
 type Outcome = FastOutcome<ListInput, ListOutput>;
 
 /**
- * Lists to which every value is appended at most once. The longest read gives the order of the appends (Kingsbury and
- * Alvaro 2020, *Elle*), and the length of any other read gives its place in that order. See
+ * The fast path for lists to which every value is appended at most once. The longest read gives the order of the
+ * appends (Kingsbury and Alvaro 2020, *Elle*). The length of any other read gives that read's place in the order. See
  * packages/porcupine/proofs/fast-paths.md.
  */
 export const listAppends: FastPath<ListInput, ListOutput> = {
@@ -66,8 +66,8 @@ function* decide(
   if (overtaking === undefined) return { verdict: 'valid', order };
   const [early, late] = overtaking;
   if (early.input.f === 'read' || late.input.f === 'read') return invalid(overtaking);
-  // Only a read shows the order of two appends, so the witness needs one. The append that was called last may be
-  // unnecessary.
+  // Only a read shows the order of two appends, so the witness must include a read. The append that was called last can
+  // sometimes be left out.
   return invalid(
     late.return < longest!.call && !inList.has(valueOf(late)) ? [late, longest!] : [early, late, longest!],
   );

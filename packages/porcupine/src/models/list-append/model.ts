@@ -47,7 +47,7 @@ export const listAppend: Model<Chain | null, ListInput, ListOutput> & HistoryCod
   readOutput(input, completion) {
     if (input.f === 'append') return null;
     const event = oneOperation(completion);
-    // A transaction finds nil where nothing was appended yet.
+    // In a transaction, a read returns nil if nothing has been appended to the key yet.
     return event !== completion && event.fields.value === null ? [] : readList(event);
   },
   separatesKeys: true,

@@ -78,10 +78,13 @@ function missing({ key, appends }: Case, read: ListOperation): Reason | undefine
   return undefined;
 }
 
-/** Finds a read that lists two values in the opposite order to their non-overlapping appends. */
+/**
+ * Finds a read that lists two values in the wrong order: the append of the second value had returned before the append
+ * of the first value began.
+ */
 function outOfOrder({ key, appends }: Case, read: ListOperation): Reason | undefined {
   const sources = valuesOf(read).map((value) => appends.get(value) ?? []);
-  // The append with the earliest return, of those whose values come later in the list.
+  // Of the appends whose values come later in the list, the one that returned first.
   let next: ListOperation | undefined;
   for (let i = sources.length - 1; i >= 0; i--) {
     const [append] = sources[i]!;

@@ -11,9 +11,9 @@ import { finish } from '../../work.ts';
 interface Habits {
   /** How long an owner waits at most between two operations. */
   readonly pause: number;
-  /** How likely an operation is to be recorded as one of the other kind. */
+  /** The probability that an acquire is recorded as a release, or the reverse. */
   readonly swaps: number;
-  /** How likely the last operation of an owner is of unknown outcome. */
+  /** The probability that the last operation of an owner has an unknown outcome. */
   readonly crashes: number;
 }
 

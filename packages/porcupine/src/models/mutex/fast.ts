@@ -10,9 +10,9 @@ type MutexOperation = Operation<MutexInput, MutexOutput>;
 type Outcome = FastOutcome<MutexInput, MutexOutput>;
 
 /**
- * Locks whose owners have one operation at a time. Each period for which the lock is held is a zone that no other may
- * overlap, like the values of a register (Gibbons and Korach 1997). It does not apply to histories with refusals. See
- * packages/porcupine/proofs/fast-paths.md.
+ * The fast path for locks whose owners each run one operation at a time. Each period in which the lock is held is a
+ * zone, and no two zones may overlap, as in the zone test for registers (Gibbons and Korach 1997). The fast path does
+ * not apply if an operation was refused. See packages/porcupine/proofs/fast-paths.md.
  */
 export const sequentialOwners: FastPath<MutexInput, MutexOutput> = {
   method: 'mutex',
@@ -32,7 +32,7 @@ export const sequentialOwners: FastPath<MutexInput, MutexOutput> = {
   },
 };
 
-/** From an `acquire` to the next `release` by the same owner. */
+/** The period from an `acquire` to the next `release` by the same owner. */
 interface Hold {
   readonly acquire: MutexOperation;
   release: MutexOperation | undefined;
@@ -43,7 +43,10 @@ function isSequential(own: readonly MutexOperation[]): boolean {
   return own.every((operation, i) => i === 0 || own[i - 1]!.return < operation.call);
 }
 
-/** @returns operations that cannot be ordered, if the owner takes what it holds or gives what it does not. */
+/**
+ * @returns operations that cannot be ordered, if the owner acquires the lock while holding it, or releases the lock
+ * without holding it.
+ */
 function collectHolds(own: readonly MutexOperation[], holds: Hold[]): readonly MutexOperation[] | undefined {
   let last: Hold | undefined;
   for (const [i, operation] of own.entries()) {

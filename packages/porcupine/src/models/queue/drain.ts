@@ -47,7 +47,7 @@ function stepsOf(operations: readonly QueueOperation[], drain: QueueOperation): 
       output,
     }));
   }
-  // No other event falls within the drain, so each dequeue can get its own point in time.
+  // No other event occurs during the drain, so each dequeue can be given its own point in time.
   const pointOf = (i: number) =>
     i === 2 * outputs.length - 1 ? end : call + ((end - call) * i) / (2 * outputs.length - 1);
   return outputs.map((output, step) => ({

@@ -12,8 +12,8 @@ type QueueOperation = Operation<QueueInput, QueueOutput>;
 type Outcome = FastOutcome<QueueInput, QueueOutput>;
 
 /**
- * Queues to which every value is added at most once (Henzinger, Sezgin and Vafeiadis 2013; Bouajjani, Emmi, Enea
- * and Hamza 2015). See packages/porcupine/proofs/fast-paths.md.
+ * The fast path for queues to which every value is added at most once (Henzinger, Sezgin and Vafeiadis 2013; Bouajjani,
+ * Emmi, Enea and Hamza 2015). See packages/porcupine/proofs/fast-paths.md.
  */
 export const uniqueQueue: FastPath<QueueInput, QueueOutput> = {
   method: 'queue',
@@ -31,7 +31,7 @@ export const uniqueQueue: FastPath<QueueInput, QueueOutput> = {
       if (i % STRIDE === 0) yield;
       const { input, output } = operation;
       if (input.f === 'enqueue') continue;
-      // The dequeues of a drain have an order that their times do not express.
+      // The dequeues of a drain must happen in order, but their call and return times do not express that order.
       if (input.drain !== undefined) return undefined;
       if (isOptional(operation)) {
         // A dequeue of unknown outcome may have taken an item that would otherwise still be in the queue.
@@ -49,7 +49,8 @@ export const uniqueQueue: FastPath<QueueInput, QueueOutput> = {
     if (outcome.verdict === 'valid' || !isSomeLost) return outcome;
     assignLostDequeues([...items.values()], operations);
     const guessed = yield* decide([...items.values()].filter(isThere), empties);
-    // A legal order proves the history valid. A failure proves nothing, since another assignment might work.
+    // If this assignment of items to dequeues gives a legal order, the history is valid. If not, nothing is proved,
+    // since another assignment might work.
     return guessed.verdict === 'valid' ? guessed : undefined;
   },
 };
@@ -109,8 +110,8 @@ function operationsOf({ enqueue, dequeue }: Item): QueueOperation[] {
 }
 
 /**
- * When each item may enter and leave the queue. An item cannot leave before it has entered, so each interval limits the
- * other.
+ * Computes the interval in which each item may enter the queue, and the interval in which it may leave. An item cannot
+ * leave before it has entered, so each of the two intervals narrows the other.
  */
 function passagesOf(items: readonly Item[]): Passages {
   const passages: Passages = {
@@ -141,7 +142,7 @@ function withPoints(passages: Passages, points: readonly number[]): Passages {
   };
 }
 
-/** All operations in order: each enqueue and dequeue as early as those before it allow. */
+/** Puts all operations in order. Each enqueue and dequeue is placed as early as the preceding operations allow. */
 function arrange(items: readonly Item[], empties: readonly QueueOperation[], passages: Passages): number[] {
   const order: number[] = [];
   const leaving: { readonly point: number; readonly id: number }[] = [];

@@ -13,7 +13,7 @@ import { partitionByKey } from '../partition-by-key.ts';
 import { describeValue, describeValues } from '../../values/words.ts';
 import type { QueueInput, QueueOutput } from './operations.ts';
 
-/** What is in the queue, and the last step of each drain that is under way. */
+/** The elements of the queue, and the most recent step of each drain that is in progress. */
 type QueueState = readonly Value[] & { readonly drains?: ReadonlyMap<number, number> };
 
 /**

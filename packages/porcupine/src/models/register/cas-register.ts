@@ -2,7 +2,10 @@ import { cellCodec } from './codec.ts';
 import { register } from './register.ts';
 import type { CellModel } from './register.ts';
 
-/** The register that Knossos and Jepsen's tests of etcd know: `read`, `write` and `cas`, and no other names. */
+/**
+ * The register model of Knossos and of Jepsen's etcd tests. It accepts only the operation names `read`, `write` and
+ * `cas`.
+ */
 export const casRegister: CellModel = {
   ...register,
   name: 'cas-register',

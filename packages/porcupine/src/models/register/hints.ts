@@ -4,7 +4,7 @@ import { isRefused, neededState, OTHER } from '../../values/cell.ts';
 import type { CellInput, CellOutput, CellState, Value } from '../../values/cell.ts';
 import { effectOf } from '../effect.ts';
 
-/** The hints that registers and the keys of a store share. */
+/** The hints that the register and key-value models share. */
 export const cellHints: ModelHints<CellState, CellInput, CellOutput> = {
   readOnly,
   landsOn,
@@ -63,7 +63,8 @@ function mayLead(state: CellState, input: CellInput, output: CellOutput | undefi
 }
 
 /**
- * It is enough to check that the appended text appears at the right offset in the value, without building the string.
+ * For an append, it is enough to check that the appended text appears at the right offset in the value that `goal`
+ * needs. This avoids building the string.
  */
 function mayLeadThrough(
   state: CellState,
@@ -106,7 +107,10 @@ function abstraction(
   };
 }
 
-/** The values that were seen, and the values that an append must start from to produce a prefix of one of them. */
+/**
+ * Returns the values that were seen. It also returns each value from which an append would produce a prefix of a value
+ * that was seen.
+ */
 function findMilestones(
   operations: readonly Operation<CellInput, CellOutput>[],
   seen: ReadonlySet<Value | null>,

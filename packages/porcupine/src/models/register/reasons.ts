@@ -113,7 +113,7 @@ function divergingReads({ key, core }: CellViolation): Reason | undefined {
   return { kind: 'diverging-reads', sentence };
 }
 
-/** The culprit saw a value after another one had taken its place. */
+/** Recognizes a stale read: the culprit saw a value that had already been replaced. */
 function staleRead({ key, culprit }: CellViolation, others: readonly CellOperation[]): Reason | undefined {
   const seen = neededState(culprit.input, culprit.output);
   if (seen === undefined) return undefined;
@@ -134,7 +134,7 @@ function staleRead({ key, culprit }: CellViolation, others: readonly CellOperati
   return { kind: seen === null ? 'lost-write' : 'stale-read', sentence };
 }
 
-/** Whether the operation, if it takes effect, leaves that value. */
+/** Whether the operation, if it takes effect, can leave this value in the register. */
 function writes({ input, output }: CellOperation, value: CellState): boolean {
   switch (input.f) {
     case 'read':

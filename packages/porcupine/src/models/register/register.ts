@@ -13,8 +13,8 @@ import { describeOperation, describeState } from '../../values/words.ts';
 export type CellModel = Model<CellState, CellInput, CellOutput> & HistoryCodec<CellInput, CellOutput>;
 
 /**
- * Registers with `read`, `write` and `cas`. A history without keys is about one register; with keys, each has
- * its own. A register holds `null` until it is written.
+ * Registers with `read`, `write` and `cas`. In a history with keys, each key is a separate register. A history without
+ * keys has a single register. A register holds `null` until it is written.
  */
 export const register: CellModel = {
   name: 'register',

@@ -12,7 +12,7 @@ export function startingAt(model: CellModel, initial: Value): CellModel {
 }
 
 /**
- * Whether {@link startingAt} knows the model.
+ * Whether {@link startingAt} supports the model.
  *
  * @internal
  */
@@ -21,7 +21,7 @@ export function mayStartAnywhere(model: { readonly step: unknown }): model is Ce
 }
 
 /**
- * A value as it is typed on a command line: `0` is a number, `"0"` and `zero` are text.
+ * Parses a value that was typed on a command line. `0` is a number, whereas `"0"` and `zero` are strings.
  *
  * @internal
  */
@@ -51,9 +51,9 @@ function isRounded(number: number): boolean {
 }
 
 /**
- * Refuses an initial number if the history has the same value as a string, and the reverse.
+ * Refuses a numeric initial value if the history has that value only as a string, and the reverse.
  *
- * @param operations on registers or keys.
+ * @param operations the operations of a register or key-value model.
  * @throws {ArgumentError} naming the operation.
  * @internal
  */

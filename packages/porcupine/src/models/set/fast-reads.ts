@@ -11,8 +11,9 @@ type SetOperation = Operation<SetInput, SetOutput>;
 type Outcome = FastOutcome<SetInput, SetOutput>;
 
 /**
- * Sets to which each value is added once, and that are read as a whole. Each read must contain every smaller read, and
- * the difference shows which values were added in between. See packages/porcupine/proofs/fast-paths.md.
+ * The fast path for sets to which each value is added once, and that are read as a whole. Each read must contain all
+ * values of every smaller read, and the difference shows which values were added between the two. See
+ * packages/porcupine/proofs/fast-paths.md.
  */
 export const growingSet: FastPath<SetInput, SetOutput> = {
   method: 'set',
@@ -69,7 +70,9 @@ interface Item {
 
 const UNREAD = -1;
 
-/** Alternating stages of additions and of the reads that first saw them. */
+/**
+ * A sequence of stages. Each stage consists of some additions, followed by the reads that first saw the added values.
+ */
 class Stages {
   readonly #items = new Map<Value, Item>();
   readonly #stages: { readonly added: SetOperation[]; readonly reads: SetOperation[] }[] = [];
@@ -81,9 +84,9 @@ class Stages {
   }
 
   /**
-   * Takes the reads in order of their sizes.
+   * Adds the next read. Reads must be added in order of increasing size.
    *
-   * @returns operations that cannot be ordered, if the read does not fit with those before.
+   * @returns operations that cannot be ordered, if the read is inconsistent with the reads added before it.
    */
   take(read: SetOperation): readonly SetOperation[] | undefined {
     const fresh: Item[] = [];

@@ -9,9 +9,9 @@ type SetOperation = Operation<SetInput, SetOutput>;
 type Outcome = FastOutcome<SetInput, SetOutput>;
 
 /**
- * A single value that is added to a set once, and removed at most once. Only the times of the addition and the removal
- * matter. It is enough to try the latest addition and the earliest removal that the operations which saw the value
- * allow. See packages/porcupine/proofs/fast-paths.md.
+ * The fast path for a single value that is added to a set once, and removed at most once. Only the times of the
+ * addition and the removal matter. It is enough to try one choice: add the value as late, and remove it as early, as
+ * the operations that saw the value allow. See packages/porcupine/proofs/fast-paths.md.
  */
 export const valueOnce: FastPath<SetInput, SetOutput> = {
   method: 'set',
@@ -27,7 +27,10 @@ interface ValueHistory {
   readonly add: SetOperation | undefined;
   /** The completed operations that removed the value. */
   readonly removes: readonly SetOperation[];
-  /** The earliest removal of unknown outcome. It can take effect whenever any later one can. */
+  /**
+   * The earliest removal of unknown outcome. Later removals of unknown outcome are not needed, because this one can
+   * take effect whenever they can.
+   */
   readonly perhapsRemoved: SetOperation | undefined;
   /** The operations that found the value present, and those that found it absent. */
   readonly present: readonly SetOperation[];
@@ -78,7 +81,7 @@ function decide({ add, removes, perhapsRemoved, present, absent }: ValueHistory)
 
 interface Stay {
   readonly add: SetOperation;
-  /** The operation by whose return the value must have been added. */
+  /** The value must have been added by the time this operation returns. */
   readonly come: SetOperation;
   readonly present: readonly SetOperation[];
   readonly absent: readonly SetOperation[];

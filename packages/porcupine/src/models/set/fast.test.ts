@@ -12,7 +12,7 @@ import { finish } from '../../work.ts';
 
 type SetSubject = Subject<SetState, SetInput, SetOutput>;
 
-/** One value that comes and goes. */
+/** Operations on a single value that is added and removed. */
 const oneValue: SetSubject = {
   model: set,
   ask: (rng, fresh) => ({
@@ -28,7 +28,7 @@ const oneValue: SetSubject = {
   lie: (_input, output) => (output === null ? null : output !== true),
 };
 
-/** Values are added, and read all at once. */
+/** Operations that add values and read the whole set. */
 const reads: SetSubject = {
   model: set,
   ask: (rng, fresh) =>

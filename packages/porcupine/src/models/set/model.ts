@@ -20,7 +20,7 @@ export interface SetState {
   readonly hash: number;
 }
 
-/** Sets with `add`, `remove`, `contains`, and `read`, which answers all that is in the set. */
+/** Sets with `add`, `remove`, `contains` and `read`. A `read` returns all values in the set. */
 export const set: Model<SetState, SetInput, SetOutput> & HistoryCodec<SetInput, SetOutput> = {
   name: 'set',
   init: () => ({ values: new Set(), hash: 0 }),
@@ -55,7 +55,7 @@ function step(state: SetState, input: SetInput, output: SetOutput | undefined): 
   return { values, hash: state.hash ^ hashValue(value) };
 }
 
-/** Whether the others are just these values, each once. */
+/** Whether `others` lists exactly the values of the set, each of them once. */
 function holdsAll(values: ReadonlySet<Value>, others: readonly Value[]): boolean {
   if (values.size !== others.length || new Set(others).size !== others.length) return false;
   return others.every((value) => values.has(value));

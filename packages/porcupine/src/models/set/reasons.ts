@@ -8,7 +8,7 @@ import { isBefore, mayPrecede, nameOperation, onKey } from '../../explain/reason
 type SetViolation = Violation<SetInput, SetOutput>;
 type SetOperation = Operation<SetInput, SetOutput>;
 
-/** What an operation says about one value: that it was there, or was not. */
+/** What an operation observed about one value: whether the value was in the set. */
 interface Sight {
   readonly value: Value;
   readonly present: boolean;
@@ -113,7 +113,7 @@ function lastThatStands(
   );
 }
 
-/** All that an operation says about what was there when it took effect. */
+/** Returns everything that an operation reveals about the contents of the set at the time when it took effect. */
 function sightsOf({ index }: Case, { input, output }: SetOperation): Sight[] {
   if (output === undefined || output === null) return [];
   if (input.f === 'read') return sightsOfRead(index, output as readonly Value[]);

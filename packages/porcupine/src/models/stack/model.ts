@@ -11,7 +11,7 @@ import { partitionByKey } from '../partition-by-key.ts';
 import { describeValue, describeValues } from '../../values/words.ts';
 import type { StackInput, StackOutput } from './operations.ts';
 
-/** Last in, first out: `push`, and `pop`, which answers `null` when there is nothing. */
+/** A last-in, first-out stack with `push` and `pop`. A `pop` returns `null` if the stack is empty. */
 export const stack: Model<Chain | null, StackInput, StackOutput> & HistoryCodec<StackInput, StackOutput> = {
   name: 'stack',
   init: () => null,

@@ -8,11 +8,11 @@ export interface Placed {
   readonly data: AnnotationData;
   readonly from: number;
   readonly to: number;
-  /** Leaders are told apart by numbers, in the order in which they come. */
+  /** Distinguishes the leaders, which are numbered in order of their first appearance. */
   readonly number: number;
 }
 
-/** A lane above the processes; rows in it hold annotations that do not overlap. */
+/** A lane above the processes. Each of its rows holds annotations that do not overlap. */
 export interface AnnotationLane {
   readonly label: string;
   readonly rows: readonly (readonly Placed[])[];
@@ -47,7 +47,10 @@ export function packLanes(annotations: readonly Placed[]): AnnotationLane[] {
   return [...lanes].map(([label, rows]) => ({ label, rows }));
 }
 
-/** Two moments at the same point must not cover each other. */
+/**
+ * Whether `next` fits into a row after `last`. Two zero-length annotations at the same point do not fit, because one
+ * would cover the other.
+ */
 function isFree(last: AnnotationData, next: AnnotationData): boolean {
   const end = last.to ?? Infinity;
   return end < next.from || (end === next.from && last.from < end);

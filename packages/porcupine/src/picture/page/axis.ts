@@ -4,8 +4,9 @@ import type { Model } from './model.ts';
 export type Scale = 'order' | 'time';
 
 /**
- * Where points of the history lie on the axis: evenly, in their order, or by the time they were recorded at. If
- * only some operations are shown, only their points take room on an even axis.
+ * Maps the points of the history to positions on the axis. On the `order` scale, the points are evenly spaced, and on
+ * the `time` scale, they are placed by their recorded times. If only some operations are shown, only their points take
+ * up space on the `order` scale.
  */
 export class Axis {
   readonly scale: Scale;
@@ -14,7 +15,7 @@ export class Axis {
   /** The length of the shortest span that can be shown. */
   readonly closest: number;
   readonly #model: Model;
-  /** By position in `model.points`. */
+  /** The axis position of each entry of `model.points`. */
   readonly #at: Float64Array;
 
   constructor(model: Model, scale: Scale, shown: Uint8Array | undefined) {
@@ -37,17 +38,17 @@ export class Axis {
     return this.#at[this.#model.call[number]!]!;
   }
 
-  /** Where an operation ends; those of unknown outcome end with the axis. */
+  /** Where an operation ends. An operation of unknown outcome extends to the end of the axis. */
   finish(number: number): number {
     return this.ofRank(this.#model.return[number]!);
   }
 
-  /** Where a position of `model.points` lies. */
+  /** Returns the axis position of the entry of `model.points` with this index. */
   ofRank(rank: number): number {
     return this.#at[rank] ?? this.end;
   }
 
-  /** Where any point lies, between two known ones if need be. */
+  /** Returns the axis position of any point, interpolating between two known points if necessary. */
   ofPoint(point: number): number {
     const { points } = this.#model;
     const after = lowerBound(points.length, point, (i) => points[i]!);
@@ -57,7 +58,7 @@ export class Axis {
     return this.#at[after - 1]! + (this.#at[after]! - this.#at[after - 1]!) * share;
   }
 
-  /** The position in `model.points` at or after a place on the axis. */
+  /** Returns the index of the first entry of `model.points` that lies at or after a position on the axis. */
   rankAt(place: number): number {
     return lowerBound(this.#at.length, place, (i) => this.#at[i]!);
   }

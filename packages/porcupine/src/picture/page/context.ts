@@ -29,7 +29,7 @@ export class Context {
   lanes: readonly AnnotationLane[];
   #points: Float64Array;
   readonly #otherPoints = new Map<OrderData, Float64Array>();
-  /** Row and position in it, by operation; -1 for those that are not shown. */
+  /** For each operation, its row and its position in that row. Both are -1 if the operation is not shown. */
   #row: Int32Array;
   #position: Int32Array;
   readonly #listeners: Readonly<Record<Change, Set<() => void>>> = { theme: new Set(), filter: new Set() };
@@ -68,7 +68,10 @@ export class Context {
     this.#tell('filter');
   }
 
-  /** Where an operation takes effect in the main order of its partition; NaN when it is not in it. */
+  /**
+   * Where an operation takes effect in the main order of its partition, or NaN if that order does not include the
+   * operation.
+   */
   pointOf(number: number): number {
     return this.#points[number]!;
   }
@@ -103,7 +106,7 @@ export class Context {
     return { from: from - air, to: to + air };
   }
 
-  /** The span that is looked at, as positions in `model.points`. */
+  /** The visible span, as indices into `model.points`. */
   #span(): Span | undefined {
     const { view, axis } = this;
     return view.isWhole ? undefined : { from: axis.rankAt(view.from), to: axis.rankAt(view.to) };

@@ -3,7 +3,10 @@ import * as format from './format.ts';
 import { info, outcomeOf, textOf } from './model.ts';
 import type { Model } from './model.ts';
 
-/** The few operations that contradict each other. Distances mean nothing: only the order counts. */
+/**
+ * Draws the few operations that contradict each other. The picture shows only the order of events, so its distances
+ * have no meaning.
+ */
 export function drawCore(
   model: Model,
   numbers: readonly number[],

@@ -6,7 +6,7 @@ import * as format from './format.ts';
 import { rowTop } from './frame.ts';
 import type { Frame } from './frame.ts';
 
-/** Annotations in lanes of their own, as labelled bars and moments. */
+/** Draws the annotations that have their own lanes, as labelled bars or as marks for single moments. */
 export function drawAnnotations(frame: Frame): void {
   for (const { lane, row, top, height } of frame.layout.annotations) {
     const placed = lane.rows[row]!;
@@ -18,7 +18,7 @@ export function drawAnnotations(frame: Frame): void {
   }
 }
 
-/** Annotations of a process, as a stripe along the head of its lane. */
+/** Draws each annotation of a process as a stripe along the top of that process's lane. */
 export function drawProcessAnnotations(frame: Frame): void {
   const { context, ctx } = frame;
   for (const annotation of context.annotations) {

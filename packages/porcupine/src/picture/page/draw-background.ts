@@ -107,16 +107,20 @@ export function drawAxis(frame: Frame): void {
   ctx.fillRect(frame.left, axisHeight - 1, frame.right - frame.left, 1);
 }
 
-/** On an even axis, the point of the history that lies there. */
+/**
+ * Returns the label for a position on the axis. On the `time` scale, this is the time. On the `order` scale, it is the
+ * point of the history at that position.
+ */
 export function labelAt({ context: { axis, model } }: Frame, place: number, step: number): string {
   if (axis.scale === 'time') return format.moment(place, step);
   const point = model.points[Math.min(axis.rankAt(place - 0.5), model.points.length - 1)];
-  // The end of a transaction without an invocation is no event.
+  // A transaction without an invocation is given an artificial end at a fractional point. No event happened there, so
+  // the point gets no label.
   if (point === undefined || (model.noun === 'transaction' && point % 1 !== 0)) return '';
   return String(Math.round(point * 100) / 100);
 }
 
-/** The names of lanes and processes, left of the axis. */
+/** Draws the names of the lanes and processes in the left margin. */
 export function drawGutter(frame: Frame): void {
   const { ctx, context, layout } = frame;
   for (const { lane, row, top, height } of layout.annotations) {

@@ -6,9 +6,12 @@ import { fail, info, ok, textOf } from './model.ts';
 import { drawnEnd, firstReaching } from './rows.ts';
 import type { Row } from './rows.ts';
 
-/** An operation narrower than this, in CSS pixels, is merged into the cells of its pixels instead of getting a bar. */
+/**
+ * An operation that is narrower than this many CSS pixels gets no bar. It is merged with the other operations in the
+ * same pixels.
+ */
 const narrow = 2;
-/** Bars narrower than this hold no words. */
+/** Bars narrower than this get no label. */
 const readable = 36;
 /** The maximum length over which an operation with an unknown end fades out. */
 const tail = 90;
@@ -32,7 +35,7 @@ function drawLabel(frame: Frame, number: number, box: Box): void {
   fitText(ctx, textOf(model, number), x, box.y + box.height / 2 + 0.5, room);
 }
 
-/** Veils all operations but those of one partition. */
+/** Dims all operations except those of one partition. */
 export function veilOthers(frame: Frame, partition: number): void {
   const { ctx, context, layout, left, right } = frame;
   ctx.fillStyle = fade(context.theme.surface, 0.72);
@@ -44,7 +47,7 @@ export function veilOthers(frame: Frame, partition: number): void {
   });
 }
 
-/** Calls back for every operation in sight that is at least so wide. */
+/** Calls `act` for every visible operation that is at least `width` pixels wide. */
 export function forWide(frame: Frame, width: number, act: (number: number, box: Box) => void): void {
   const { context, from, to, scale, layout } = frame;
   const { model, axis, rows } = context;
@@ -67,7 +70,10 @@ export function forWide(frame: Frame, width: number, act: (number: number, box: 
   }
 }
 
-/** Draws what is in view. The work grows with what is visible and the pixels there are, not with the history. */
+/**
+ * Draws the operations that are in view. The cost depends on the visible operations and the number of pixels, rather
+ * than on the size of the history.
+ */
 export function drawOperations(frame: Frame): void {
   const { first, last } = rowsInSight(frame);
   const { theme, layout } = frame;
@@ -99,7 +105,10 @@ function drawRow(frame: Frame, row: Row, cells: Cells, y: number, height: number
   cells.paint(y, height);
 }
 
-/** Decides which operation's colour a shared pixel gets. An operation that could not be placed has the highest rank. */
+/**
+ * The rank decides which operation colours a pixel that several operations share. An operation that the search could
+ * not place has the highest rank.
+ */
 function rankOf({ context: { model } }: Frame, number: number): number {
   return model.blocked[number] === 1 ? 4 : model.outcome[number]! + 1;
 }
@@ -132,7 +141,8 @@ export function colourOf({ context: { model, selection, theme } }: Frame, number
 }
 
 /**
- * A bar is hollow if its operation failed or is in no order, because it came after the violation or was not checked.
+ * A bar is hollow if its operation failed. It is also hollow if the operation is not part of the order, because it came
+ * after the violation or was not checked.
  */
 function isHollow({ context: { model, selection } }: Frame, number: number): boolean {
   if (selection.mask[number] === 0) return false;
@@ -140,7 +150,7 @@ function isHollow({ context: { model, selection } }: Frame, number: number): boo
   return model.outcome[number] === ok && model.placed[number] === 0 && model.blocked[number] === 0;
 }
 
-/** It is unknown whether and when it took effect: the bar fades. */
+/** Creates the gradient with which a bar fades out if it is unknown whether and when its operation took effect. */
 function openEnd({ ctx }: Frame, colour: string, x: number, end: number): CanvasGradient {
   const paint = ctx.createLinearGradient(x, 0, Math.max(Math.min(end, x + tail), x + 1), 0);
   paint.addColorStop(0, colour);

@@ -6,12 +6,12 @@ import { rowTop } from './frame.ts';
 import type { Frame } from './frame.ts';
 import { info } from './model.ts';
 
-/** Bars narrower than this, in CSS pixels, show no point. */
+/** Bars that are narrower than this many CSS pixels show no linearization point. */
 const narrow = 5;
 /** A path with more visible points than this is unreadable, and is not drawn. */
 const mostPoints = 3_000;
 
-/** Where each operation takes effect in the order that was found, as a tick in its bar. */
+/** Draws a tick in each bar, at the point where the operation takes effect in the order that was found. */
 export function drawPoints(frame: Frame): void {
   const { ctx, context } = frame;
   const { model, selection, theme } = context;
@@ -62,7 +62,7 @@ interface Dot {
   readonly position: number;
 }
 
-/** The order as a line from point to point, as far as it is in view. */
+/** Draws the visible part of an order as a line that connects its linearization points. */
 export function drawPath(frame: Frame, order: OrderData): void {
   const { ctx, context } = frame;
   const { theme } = context;

@@ -4,10 +4,13 @@ import { everything } from './filter.ts';
 import { info } from './model.ts';
 import type { Timeline } from './timeline.ts';
 
-/** With more calls and returns than this between them, or more lanes, an anomaly's transactions are shown alone. */
+/**
+ * The transactions of an anomaly are shown alone if they span more calls and returns than `points`, or if the timeline
+ * has more rows than `rows`.
+ */
 const CROWDED = { points: 48, rows: 24 };
 
-/** Leads to the anomalies of a history of transactions. */
+/** Navigates to the anomalies in a history of transactions. */
 export class ExampleTour {
   readonly #context: Context;
   readonly #timeline: Timeline;
@@ -19,7 +22,7 @@ export class ExampleTour {
     this.#rows = context.rows.length;
   }
 
-  /** Highlights the transactions of an anomaly, or the two of one edge, and brings them into view. */
+  /** Highlights the transactions of an anomaly, or only the two transactions of one edge, and brings them into view. */
   show(example: number, edge?: number): void {
     const { model, view } = this.#context;
     const { core, edges } = model.examples[example]!;
@@ -58,7 +61,10 @@ export class ExampleTour {
     };
   }
 
-  /** Positions in `model.points`. A transaction of unknown outcome has no end, so only its beginning counts. */
+  /**
+   * Returns the span of these transactions, as indices into `model.points`. A transaction of unknown outcome has no
+   * end, so only its beginning counts.
+   */
   #ranksOf(numbers: readonly number[]): Span {
     const { call, return: end, outcome } = this.#context.model;
     return {

@@ -3,7 +3,7 @@ import type { TransactionsData } from '../data.ts';
 import type { ExampleTour } from './example-tour.ts';
 import * as format from './format.ts';
 
-/** An anomaly of more transactions is closed at first, unless it is the first one. */
+/** An anomaly with more transactions than this starts collapsed, unless it is the first anomaly. */
 const mostOpen = 8;
 
 const hint = 'The shortest example of each kind. Click a transaction or an edge to see it in the history.';

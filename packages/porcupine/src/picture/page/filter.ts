@@ -1,19 +1,19 @@
 import { outcomes } from '../data.ts';
 import type { Model } from './model.ts';
 
-/** Which operations are looked for; an empty set or text admits all. */
+/** Selects operations. An empty set or an empty search text matches all operations. */
 export interface Filter {
-  /** Number of a partition. */
+  /** The index of the selected partition. */
   readonly partition: number | undefined;
-  /** Number of an anomaly of transactions, and of the one edge of it that is looked at. */
+  /** The index of the selected transaction anomaly. `edge` is the index of its selected edge. */
   readonly example: number | undefined;
   readonly edge: number | undefined;
   readonly process: number | undefined;
   readonly types: ReadonlySet<string>;
   readonly outcomes: ReadonlySet<string>;
-  /** Found anywhere in the words for an operation or its key. */
+  /** A text to find anywhere in an operation's description or key. */
   readonly search: string;
-  /** Whether the other operations are hidden, so that the matching ones get all the room. */
+  /** Whether to hide the operations that do not match, so that the matching operations get all the space. */
   readonly alone: boolean;
 }
 
@@ -29,7 +29,7 @@ export const everything: Filter = {
 };
 
 export interface Selection {
-  /** Per operation, 1 where the filter admits it. */
+  /** For each operation, 1 if it matches the filter. */
   readonly mask: Uint8Array;
   readonly matches: number;
 }
@@ -57,7 +57,10 @@ export function select(model: Model, filter: Filter): Selection {
   return { mask, matches };
 }
 
-/** Numbers match whole, so that a search for 7 does not find 17; other text matches in part. */
+/**
+ * Whether a text matches a search. A number must match as a whole, so that a search for 7 does not find 17. Any other
+ * search matches substrings.
+ */
 export function mentions(text: string, search: string): boolean {
   const where = text.toLowerCase();
   if (!/^-?\d+$/.test(search)) return where.includes(search);

@@ -9,7 +9,7 @@ export function duration(milliseconds: number): string {
   return milliseconds === 0 ? '0 ms' : parts.duration(milliseconds * NANOSECONDS);
 }
 
-/** A moment in milliseconds; `step` is how fine the digits have to be. */
+/** Formats a time that is given in milliseconds. `step` is the resolution that the digits must show. */
 export function moment(milliseconds: number, step = 0.001): string {
   return parts.moment(milliseconds * NANOSECONDS, step * NANOSECONDS);
 }

@@ -17,7 +17,7 @@ export function rowTop({ layout, scroll }: Frame, row: number): number {
   return layout.top + row * layout.rowHeight - scroll;
 }
 
-/** Numbers of the rows that are in sight: the first, and the one after the last. */
+/** Returns the range of visible rows. `first` is inclusive, and `last` is exclusive. */
 export function rowsInSight({ layout, scroll, context }: Frame): { first: number; last: number } {
   const first = Math.max(0, Math.floor(scroll / layout.rowHeight));
   const seen = Math.ceil((layout.height - layout.top) / layout.rowHeight) + 1;

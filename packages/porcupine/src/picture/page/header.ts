@@ -4,7 +4,7 @@ import type { PictureData } from '../data.ts';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
 
-/** The verdict and why, and the key figures. */
+/** Creates the header with the verdict, the reason for it, and the key figures. */
 export function makeHeader(model: Model): HTMLElement {
   return makeSummary(model.data, 'Linearizability', reason(model), facts(model));
 }

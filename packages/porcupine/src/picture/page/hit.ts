@@ -9,7 +9,7 @@ export type Target =
   | { readonly kind: 'operation'; readonly number: number }
   | { readonly kind: 'annotation'; readonly annotation: Placed };
 
-/** A pointer within this many pixels of a thing still hits it. */
+/** The pointer hits an item if it is within this many pixels of the item. */
 const slack = 5;
 
 export function targetAt(frame: Frame, x: number, y: number): Target | undefined {
@@ -39,8 +39,8 @@ function annotationNear(frame: Frame, placed: readonly Placed[], place: number):
 }
 
 /**
- * The operation in a row that is nearest to a place, if it is close enough. Operations that match the filter are
- * preferred.
+ * Returns the operation in a row that is nearest to a position on the axis, provided that it is close enough.
+ * Operations that match the filter are preferred.
  */
 function operationNear(frame: Frame, row: Row, place: number): number | undefined {
   const { axis, model, selection } = frame.context;

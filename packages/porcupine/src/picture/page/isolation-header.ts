@@ -34,7 +34,10 @@ export function makeIsolationHeader(data: PictureData, transactions: Transaction
   return h('div', { class: 'with-levels' }, summary, drawLevels(transactions));
 }
 
-/** Says what the time line leaves out; undefined if it has the whole history. */
+/**
+ * Creates a notice about the transactions that the timeline omits. Returns undefined if the timeline shows the whole
+ * history.
+ */
 export function makeExcerptNotice({ count, data: { transactions } }: Model): HTMLElement | undefined {
   if (transactions === undefined || count === transactions.stats.transactions) return undefined;
   const around =

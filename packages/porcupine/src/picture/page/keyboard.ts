@@ -15,7 +15,10 @@ const keys: KeyHelp = [
   ['/', 'search'],
 ];
 
-/** A history of transactions has no linearization, so it lacks the keys that step through one. */
+/**
+ * Returns the keyboard help. A history of transactions has no linearization, so the shortcuts for stepping through a
+ * linearization are left out.
+ */
 export function keysOf({ noun }: Model): KeyHelp {
   if (noun === 'operation') return keys;
   return keys
@@ -23,7 +26,7 @@ export function keysOf({ noun }: Model): KeyHelp {
     .map(([key, text]) => [key, text.replace('operation', noun).replace('violation', 'anomaly')]);
 }
 
-/** Everything that the pointer does on the timeline, from the keyboard. */
+/** Adds keyboard shortcuts for everything that the pointer can do on the timeline. */
 export function attachKeyboard(timeline: Timeline, focusSearch: () => void, nextViolation: () => void): void {
   attachKeys(timeline.canvas, {
     ...viewKeys(timeline),
@@ -35,7 +38,7 @@ export function attachKeyboard(timeline: Timeline, focusSearch: () => void, next
   });
 }
 
-/** Goes to what takes effect next, or took effect before, in the main order of the partition. */
+/** Moves to the next or previous operation in the main order of the partition. */
 function stepInOrder(timeline: Timeline, direction: 1 | -1): void {
   const { model } = timeline.context;
   const here = timeline.pinnedOperation;

@@ -1,7 +1,7 @@
 import type { AnnotationLane } from './annotations.ts';
 import type { Context } from './context.ts';
 
-/** Left of the axis, where lanes have their names. */
+/** The width of the left margin, which holds the names of the lanes. */
 export const gutter = 84;
 export const padRight = 18;
 
@@ -14,17 +14,17 @@ export interface Band {
   readonly height: number;
 }
 
-/** Where everything lies, from top to bottom, in CSS pixels. Rows scroll under what lies above them. */
+/** The vertical layout, in CSS pixels. When the rows scroll, they slide under the fixed parts above them. */
 export interface Layout {
   readonly annotations: readonly (Band & { readonly lane: AnnotationLane; readonly row: number })[];
   /** Where the rows begin when they are not scrolled. */
   readonly top: number;
   readonly rowHeight: number;
-  /** Above and below the bars of a row. */
+  /** The padding above and below the bars of a row. */
   readonly pad: number;
-  /** Of everything, the rows that are out of sight included. */
+  /** The total height, including the rows that are scrolled out of view. */
   readonly full: number;
-  /** Of what is seen at once. */
+  /** The visible height. */
   readonly height: number;
 }
 

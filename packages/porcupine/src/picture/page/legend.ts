@@ -1,7 +1,7 @@
 import { h } from '../../page/index.ts';
 import type { Context } from './context.ts';
 
-/** What the colours and signs mean; only those that occur. */
+/** Creates the legend. It explains only the colours and symbols that occur in the picture. */
 export function makeLegend({ model }: Context): HTMLElement {
   const outcomes = new Set(model.outcome);
   const item = (mark: string, text: string, occurs = true): HTMLElement | false =>

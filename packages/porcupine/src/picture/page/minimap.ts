@@ -4,7 +4,7 @@ import { colourOf } from './annotations.ts';
 import type { Context } from './context.ts';
 import { gutter, padRight } from './layout.ts';
 
-/** Faults shade the strip; other annotations only mark its edge. */
+/** The opacity with which faults shade the strip. Other annotations only mark the edge of the strip. */
 const FAULT = 0.13;
 
 export function makeMinimap(context: Context): Minimap {
@@ -32,7 +32,8 @@ function contentOf({ theme, model, selection, filter, annotations, axis }: Conte
         .map(({ core }) => axis.begin(Math.max(...core))),
     ],
     count: model.count,
-    // The few transactions of an anomaly would leave the strip empty.
+    // While an anomaly is highlighted, count all transactions. The few transactions of the anomaly would leave the
+    // strip nearly empty.
     mask: filter.example === undefined || filter.alone ? selection.mask : new Uint8Array(model.count).fill(1),
     outcome: model.outcome,
     begin: (number) => axis.begin(number),

@@ -3,7 +3,9 @@ import type { EdgeType } from '../../page/index.ts';
 import { outcomes } from '../data.ts';
 import type { OrderData, Outcome, PictureData } from '../data.ts';
 
-/** Columns as typed arrays, and what the whole page needs to know about the history. */
+/**
+ * The columns of the data as typed arrays, together with the facts about the history that all parts of the page need.
+ */
 export interface Model {
   readonly data: PictureData;
   readonly count: number;
@@ -17,11 +19,11 @@ export interface Model {
   readonly type: Int32Array;
   readonly partition: Int32Array;
   readonly outcome: Uint8Array;
-  /** Operations in the main order of their partition; all, if they are transactions. */
+  /** 1 for each operation that is in the main order of its partition. For transactions, every entry is 1. */
   readonly placed: Uint8Array;
-  /** Operations that the search could not place next, although real time allowed it. */
+  /** 1 for each operation that could come next in real time, but that the search could not place. */
   readonly blocked: Uint8Array;
-  /** Numbers of partitions that were found invalid and are explained, in the order of their violations. */
+  /** The indices of the invalid partitions that have an explanation, in the order of their violations. */
   readonly violations: readonly number[];
   /** The anomalies of a history of transactions. */
   readonly examples: readonly PlacedExample[];
@@ -29,7 +31,7 @@ export interface Model {
   readonly noun: 'operation' | 'transaction';
 }
 
-/** An anomaly of transactions, by numbers of operations. */
+/** A transaction anomaly, with its transactions given as operation numbers. */
 interface PlacedExample {
   readonly name: string;
   readonly isForbidden: boolean;
@@ -39,7 +41,7 @@ interface PlacedExample {
    * out.
    */
   readonly core: readonly number[];
-  /** The operations of an edge are its beginning and its end, as far as the picture has them. */
+  /** The `operations` of an edge are its source and its target, if the picture includes them. */
   readonly edges: readonly { readonly type: EdgeType; readonly operations: readonly number[] }[];
 }
 
@@ -96,7 +98,7 @@ function placeExamples({ transactions, operations: { id: ids } }: PictureData): 
   }));
 }
 
-/** The name of a process; `null` for the lane of transactions that have none. */
+/** Returns the name of a process, or `null` for the lane of transactions without a process. */
 export function processName({ data: { transactions } }: Model, process: number): string | null {
   return transactions === undefined ? String(process) : transactions.processes[process]!;
 }
@@ -125,18 +127,20 @@ export function textOf({ data: { operations } }: Model, number: number): string 
   return operations.texts[operations.text[number]!]!;
 }
 
-/** The key of an operation's partition; `null` when there is only one. */
+/** Returns the key of an operation's partition, or `null` if there is only one partition. */
 export function keyOf({ data: { partitions }, partition }: Model, number: number): string | null {
   return partitions[partition[number]!]?.key ?? null;
 }
 
-/** Where an operation stands in an order. */
+/** The position of an operation in an order. */
 export interface Place {
   readonly order: OrderData;
   readonly position: number;
 }
 
-/** Where an operation stands in the main order of its partition, or else in the first other one that it is in. */
+/**
+ * Finds an operation in the main order of its partition, or else in the first other order that includes the operation.
+ */
 export function placeOf({ data: { partitions }, partition }: Model, number: number): Place | undefined {
   for (const order of partitions[partition[number]!]?.orders ?? []) {
     const position = order.operations.indexOf(number);

@@ -34,7 +34,7 @@ describe.skipIf(!found)(
     const folder = mkdtempSync(join(tmpdir(), 'porcupine-picture-'));
     let browser: BrowserContext;
     let page: Page;
-    /** Errors, warnings and requests; a good page has none. */
+    /** Collects errors, warnings and network requests. A correct page causes none of them. */
     let trouble: string[] = [];
 
     beforeAll(async () => {
@@ -92,7 +92,7 @@ describe.skipIf(!found)(
       });
     const foundText = (): Promise<string | null> => page.locator('.found').textContent();
 
-    it('shows a valid history whole, with no error and no request', async () => {
+    it('shows all of a valid history, without errors or network requests', async () => {
       await openSample({});
       expect(await page.locator('.badge').textContent()).toBe('Valid');
       expect(await view()).toMatchObject({ whole: true });
@@ -110,7 +110,7 @@ describe.skipIf(!found)(
         expect(legend).toContain(term);
     });
 
-    it('opens an invalid history of many keys at its first violation, on the key where it is', async () => {
+    it('opens an invalid history with many keys at its first violation, showing only the affected key', async () => {
       await openSample({ operations: 4_000, keys: 20, functions: ['read', 'write'], lies: 0.001 });
       expect(await page.locator('.badge').textContent()).toBe('Invalid');
       const seen = await page.evaluate(() => {
@@ -238,14 +238,14 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('dims other keys and draws the order of the one that is pointed at', async () => {
+    it('dims the other keys, and draws the order of the key under the pointer', async () => {
       await openSample({ operations: 400, keys: 8 });
       const ink = await page.evaluate(() => {
         const { timeline } = window.porcupinePicture;
         const painted = (): number => {
           timeline.drawNow();
           const overlay = document.querySelector<HTMLCanvasElement>('.timeline-overlay')!;
-          // Read from a copy: a canvas that is read from again and again is warned about.
+          // Read the pixels from a copy, because the browser warns about a canvas that is read repeatedly.
           const copy = new OffscreenCanvas(overlay.width, overlay.height).getContext('2d')!;
           copy.drawImage(overlay, 0, 0);
           const { data } = copy.getImageData(0, 0, overlay.width, overlay.height);
@@ -293,7 +293,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('shows annotations, also by time', async () => {
+    it('shows annotations, including those positioned by time', async () => {
       await openSample(
         {},
         {
@@ -311,7 +311,7 @@ describe.skipIf(!found)(
       const lanes = await page.evaluate(() =>
         window.porcupinePicture.context.lanes.map(({ label, rows }) => [label, rows.length]),
       );
-      // What overlaps, and what falls on one point, lies in rows under one another.
+      // Annotations that overlap, or that fall on the same point, are placed in separate rows.
       expect(lanes).toEqual([
         ['leader', 1],
         ['fault', 2],
@@ -379,7 +379,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('draws only what is in view of a hundred thousand operations', async () => {
+    it('draws only the visible operations of a history with 100,000 operations', async () => {
       await openSample({
         operations: 100_000,
         keys: 100,
@@ -400,14 +400,15 @@ describe.skipIf(!found)(
         };
         return [median(1), median(0.5), median(0.001)];
       });
-      // Measured at 5, 5 and 1 ms; the bounds only have to tell drawing what is visible from drawing everything.
+      // These took 5, 5 and 1 ms when measured. The bounds are loose, because they only need to detect that the whole
+      // history is being drawn.
       expect(whole).toBeLessThan(100);
       expect(half).toBeLessThan(60);
       expect(close).toBeLessThan(40);
       expect(trouble).toEqual([]);
     });
 
-    it('scrolls a thousand processes', async () => {
+    it('can scroll through a thousand processes', async () => {
       await openSample({ operations: 3_000, processes: 1_000, functions: ['read', 'write'] });
       await page.locator('.timeline-picture').focus();
       const last = await page.evaluate(() => {
@@ -426,7 +427,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('leads from a cycle to its transactions, by pointer and by keyboard', async () => {
+    it('navigates from a cycle to its transactions, by pointer and by keyboard', async () => {
       await open(renderIsolationPicture(...checked([...filler(50, 'a'), ...ring(3), ...filler(50, 'b')])));
       expect(await page.locator('.levels .asked').getAttribute('title')).toBe('serializable');
       const levels = await page
@@ -449,7 +450,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('marks an allowed anomaly, keeps text as text, and fits a long cycle on a narrow screen', async () => {
+    it('marks an allowed anomaly, shows hostile values as plain text, and fits a long cycle on a narrow screen', async () => {
       await page.setViewportSize({ width: 360, height: 700 });
       await open(
         renderIsolationPicture(

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { placePoints } from './points.ts';
 
-describe('points of operations that take effect one after the other', () => {
-  it('lie in their intervals and in their order', () => {
-    // Made from points that are known to work, so that an order exists.
+describe('the linearization points of an order', () => {
+  it('lie within the intervals of their operations, and follow the order', () => {
+    // Each interval is built around a known point, so a valid choice of points always exists.
     const interval = fc.tuple(fc.nat(1000), fc.nat(300), fc.nat(300));
     fc.assert(
       fc.property(fc.array(interval, { maxLength: 40 }), (made) => {
@@ -21,7 +21,7 @@ describe('points of operations that take effect one after the other', () => {
     );
   });
 
-  it('are spread where several take effect at one time', () => {
+  it('are spread out if several would coincide', () => {
     const points = placePoints(Float64Array.of(0, 0, 0), Float64Array.of(8, 9, 10));
     expect([...points]).toEqual([2, 4, 6]);
   });

@@ -1,10 +1,11 @@
 /**
- * Chooses a point for each operation at which it takes effect, in order and within its own interval. An operation is
- * placed no earlier than the latest begin so far. Operations that would share a point are spread out, up to the point
- * of the next operation or the earliest end among them and the later operations.
+ * Chooses the point at which each operation takes effect. The points follow the order, and each lies within its
+ * operation's interval. An operation is placed no earlier than the latest begin so far. Operations that would share a
+ * point are spread out. They may spread up to the point of the next operation, but not past the end of any of them or
+ * of any later operation.
  *
- * @param begins of the operations, in the order in which they take effect
- * @param ends of the same operations, in the same order
+ * @param begins where the operations begin, in the order in which they take effect
+ * @param ends where the same operations end, in the same order
  */
 export function placePoints(begins: Float64Array, ends: Float64Array): Float64Array {
   const { length } = begins;

@@ -7,15 +7,18 @@ import { info } from './model.ts';
 export interface Row {
   readonly label: string;
   readonly process: number;
-  /** Numbers of operations, in the order of their calls. */
+  /** The indices of the operations, in the order of their calls. */
   readonly operations: Int32Array;
-  /** For each operation, the furthest end of it and all operations before it, as a position in `model.points`. */
+  /**
+   * For each operation, the latest end among that operation and all earlier operations in the row, as an index into
+   * `model.points`.
+   */
   readonly reach: Int32Array;
 }
 
 /**
- * A lane per process, and a second row in it only for operations that overlap others of the same process. An
- * operation of unknown outcome makes way for the next one.
+ * Creates a lane for each process. A lane gets additional rows only if operations of its process overlap. An operation
+ * of unknown outcome needs no additional row, because its bar ends where the next operation begins.
  */
 export function makeRows(model: Model, shown: Uint8Array | undefined): Row[] {
   const byProcess = new Map<number, number[]>();
@@ -62,12 +65,15 @@ function toRow(model: Model, process: number, operations: readonly number[], dep
   };
 }
 
-/** The position in a row of the first operation that reaches a place on the axis. */
+/** Returns the position in a row of the first operation that ends at or after a given position on the axis. */
 export function firstReaching({ reach }: Row, axis: Axis, place: number): number {
   return lowerBound(reach.length, place, (i) => axis.ofRank(reach[i]!));
 }
 
-/** Where an operation in a row is drawn to: one of unknown outcome ends where the next one begins. */
+/**
+ * Returns where the bar of an operation ends. For an operation of unknown outcome, that is where the next operation in
+ * the row begins.
+ */
 export function drawnEnd({ operations }: Row, model: Model, axis: Axis, position: number): number {
   const number = operations[position]!;
   const next = operations[position + 1];

@@ -23,7 +23,7 @@ import { axisHeight, gutter, layOut, padRight } from './layout.ts';
 import type { Layout } from './layout.ts';
 import { placeOf, textOf } from './model.ts';
 
-/** The big picture of the history. Its rows scroll. */
+/** The main view of the history. Its rows can be scrolled. */
 export class Timeline extends OperationPane<Target> {
   readonly element: HTMLElement;
   readonly context: Context;
@@ -141,7 +141,7 @@ export class Timeline extends OperationPane<Target> {
       drawLabels(frame);
       for (const partition of context.model.violations) this.#markViolation(frame, partition);
     });
-    // Arrows between bars of the first row swing out above it.
+    // Extend the clipping area upwards, because arrows between bars of the first row curve above that row.
     this.within(frame, top - 6, height, () => this.#markExample(frame));
     this.within(frame, 0, height, () => drawViolationFlags(frame));
   }
@@ -150,7 +150,10 @@ export class Timeline extends OperationPane<Target> {
     this.#mark(frame, this.context.model.data.partitions[partition]!.violation!.operations);
   }
 
-  /** The anomaly that is looked at, with its edges; or else the transactions of all that the level forbids. */
+  /**
+   * Marks the selected anomaly and draws its edges. If no anomaly is selected, marks the transactions of all anomalies
+   * that the level forbids.
+   */
   #markExample(frame: Frame): void {
     const { model, filter, selection } = this.context;
     if (filter.example === undefined) {
@@ -172,7 +175,7 @@ export class Timeline extends OperationPane<Target> {
     drawEdges(frame, drawn);
   }
 
-  /** Marks those of the operations that are in view and that the filter admits. */
+  /** Marks the given operations if they are in view and match the filter. */
   #mark(frame: Frame, operations: readonly number[]): void {
     this.mark(frame, operations, (number) => {
       const box = this.context.selection.mask[number] === 1 ? boxOf(frame, number) : undefined;
@@ -182,12 +185,15 @@ export class Timeline extends OperationPane<Target> {
 
   protected calloutOf(number: number): string {
     const { model } = this.context;
-    // The steps of a transaction would cover the arrows.
+    // A transaction is labelled only with its name, because a list of its steps would cover the arrows.
     const text = model.noun === 'operation' ? textOf(model, number) : `T${model.data.operations.id[number]}`;
     return format.clip(text, 40);
   }
 
-  /** The order that is shown by default: that of the only partition, or of the partition that the filter selects. */
+  /**
+   * Returns the order that is shown by default. It is the main order of the only partition, or of the partition that
+   * the filter selects.
+   */
   #loneOrder(): OrderData | undefined {
     const { model, filter } = this.context;
     const { partitions } = model.data;
@@ -195,7 +201,7 @@ export class Timeline extends OperationPane<Target> {
     return lone === undefined || this.#orderAsked() !== undefined ? undefined : partitions[lone]?.orders[0];
   }
 
-  /** The order of the operation that is pointed at. */
+  /** Returns the order that contains the operation which is pinned or under the pointer. */
   #orderAsked(): OrderData | undefined {
     const number = this.shownOperation;
     return number === undefined ? undefined : placeOf(this.context.model, number)?.order;
@@ -239,7 +245,9 @@ export class Timeline extends OperationPane<Target> {
     return target.kind === 'operation' ? target.number : target.annotation;
   }
 
-  /** What is pinned to an operation moves with it, as far as the edge. */
+  /**
+   * A tooltip that is pinned to an operation follows the operation's bar, but stops at the edge of the plotted area.
+   */
   protected follow({ target, point }: Shown<Target>): Point {
     const frame = this.#frame();
     const spot = target.kind === 'operation' ? this.context.spotOf(target.number) : undefined;

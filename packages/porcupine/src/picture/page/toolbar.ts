@@ -10,7 +10,7 @@ import { laneName } from './model.ts';
 import type { Timeline } from './timeline.ts';
 import type { Tour } from './tour.ts';
 
-/** With more keys than this, the search is the way to find one. */
+/** If there are more keys than this, the user has to find a key with the search box. */
 const mostKeys = 2_000;
 
 export interface Toolbar {
@@ -52,7 +52,7 @@ export function makeToolbar(context: Context, timeline: Timeline, tour: Tour | E
       alone: alone.chosen().size > 0,
     });
   const reset = button('Clear', () => context.setFilter(everything), { class: 'quiet' });
-  /** The filter may be set from elsewhere, too. */
+  /** Updates the controls from the filter, which other parts of the page can also change. */
   const say = (): void => {
     const { filter, selection } = context;
     key.value = filter.partition === undefined ? '' : String(filter.partition);

@@ -2,7 +2,7 @@ import type { Context } from './context.ts';
 import { everything } from './filter.ts';
 import type { Timeline } from './timeline.ts';
 
-/** Leads from one violation to the next. */
+/** Navigates from one violation to the next. */
 export class Tour {
   readonly #context: Context;
   readonly #timeline: Timeline;
@@ -13,7 +13,9 @@ export class Tour {
     this.#timeline = timeline;
   }
 
-  /** Shows a violation: its partition alone where there are several, and its operations in view. */
+  /**
+   * Brings the operations of a violation into view. If there are several partitions, all other partitions are hidden.
+   */
   show(partition: number): void {
     this.#isolate(partition);
     const { operations } = this.#context.model.data.partitions[partition]!.violation!;

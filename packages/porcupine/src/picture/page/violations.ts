@@ -5,9 +5,12 @@ import { keyOf, textOf } from './model.ts';
 import type { Model } from './model.ts';
 import type { Tour } from './tour.ts';
 
-/** The maximum number of violations shown; a broken system has thousands that say the same. The first one is open. */
+/**
+ * The maximum number of violations that are shown. A broken system can produce thousands of similar violations. The
+ * first one starts expanded.
+ */
 const mostShown = 50;
-/** The maximum number of operations that are drawn and listed for a violation that could not be made small. */
+/** The maximum number of operations that are drawn and listed for a violation that could not be minimized. */
 const mostOperations = 40;
 
 /** The section that lists the violations, or undefined if there are none. */
