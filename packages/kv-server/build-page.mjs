@@ -1,4 +1,4 @@
-// Bundles the live page; with `--check`, only looks whether the bundle is fresh.
+// Bundles the live page. With `--check`, it only checks that the bundle is up to date.
 import { fileURLToPath } from 'node:url';
 
 import { bundlePage } from '../../tools/build/bundle-page.mjs';

@@ -1,5 +1,6 @@
-// Makes one file of the daemon and everything it imports, which plain Node.js runs with nothing beside it, and puts the rest of its
-// image next to it: the command `seaworthy`, also as one file, the Dockerfile and the programs that this runs.
+// Bundles the daemon and all its imports into one file, which Node.js can run without any dependencies. The rest of the
+// container image is placed next to it: the `seaworthy` command (also as one file), the Dockerfile, and the programs
+// that the Dockerfile runs.
 import { copyFileSync, cpSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 

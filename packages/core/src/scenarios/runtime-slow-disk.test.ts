@@ -13,7 +13,7 @@ function campaigns(): number {
 }
 
 describe('a slow disk', () => {
-  it('of the leader holds up neither heartbeats nor commits by the others', async () => {
+  it('on the leader delays neither heartbeats nor commits by the followers', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -30,7 +30,7 @@ describe('a slow disk', () => {
     expect(leader.log.waiting).toBeGreaterThan(0);
   });
 
-  it('of the leader does not count towards a majority', async () => {
+  it('on the leader does not count towards a majority', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -46,7 +46,7 @@ describe('a slow disk', () => {
     expect(asked.outcome).toMatchObject({ ok: true });
   });
 
-  it('of a follower holds up its acknowledgements, and nothing else', async () => {
+  it("on a follower delays only that follower's acknowledgements", async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -65,7 +65,7 @@ describe('a slow disk', () => {
     expect(leader.node?.status().peers.every(({ match }) => match === leader.node?.status().last)).toBe(true);
   });
 
-  it('of everybody makes everything slow, and nobody campaign', async () => {
+  it('on every node slows all writes, but causes no election', async () => {
     cluster = await ledgers(3, { diskMs: 400 });
     await one(cluster, 'first');
     const before = campaigns();
@@ -75,7 +75,7 @@ describe('a slow disk', () => {
     expect(campaigns()).toBe(before);
   });
 
-  it('makes what was proposed meanwhile share one sync', async () => {
+  it('makes the proposals that arrive during one sync share the next sync', async () => {
     cluster = await ledgers(3, { diskMs: 100 });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -89,7 +89,7 @@ describe('a slow disk', () => {
     expect(cluster.clock.monotonicNow() - begin).toBeLessThan(50 * 5 + 3 * 100);
   });
 
-  it('of a candidate holds back its candidacy: a vote counts when it is durable', async () => {
+  it('on a candidate delays its election, because its own vote counts only once it is durable', async () => {
     cluster = await ledgers(1);
     const [only] = cluster.members;
     if (only === undefined) throw new Error('expected a server');

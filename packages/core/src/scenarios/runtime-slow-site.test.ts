@@ -38,7 +38,7 @@ describe('a cluster whose election timeout is too short', () => {
     { roundTripMs: 2, diskMs: 700 },
     { roundTripMs: 800, diskMs: 400 },
   ])(
-    'elects and replaces a leader with round trips of $roundTripMs ms and syncs of $diskMs ms, and names the setting',
+    'elects and replaces a leader with round trips of $roundTripMs ms and syncs of $diskMs ms, and warns about electionTimeoutMs',
     async ({ roundTripMs, diskMs }) => {
       await startOn(roundTripMs, diskMs);
       await cluster.crash(await write());
@@ -49,7 +49,7 @@ describe('a cluster whose election timeout is too short', () => {
     },
   );
 
-  it('answers reads and proposals on a follower, once it has seen that the answers come late', async () => {
+  it("answers reads and proposals on a follower, once the follower has noticed that the leader's replies are slow", async () => {
     await startOn(700, 0);
     const [follower] = cluster.followersOf(await write());
     if (follower === undefined) throw new Error('there is no follower');
@@ -63,7 +63,7 @@ describe('a cluster whose election timeout is too short', () => {
   });
 });
 
-describe('a cluster whose election timeout suits its site', () => {
+describe('a cluster whose election timeout suits its network and disks', () => {
   it('replaces its leader without a warning', async () => {
     await startOn(100, 20);
     await cluster.crash(await write());

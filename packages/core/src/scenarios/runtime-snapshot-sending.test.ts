@@ -13,7 +13,7 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-/** Counts what is read of it, and from where. */
+/** A snapshot store that counts the bytes read from it, and records the offset of each read. */
 class CountingStore extends MemorySnapshotStore {
   readonly offsets: number[] = [];
   bytes = 0;
@@ -29,7 +29,7 @@ class CountingStore extends MemorySnapshotStore {
 
 const LINES = 400;
 
-/** A follower that needs a snapshot of some kilobytes, as soon as it can be reached again. */
+/** Sets up a follower that will need a snapshot of a few kilobytes as soon as it is reachable again. */
 async function behind(node: object = {}): Promise<readonly [leader: Server, late: Server, bytes: number]> {
   cluster = await ledgers(3, {
     snapshots: () => new CountingStore(),
@@ -53,8 +53,8 @@ function storeOf({ snapshots }: Server): CountingStore {
   return snapshots as CountingStore;
 }
 
-describe('a snapshot on its way to a follower', () => {
-  it('is sent no faster than was asked for, while everything else goes on', async () => {
+describe('a snapshot that is being sent to a follower', () => {
+  it('does not exceed the configured rate, and does not stop other work', async () => {
     const rate = 5_000;
     const [leader, late, bytes] = await behind({ snapshotBytesPerSecond: rate });
     const begin = cluster.clock.monotonicNow();
@@ -69,7 +69,7 @@ describe('a snapshot on its way to a follower', () => {
     }
     const tookMs = cluster.clock.monotonicNow() - begin;
     expect(sent(leader)).toEqual([true]);
-    // The last part leaves when all the others have had their time.
+    // The last chunk is sent only after the rate limit has allowed time for all earlier chunks.
     expect(tookMs).toBeGreaterThan(((bytes * 0.9) / rate) * 1_000);
     expect(tookMs).toBeLessThan(((bytes * 1.3) / rate) * 1_000 + 1_000);
     expect(during).toBeGreaterThan(5);
@@ -77,7 +77,7 @@ describe('a snapshot on its way to a follower', () => {
     expect(cluster.leader, 'nobody campaigned').toBe(leader);
   });
 
-  it('is the only one, though the leader takes others under sustained writes before it arrives', async () => {
+  it('is the only snapshot sent, even if sustained writes make the leader take newer snapshots meanwhile', async () => {
     const [leader, late] = await behind({
       snapshotBytesPerSecond: 5_000,
       snapshotEveryEntries: 100,
@@ -95,7 +95,7 @@ describe('a snapshot on its way to a follower', () => {
     expect(sent(leader)).toEqual([true]);
   });
 
-  it('goes on where a broken way left off', async () => {
+  it('resumes where it left off after the connection breaks', async () => {
     const [leader, late, bytes] = await behind({ snapshotBytesPerSecond: 5_000 });
     cluster.hub.heal();
     const store = storeOf(leader);
@@ -110,7 +110,7 @@ describe('a snapshot on its way to a follower', () => {
     expect(store.bytes - before, 'hardly anything was sent twice').toBeLessThan(bytes * 1.2);
   });
 
-  it('goes on where it left off even if the receiver went down in between', async () => {
+  it('resumes where it left off even if the receiver has restarted', async () => {
     const [leader, late, bytes] = await behind({ snapshotBytesPerSecond: 5_000 });
     cluster.hub.heal();
     const store = storeOf(leader);
@@ -122,7 +122,7 @@ describe('a snapshot on its way to a follower', () => {
     expect(store.bytes - before).toBeLessThan(bytes * 1.2);
   });
 
-  it('is begun anew when another leader sends another one', async () => {
+  it('starts from the beginning when a new leader sends its own snapshot', async () => {
     const [leader, late, bytes] = await behind({ snapshotBytesPerSecond: 5_000 });
     cluster.hub.heal();
     const store = storeOf(leader);
@@ -136,7 +136,7 @@ describe('a snapshot on its way to a follower', () => {
     expect(late.machine.lines).toEqual(next.machine.lines);
   });
 
-  it('comes to its end by and by, however often its way breaks', async () => {
+  it('eventually arrives, however often the connection breaks', async () => {
     const [leader, late] = await behind({ snapshotBytesPerSecond: 5_000 });
     cluster.hub.heal();
     const store = storeOf(leader);
@@ -150,7 +150,7 @@ describe('a snapshot on its way to a follower', () => {
     expect(sent(leader).at(-1)).toBe(true);
   });
 
-  it('is not sent once appends are enough again', async () => {
+  it('is not followed by another snapshot once appends can keep the follower up to date', async () => {
     const [leader, late] = await behind();
     cluster.hub.heal();
     await cluster.until(() => late.machine.lines.length === leader.machine.lines.length);

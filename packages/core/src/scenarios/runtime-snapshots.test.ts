@@ -15,7 +15,7 @@ async function commit(count: number, servers = cluster.members.length): Promise<
   for (let done = 0; done < count; done++) await one(cluster, `${done}`, servers);
 }
 
-describe('when a running node takes snapshots', () => {
+describe('a running node that takes snapshots', () => {
   let gate: Gate;
 
   async function gated(node: object): Promise<Member<Ledger, string>> {
@@ -28,7 +28,7 @@ describe('when a running node takes snapshots', () => {
     return node?.status().snapshot ?? 0;
   }
 
-  it('one becomes due while another is being taken, it is taken next, though nothing else happens', async () => {
+  it('takes a snapshot that became due during the previous snapshot, without waiting for another entry', async () => {
     const only = await gated({ snapshotEveryEntries: 10 });
     gate.close();
     await commit(35);
@@ -39,8 +39,8 @@ describe('when a running node takes snapshots', () => {
     expect(taken, 'the one that was begun, and one for everything since').toEqual([10, 36]);
   });
 
-  // What becomes due during takeSnapshot() is looked at again only when the next entry is applied.
-  it('one becomes due while one that was asked for is being taken, it is taken next, too', async () => {
+  // No further entry is applied here, so the node must check for a due snapshot when takeSnapshot() ends.
+  it('takes a snapshot that became due during a call of takeSnapshot(), once that call ends', async () => {
     const only = await gated({ snapshotEveryEntries: 10 });
     await commit(1);
     gate.close();
@@ -52,7 +52,7 @@ describe('when a running node takes snapshots', () => {
     expect(snapshotOf(only)).toBeGreaterThan(10);
   });
 
-  it('whoever asks for one while another is being taken gets one of that moment or later', async () => {
+  it('answers takeSnapshot() during another snapshot with a snapshot at least as recent as the call', async () => {
     const only = await gated({ snapshotEveryEntries: 1_000 });
     await commit(3);
     gate.close();
@@ -68,7 +68,7 @@ describe('when a running node takes snapshots', () => {
     expect(snapshotOf(only)).toBe(7);
   });
 
-  it('it takes none of what it has one of already, nor of nothing', async () => {
+  it('takes no second snapshot of the same state, and no snapshot before it has applied anything', async () => {
     const only = await gated({ snapshotEveryEntries: 1_000 });
     await commit(3);
     await only.node?.takeSnapshot();
@@ -80,7 +80,7 @@ describe('when a running node takes snapshots', () => {
     expect((idle.snapshots as GatedSnapshotStore).writes).toBe(0);
   });
 
-  it('it goes on applying and answering meanwhile', async () => {
+  it('keeps applying entries and answering reads while a snapshot is being written', async () => {
     const only = await gated({ snapshotEveryEntries: 5 });
     gate.close();
     await commit(30);
@@ -98,7 +98,7 @@ describe('when a running node takes snapshots', () => {
     await cluster.until(() => only.machine.texts.length === 30);
   });
 
-  it('goes on without one while the store has no room, and takes one when it has', async () => {
+  it('postpones a snapshot while the store is full, and takes it once there is space', async () => {
     const store = new FullSnapshotStore(0);
     cluster = await ledgers(1, { snapshots: () => store, node: { snapshotEveryEntries: 10 } });
     const only = await cluster.elected();
@@ -112,7 +112,7 @@ describe('when a running node takes snapshots', () => {
     await commit(1);
   });
 
-  it('it goes on when the state machine fails to give its state, and asks it again later', async () => {
+  it('keeps running when the state machine fails to produce a snapshot, and tries again later', async () => {
     const only = await gated({ snapshotEveryEntries: 10 });
     const { machine } = only;
     const give = machine.snapshot.bind(machine);
@@ -139,7 +139,7 @@ describe('when a running node takes snapshots', () => {
     expect(await cluster.finished(only.node?.takeSnapshot() ?? Promise.resolve(false))).toBe(true);
   });
 
-  it('one is due after so many bytes as well as after so many entries', async () => {
+  it('takes a snapshot after the configured number of bytes, even if the number of entries is not reached', async () => {
     const only = await gated({ snapshotEveryEntries: 1_000, snapshotEveryBytes: 5_000 });
     await one(cluster, 'x'.repeat(4_000));
     expect(snapshotOf(only)).toBe(0);
@@ -152,7 +152,7 @@ describe('when a running node takes snapshots', () => {
     await cluster.until(() => snapshotOf(only) === 5);
   });
 
-  it('nothing is told of one that ends after the node has stopped', async () => {
+  it('emits no event for a snapshot that finishes after the node has stopped', async () => {
     const only = await gated({ snapshotEveryEntries: 1_000 });
     await commit(3);
     gate.close();
@@ -185,7 +185,7 @@ describe('when a running node restores snapshots', () => {
 
   const storeOfSlow = (): GatedSnapshotStore => slow.snapshots as GatedSnapshotStore;
 
-  /** It misses enough to be sent a snapshot, which has arrived when this resolves. */
+  /** Makes the slow node miss enough entries to need a snapshot, and resolves when that snapshot has arrived. */
   async function miss(): Promise<void> {
     others.hub.cut.add(slow.id);
     await commit(12, 2);
@@ -215,7 +215,7 @@ describe('when a running node restores snapshots', () => {
     expect(slow.machine.lines).toEqual(others.leader?.machine.lines);
   });
 
-  it('those that were received do not pile up where it never gets to take one', async () => {
+  it('received snapshots do not pile up on a node that never takes a snapshot of its own', async () => {
     await start();
     for (let round = 0; round < 5; round++) await miss();
     await others.run(100);
@@ -225,7 +225,7 @@ describe('when a running node restores snapshots', () => {
     expect(arrived.filter((_, place) => areStored[place])).toEqual(arrived.slice(-2));
   });
 
-  it('it says that it lives, and what it has applied, however long that takes', async () => {
+  it('the node stays responsive and reports its applied index, however long the restore takes', async () => {
     await behind();
     const { leader } = others;
     await others.run(3_000);
@@ -242,7 +242,7 @@ describe('when a running node restores snapshots', () => {
     expect(slow.machine.lines).toEqual(leader?.machine.lines);
   });
 
-  it('the next one is restored after it, when the leader goes on faster than it does', async () => {
+  it('the node restores one snapshot after another if the leader advances faster than the node restores', async () => {
     await behind();
     await commit(30, 2);
     await others.run(2_000);
@@ -253,7 +253,7 @@ describe('when a running node restores snapshots', () => {
     expect(slow.machine.lines).toEqual(others.leader?.machine.lines);
   });
 
-  it('a power failure in the middle leaves a node that starts from the new state', async () => {
+  it('a node that loses power during a restore starts again from the new snapshot', async () => {
     await behind();
     await others.restart(slow);
     expect(slow.machine.texts.length).toBeGreaterThan(8);

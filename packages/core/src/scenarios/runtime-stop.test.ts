@@ -10,7 +10,7 @@ afterEach(async () => {
 });
 
 describe('stopping a node', () => {
-  it('makes durable what it took, so that nothing is lost even if all are stopped at once', async () => {
+  it('makes the entries that it accepted durable, so that nothing is lost even if all nodes stop at once', async () => {
     cluster = await ledgers(3, { diskMs: 10 });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -25,7 +25,7 @@ describe('stopping a node', () => {
     for (const { machine } of cluster.members) expect(machine.texts).toEqual(['first', 'x', 'last']);
   });
 
-  it('answers everybody who waits, and whoever asks afterwards, each once', async () => {
+  it('answers every pending call and every later call exactly once', async () => {
     cluster = await ledgers(3, { node: { forwardProposals: true } });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -68,7 +68,7 @@ describe('stopping a node', () => {
     node.forgetLeader();
   });
 
-  it('ends its part: it sends nothing, applies nothing, sets no timer, and tells that it has stopped last', async () => {
+  it('ends all its messages, applying and timers, and emits "stopped" as its last event', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -87,7 +87,7 @@ describe('stopping a node', () => {
     expect(leader.events.filter(({ type }) => type === 'stopped')).toHaveLength(1);
   });
 
-  it('twice is the same as once', async () => {
+  it('a second time has no further effect', async () => {
     cluster = await ledgers(1);
     const only = await cluster.elected();
     await Promise.all([only.node?.stop(), only.node?.stop()]);
@@ -95,7 +95,7 @@ describe('stopping a node', () => {
     expect(only.events.filter(({ type }) => type === 'stopped')).toHaveLength(1);
   });
 
-  it('after leadership was handed over leaves no gap in which nobody leads', async () => {
+  it('after a leadership transfer does not leave the cluster waiting for an election', async () => {
     cluster = await ledgers(3, { stepMs: 1 });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -106,7 +106,7 @@ describe('stopping a node', () => {
     expect(cluster.clock.monotonicNow() - begin, 'far less than an election timeout').toBeLessThan(100);
   });
 
-  it('leaves the state machine as it was when the node failed, and says why to whoever asks', async () => {
+  it('because of a failure leaves the state machine unchanged, and tells callers why', async () => {
     cluster = await ledgers(1);
     const only = await cluster.elected();
     await one(cluster, 'first');

@@ -15,7 +15,7 @@ import {
 
 const LIMITS = { electionTicks: 10, heartbeatTicks: 2, keepEntries: 0, keepEntriesForSlow: 0 };
 
-/** n1 leads, its disk stands still, and `x` is committed by the disks of the others. */
+/** n1 is the leader, its disk completes no write, and `x` is committed because the followers have stored it. */
 function leaderWithSlowDisk(): ScriptedCluster {
   const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
   cluster.elect('n1');
@@ -35,7 +35,7 @@ describe('thesis §10.2.1: the leader’s own disk is the slowest', () => {
     cluster.restart('n1');
     expect(cluster.node('n1').view).toMatchObject({ last: 1, commit: 0 });
     forgetLeader(cluster, 'n1', 'n2', 'n3');
-    // It lacks what it committed itself, and so cannot lead.
+    // n1 has lost an entry that it committed itself, so it cannot be elected.
     cluster.step('n1', { type: 'campaign' });
     cluster.stabilize();
     expect(cluster.node('n1').view.role).not.toBe('leader');
@@ -101,7 +101,8 @@ describe('thesis §10.2.2: appends are sent ahead of their answers', () => {
     expect(cluster.network.filter(fits({ type: 'append-request' }))).toHaveLength(8);
     cluster.network.splice(3, 1);
     cluster.stabilize();
-    // The first three arrived; the others could not be joined to them, and what was lost was sent again.
+    // The first three appends arrived. The follower could not attach those after the gap, so the missing entries were
+    // sent again.
     expect(cluster.node('n2').view.last).toBe(9);
     expect(cluster.node('n1').view.commit).toBe(9);
     expect(appends).toBeLessThanOrEqual(8 + 8);

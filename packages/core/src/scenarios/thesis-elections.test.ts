@@ -101,7 +101,7 @@ describe('thesis §3.10: leadership is handed over', () => {
     hear(cluster, 'n2', 'n1', call);
     cluster.stabilize();
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', term: 2 });
-    // A second copy of the call finds a leader of a newer term.
+    // A duplicate of the timeout-now message has no effect, because n2 already leads a newer term.
     hear(cluster, 'n2', 'n1', call);
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', term: 2 });
   });

@@ -22,7 +22,7 @@ function configurationOf(cluster: ScriptedCluster, name: string): Configuration 
   return cluster.node(name).view.configuration;
 }
 
-/** Lets time pass on every node that is up, and everything arrive. */
+/** Ticks every live node `ticks` times, and delivers all messages after each tick. */
 function pass(cluster: ScriptedCluster, ticks: number): void {
   for (let count = 0; count < ticks; count++) {
     for (const { id, alive } of cluster.nodes) if (alive) cluster.tick(id);
@@ -37,7 +37,7 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
     change(cluster, 'n1', '+n2');
     cluster.stabilize(({ message }) => message.type !== 'append-accepted');
     for (let round = 0; round < 3; round++) {
-      // Enough comes in during a round of 15 ticks that the next one has something to bring.
+      // Enough is proposed during each round of 15 ticks that the next round has entries to replicate.
       for (let count = 0; count < 15; count++) {
         cluster.tick('n1');
         cluster.propose('n1', `${round}/${count}`);
@@ -46,7 +46,7 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
         cluster.stabilize(({ message }) => message.type !== 'append-accepted');
       }
       cluster.tick('n1', 2);
-      // One acknowledgement ends the round, and it took too long.
+      // One acknowledgement ends the round, but the round took too long for n2 to become a voter.
       while (!cluster.network.some(fits({ from: 'n2', type: 'append-accepted' }))) {
         if (cluster.node('n2').pendingWrites > 0) cluster.completeWrite('n2');
         else cluster.deliver();
@@ -60,9 +60,9 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
     expect(configurationOf(cluster, 'n1')).toEqual(configuration(names('n1', 'n2')));
   });
 
-  // A first round that took longer than an election timeout, as the transfer of a snapshot does, is followed by no other
-  // one while nothing is proposed: CatchUp.reached is asked by append-accepted alone, and nothing is sent to a newcomer
-  // that has everything. A lone later proposal ends a round that lasted since then, too long again.
+  // The first catch-up round can take longer than an election timeout, as the transfer of a snapshot does. If nothing
+  // is proposed afterwards, the leader sends the newcomer no more appends, so no acknowledgement ends a second, shorter
+  // round. The newcomer must become a voter all the same.
   it('a newcomer whose snapshot took long becomes a voter of a leader that has nothing new to tell', () => {
     const cluster = new ScriptedCluster({ size: 1, spares: 1, limits: LIMITS });
     cluster.elect('n1');
@@ -95,7 +95,8 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
       cluster.tick('n1');
       stabilizeAmong(cluster, 'n1', 'n3');
     }
-    // n1 and n3 are two of three, though n3 is to go: no member goes or comes before n4 has caught up.
+    // n1 and n3 are still a majority of three, although n3 is to be removed. The voters do not change until n4 has
+    // caught up.
     expect(textsOf(cluster.node('n1'))).toHaveLength(50);
     expect(configurationOf(cluster, 'n1')).toMatchObject({
       voters: names('n1', 'n2', 'n3'),
@@ -163,7 +164,7 @@ describe('thesis §4.2.3: a server that was removed', () => {
       cluster.tick('n1');
       stabilizeWithout(cluster, 'n4');
     }
-    // No node tells it any more, and it hears nothing; but every node hears it.
+    // No node sends anything to the removed n4 any more, but every node still receives its messages.
     let asked = 0;
     for (let count = 0; count < 100; count++) {
       for (const { id } of cluster.nodes) cluster.tick(id);
@@ -225,7 +226,10 @@ describe('thesis §4.2.3: a server that was removed', () => {
 });
 
 describe('thesis §4.3: the leader crashes in each phase of a change', () => {
-  /** n1 replaces n2 and n3 by n4 and n5: entry 2 waits for the newcomers, 3 is joint, 4 ends it. */
+  /**
+   * n1 replaces n2 and n3 with n4 and n5. Entry 2 adds the newcomers as learners, entry 3 is the joint configuration,
+   * and entry 4 leaves the joint configuration.
+   */
   const PHASES: readonly (readonly [phase: string, last: number, heardBy: readonly string[]])[] = [
     ['before anybody heard that newcomers are to come', 2, []],
     ['when only one other knows that newcomers are to come', 2, ['n2']],
@@ -253,7 +257,8 @@ describe('thesis §4.3: the leader crashes in each phase of a change', () => {
       cluster.crash('n1');
       for (const name of heardBy) expect(cluster.node(name).view.last).toBe(last);
       const { commit } = { commit: cluster.invariants.committed.length };
-      // Those who are left go on where they can; then n1 is back, without what never reached its disk.
+      // The surviving nodes make progress if they can. Then n1 restarts, without the entries that never reached its
+      // disk.
       pass(cluster, 60);
       cluster.restart('n1');
       pass(cluster, 60);
@@ -264,7 +269,7 @@ describe('thesis §4.3: the leader crashes in each phase of a change', () => {
       expect(leader?.configuration).toEqual(
         configuration(isNew ? names('n1', 'n4', 'n5') : names('n1', 'n2', 'n3')),
       );
-      // A configuration that newcomers have committed along with the others is never taken back.
+      // Once both the old and the new voters have committed the joint configuration, the change is never rolled back.
       if (last > 3) expect(isNew).toBe(true);
       for (const voter of leader?.configuration.voters ?? []) {
         expect(cluster.node(voter).view.leader).toBe(leader?.id);

@@ -21,7 +21,7 @@ import {
   textsOf,
 } from '../testing/internal/scripting.ts';
 
-/** Ticks of a millisecond, an election timeout of at least 10 of them, and leases one shorter. */
+/** A tick lasts 1 ms, the election timeout is at least 10 ticks, and a lease is one tick shorter than that. */
 const LEASES = { electionTicks: 10, heartbeatTicks: 1, leaseMs: 9 };
 
 function ask(cluster: ScriptedCluster, name: string, id: number, now: number): void {
@@ -32,7 +32,7 @@ function tickAt(cluster: ScriptedCluster, now: number, ...ids: readonly string[]
   for (const id of ids) cluster.step(id, { type: 'tick', now });
 }
 
-/** Three nodes that n1 leads; n3 has heard nothing for long. At 130 n2 answered n1, and so n1 holds a lease. */
+/** Three nodes led by n1. n3 has received nothing for a long time. n2 answered n1 at time 130, so n1 holds a lease. */
 function leasedByN2(): ScriptedCluster {
   const cluster = new ScriptedCluster({ size: 3, limits: LEASES });
   forgetLeader(cluster, 'n1', 'n2', 'n3');
@@ -44,7 +44,7 @@ function leasedByN2(): ScriptedCluster {
   return cluster;
 }
 
-/** Whether n1 answers a read at once, without a word to any peer. */
+/** Whether n1 answers a read at once, without sending a message to any peer. */
 function readsAlone(cluster: ScriptedCluster, id: number, now: number): boolean {
   cluster.drop();
   ask(cluster, 'n1', id, now);
@@ -61,7 +61,7 @@ describe('thesis §6.4: reads by rounds', () => {
     cluster.stabilize();
     cluster.propose('n1', 'x');
     stabilizeWithout(cluster, 'n3');
-    // n3 knows nothing of the command, whose client has its answer.
+    // The command has been acknowledged to its client, but n3 has not received it.
     for (const name of ['n1', 'n2', 'n3']) cluster.step(name, { type: 'read', id: 1 });
     cluster.stabilize();
     for (const { reads } of cluster.nodes) expect(reads).toEqual([{ id: 1, index: 2 }]);
@@ -87,7 +87,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(readsAlone(cluster, 1, 130)).toBe(true);
     expect(readsAlone(cluster, 2, 138.9)).toBe(true);
     expect(readsAlone(cluster, 3, 139)).toBe(false);
-    // A round that is answered late is worth the less.
+    // The lease counts from the start of the round, so a late answer leaves less of it.
     tickAt(cluster, 140, 'n1');
     const late = hold(cluster, { to: 'n2', type: 'heartbeat-request' });
     cluster.drop();
@@ -117,7 +117,8 @@ describe('thesis §6.4.1: reads by leases', () => {
     };
     const { leaseMs, electionTicks } = raftConfigOf(options);
     const tickMs = tickMsOf({});
-    // Real time: the leader's clock runs slow, the follower's fast, and its first tick comes at once.
+    // The worst case in real time: the leader's clock runs slow, the follower's clock runs fast, and the follower's
+    // first tick comes at once.
     const leaseEnds = (leaseMs ?? Infinity) / (1 - drift);
     const followerVotes = ((electionTicks - 1) * tickMs) / (1 + drift);
     expect(leaseEnds).toBeLessThanOrEqual(followerVotes + 1e-9);
@@ -126,7 +127,8 @@ describe('thesis §6.4.1: reads by leases', () => {
 
   it('end with a promise that lasts an election timeout, by the ticks of who gave it', () => {
     const cluster = leasedByN2();
-    // n2 promised at 130. Its first tick may come at once; nine are not enough to vote for n3, ten are.
+    // At time 130, n2 promised not to vote. Its first tick may come at once. After nine ticks it still refuses to vote
+    // for n3, and after ten it votes.
     tickAt(cluster, 131, ...Array<string>(9).fill('n2'));
     cluster.drop();
     cluster.step('n3', { type: 'campaign' });
@@ -138,7 +140,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     cluster.step('n3', { type: 'campaign' });
     stabilizeAmong(cluster, 'n2', 'n3');
     expect(cluster.node('n3').view.role).toBe('leader');
-    // By then n1 no longer relies on it.
+    // By then, n1 no longer relies on the promise of n2.
     expect(readsAlone(cluster, 1, 140)).toBe(false);
   });
 
@@ -199,13 +201,13 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(cluster.node('n1').view.role).toBe('leader');
     cluster.step('n1', { type: 'read', id: 1 });
     cluster.step('n1', { type: 'read', id: 2, now: 5 });
-    // A cluster of one is its own majority, so both are confirmed; the lease had no part in it.
+    // A single node is its own majority, so both reads are confirmed without the lease.
     expect(cluster.node('n1').reads.map(({ id }) => id)).toEqual([1, 2]);
     expect(cluster.node('n1').view.configuration).toEqual(configuration([nodeId('n1')]));
   });
 
-  // n2 promised not to vote for any node, and then votes for itself: Raft.step on `campaign` does not ask hasLiveLeader,
-  // as it does on `forget-leader` where there are leases.
+  // n2 has promised not to vote for any node, and that includes itself. If the `campaign` input made n2 start an
+  // election at once, n1 could serve a stale read under its lease.
   it('rest on the promise of a node that is told to campaign at once', () => {
     const cluster = leasedByN2();
     cluster.step('n2', { type: 'campaign' });
@@ -215,14 +217,14 @@ describe('thesis §6.4.1: reads by leases', () => {
     for (const { index } of cluster.node('n1').reads) expect(index).toBeGreaterThanOrEqual(elsewhere);
   });
 
-  // handleVoteRequest asks hasLiveLeader only when the request's term is newer than the voter's. A voter that has learned
-  // the candidate's term otherwise (here: by the refusal of a pre-vote that it asked for before it found its leader)
-  // votes in it at once, though it promised its silence to the leader of the term before.
+  // A voter can learn the candidate's term before the vote request arrives. Here it learns the term from the refusal of
+  // a pre-vote that it requested before it found its leader. The voter must still keep the promise not to vote that it
+  // gave to the leader of the previous term.
   it('rest on the promise of a node that has heard of a newer term since', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LEASES });
     forgetLeader(cluster, 'n1', 'n2', 'n3');
     cluster.elect('n1');
-    // n1 is cut off; n2 and n3 ask each other for pre-votes, and these are slow.
+    // n1 is cut off. n2 and n3 ask each other for pre-votes, and these requests are delayed.
     tickAt(cluster, 1, ...Array<string>(30).fill('n2'));
     const askedByN2 = hold(cluster, { from: 'n2', to: 'n3', type: 'pre-vote-request' }).slice(-1);
     tickAt(cluster, 1, ...Array<string>(30).fill('n3'));
@@ -237,7 +239,8 @@ describe('thesis §6.4.1: reads by leases', () => {
       stabilizeAmong(cluster, 'n1', 'n2');
     }
     expect(readsAlone(cluster, 1, 103)).toBe(true);
-    // n3 gets n2's grant, campaigns in term 2, and tells n2 of it by refusing its pre-vote.
+    // n3 receives the pre-vote of n2 and campaigns in term 2. n2 learns of that term when n3 refuses its pre-vote
+    // request.
     release(cluster, granted);
     deliver(cluster, { to: 'n3' });
     flush(cluster, 'n3');

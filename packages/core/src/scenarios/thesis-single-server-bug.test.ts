@@ -14,12 +14,12 @@ import {
 } from '../testing/internal/scripting.ts';
 
 /**
- * Thesis §4.1 as it was corrected on raft-dev in July 2015. n1 begins a change that hardly any node hears of. n2, elected
- * by n3 and n4, begins another one and commits it with n3. If n1 can then lead again with n4, by its own change's
- * majority, what n2 committed is lost.
+ * Thesis §4.1, as corrected on raft-dev in July 2015. n1 begins a membership change that hardly any node receives. n2
+ * is elected by n3 and n4, begins another change, and commits it with n3. If n1 and n4 could then elect n1, as a
+ * majority of the configuration that n1 created, the entries that n2 committed would be lost.
  */
 describe('raft-dev 2015: two changes that were begun by two leaders', () => {
-  /** n1 is asked for its change and loses touch as soon as the change is one that decides. */
+  /** Asks n1 for its change, and keeps the resulting joint configuration from reaching any of the other voters. */
   function afterFirstChange(word: string): ScriptedCluster {
     const cluster = new ScriptedCluster({ size: 4, spares: 2 });
     cluster.elect('n1');
@@ -41,7 +41,10 @@ describe('raft-dev 2015: two changes that were begun by two leaders', () => {
     });
   }
 
-  /** n2 is elected by n3 and n4, and asks for its own change before and after its term has committed anything. */
+  /**
+   * Has n2 elected by n3 and n4. n2 is then asked for its own change twice: before and after it has committed an entry
+   * of its term.
+   */
   function secondChange(cluster: ScriptedCluster, word: string): void {
     forgetLeader(cluster, 'n2', 'n3', 'n4');
     cluster.step('n2', { type: 'campaign' });
@@ -56,7 +59,7 @@ describe('raft-dev 2015: two changes that were begun by two leaders', () => {
     stabilizeWithout(cluster, 'n1', 'n5');
     expect(cluster.node('n2').view.commit).toBe(cluster.node('n2').view.last);
     expect(only(change(cluster, 'n2', word), 'membership-accepted')).toHaveLength(1);
-    // n4 hears nothing of it; n2 and n3, with the newcomer, are a majority of the members to be.
+    // n4 does not receive the change. n2, n3 and the newcomer are a majority of the future members.
     stabilizeAmong(cluster, 'n2', 'n3', 'n6');
   }
 
@@ -69,7 +72,7 @@ describe('raft-dev 2015: two changes that were begun by two leaders', () => {
       const cluster = afterFirstChange(first);
       const led = cluster.node('n1').view;
       secondChange(cluster, second);
-      // Half of the members before it are no majority of them, so the second change waits.
+      // n2 and n3 are only half of the old members, which is not a majority, so the second change cannot commit yet.
       const { commit, configurationIndex } = cluster.node('n2').view;
       expect(commit).toBeLessThan(configurationIndex);
       // n1 tries to lead again with the nodes that may not know of n2's change.
@@ -82,7 +85,7 @@ describe('raft-dev 2015: two changes that were begun by two leaders', () => {
         expect(cluster.node('n1').view.role).not.toBe('leader');
       }
       expect(cluster.node('n1').view.configuration).toEqual(led.configuration);
-      // The network heals: the second change is gone through with, and what n1 began is gone.
+      // The network heals. The second change completes, and the change that n1 began is discarded.
       forgetLeader(cluster, 'n1', 'n4', 'n5');
       for (let round = 0; round < 25; round++) {
         for (const { id } of cluster.nodes) {

@@ -7,7 +7,7 @@ import { RunningCluster, type RunningMember } from '../testing/internal/running-
 const OPTIONS = { keepEntries: 0, keepEntriesForSlow: 0 };
 const CHUNK_BYTES = 3;
 
-/** A store that notes from where it was read, and calls `onChunk` with the number of each chunk that leaves it. */
+/** A store that records the offset of each read, and calls `onChunk` with the number of each chunk that it yields. */
 class WatchedStore extends MemorySnapshotStore {
   readonly offsets: number[] = [];
   onChunk: (count: number) => void = () => undefined;
@@ -26,7 +26,7 @@ describe('thesis §5: InstallSnapshot', () => {
   let cluster: RunningCluster;
   afterEach(() => cluster.stop());
 
-  /** A leader with a snapshot of 40 bytes, and a follower that was cut off before the first of them. */
+  /** A leader with a snapshot of 40 bytes, and a follower that was cut off before any of that data was written. */
   async function withOneBehind(): Promise<{
     leader: RunningMember;
     behind: RunningMember;
@@ -122,7 +122,8 @@ describe('thesis §5: InstallSnapshot', () => {
     await cluster.until(() => cluster.hub.cut.has(leader.id));
     await caughtUp(behind, other);
     const resent = (other.snapshots as WatchedStore).offsets;
-    // The bytes may be others, though they stand for the same entries.
+    // The new leader sends from offset 0, because its snapshot may have different bytes even though it covers the same
+    // entries.
     expect(resent.slice(0, 1)).toEqual([0]);
     expect(await cluster.propose(await cluster.leader(), 'on')).toMatchObject({ ok: true });
   });

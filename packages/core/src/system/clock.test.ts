@@ -11,7 +11,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-it('keeps delays that are longer than a timer of Node.js can be', () => {
+it('the system clock supports delays that exceed the maximum of a Node.js timer', () => {
   const run = vi.fn();
   systemClock.schedule(60 * DAY_MS, run);
   vi.advanceTimersByTime(60 * DAY_MS - 1);
@@ -20,7 +20,7 @@ it('keeps delays that are longer than a timer of Node.js can be', () => {
   expect(run).toHaveBeenCalledOnce();
 });
 
-it('gives them up at any time', () => {
+it('the system clock can cancel a very long delay at any time', () => {
   const run = vi.fn();
   const cancel = systemClock.schedule(60 * DAY_MS, run);
   vi.advanceTimersByTime(50 * DAY_MS);

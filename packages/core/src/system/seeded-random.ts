@@ -1,11 +1,12 @@
 import type { Random } from '../ports/random.ts';
 
-/** A random source that a seed determines (xorshift32 over a mixed seed). */
+/** A deterministic random source: xorshift32, started from a scrambled seed. */
 export class SeededRandom implements Random {
   #state: number;
 
   constructor(seed: number) {
-    // Mixes the seed, so that neighbouring seeds do not begin alike; zero would stay zero for ever.
+    // Scramble the seed, so that adjacent seeds do not begin with similar numbers. The state must not be zero, because
+    // xorshift would never leave that state.
     let mixed = (seed ^ 0x9e3779b9) >>> 0;
     mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b) >>> 0;
     mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35) >>> 0;

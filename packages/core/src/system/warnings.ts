@@ -1,13 +1,13 @@
 import process from 'node:process';
 
-/** Reports a problem for which there is no listener as a process warning, which Node.js prints to standard error. */
+/** Emits a process warning, which Node.js prints to standard error. Use it for a problem that has no listener. */
 export function warnProcess(message: string): void {
   process.emitWarning(message, 'SeaworthyWarning');
 }
 
 /**
- * For authors of ports: makes a user's listener safe to call in the middle of other work. An error that the listener
- * throws becomes a process warning. If there is no listener, the warning itself becomes one.
+ * For authors of ports: wraps a user's listener so that it is safe to call in the middle of other work. An error that
+ * the listener throws becomes a process warning. If there is no listener, each warning is emitted as a process warning.
  */
 export function warningListener<Warning extends { readonly message: string }>(
   listener: ((warning: Warning) => void) | undefined,

@@ -10,7 +10,7 @@ export function describePosition({ term, index }: LogPosition): string {
   return `${term}/${index}`;
 }
 
-/** An entry as term/index and what it is: `2/5 "x"`. */
+/** Formats an entry as its term/index and its content: `2/5 "x"`. */
 export function describeEntry(entry: Entry): string {
   return `${describePosition(entry)} ${describeData(entry)}`;
 }
@@ -28,7 +28,7 @@ function describeData({ kind, data }: Entry): string {
   }
 }
 
-/** A configuration as its voters, then what else there is: `voters a b leaving b c learners d`. */
+/** Formats a configuration as its voters, followed by any other groups: `voters a b outgoing b c learners d`. */
 export function describeConfiguration({ voters, outgoing, learners, target }: Configuration): string {
   const list = (name: string, ids: readonly string[]): string =>
     ids.length === 0 ? '' : `${name} ${ids.join(' ')}`;

@@ -1,7 +1,10 @@
 import type { ReadSnapshot, SnapshotOffer, TransportHandler } from '../ports/transport.ts';
 import type { NodeId } from '../raft/types.ts';
 
-/** A snapshot on its way between two nodes of a `MemoryHub`: a chunk leaves its source when the receiver asks for one. */
+/**
+ * A snapshot transfer between two nodes of a `MemoryHub`. Each chunk is read from the source only when the receiver
+ * asks for it.
+ */
 export class HubSnapshot {
   readonly #from: NodeId;
   readonly #to: NodeId;
@@ -11,7 +14,7 @@ export class HubSnapshot {
   #sourceFailure: { readonly cause: unknown } | null = null;
   #source: AsyncIterator<Uint8Array> | null = null;
 
-  /** `receiver` gives the receiving handler, and throws when it cannot be reached. */
+  /** `receiver` returns the handler of the receiving node, and throws if that node cannot be reached. */
   constructor(from: NodeId, to: NodeId, receiver: () => TransportHandler) {
     this.#from = from;
     this.#to = to;
@@ -24,18 +27,19 @@ export class HubSnapshot {
     return node === this.#from || node === this.#to;
   }
 
-  /** The way broke, which both sides notice now. */
+  /** Breaks the transfer. Both sides notice the failure at once. */
   fail(error: Error): void {
     this.#break(error);
   }
 
-  /** Resolves when the receiver has stored the snapshot; rejects for the reason it has not. */
+  /** Resolves when the receiver has stored the snapshot. Otherwise rejects with the cause of the failure. */
   async send(offer: SnapshotOffer, read: ReadSnapshot): Promise<void> {
     const offset = await this.#unlessBroken(this.#receiver().onSnapshotOffer(this.#from, offer));
     try {
       const chunks = this.#chunks(read, offset);
       await this.#unlessBroken(this.#receiver().onSnapshot(this.#from, offer, offset, chunks));
-      // A receiver that took a part for the whole is not believed.
+      // If the source failed, the transfer fails too, even if the receiver mistook the partial data for a whole
+      // snapshot.
       if (this.#sourceFailure !== null) throw this.#sourceFailure.cause;
     } finally {
       // Not awaited: a source that is stuck would hold up the answer.
@@ -50,7 +54,7 @@ export class HubSnapshot {
       const next = await this.#unlessBroken(this.#fromSource(() => source.next()));
       this.#receiver(); // Throws when the way has been cut meanwhile.
       if (next.done === true) return;
-      // The source may use its buffer again, and the receiver may keep what it got.
+      // Copy the chunk, because the source may reuse its buffer and the receiver may keep the chunk.
       yield new Uint8Array(next.value);
     }
   }

@@ -8,17 +8,17 @@ import type {
 import type { Message } from '../raft/message.ts';
 import type { NodeId } from '../raft/types.ts';
 
-/** What a transport asks of the hub it belongs to. */
+/** The operations that a transport needs from its hub. */
 export interface HubPort {
   join(node: HubTransport): void;
   leave(node: HubTransport): void;
-  /** A node may reach other peers than before. */
+  /** Called when the set of peers that a node may reach has changed. */
   introduce(): void;
   send(from: HubTransport, to: NodeId, message: Message): void;
   sendSnapshot(from: HubTransport, to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void>;
 }
 
-/** One node's place in a `MemoryHub`. */
+/** The transport of one node in a `MemoryHub`. */
 export class HubTransport implements Transport {
   readonly id: NodeId;
   readonly facts: PeerFacts;
@@ -36,7 +36,7 @@ export class HubTransport implements Transport {
     this.#given = given === null ? null : new Set(given);
   }
 
-  /** Where what arrives goes; null before the start and after the end. */
+  /** The handler for incoming messages. Null before the transport is started and after it is closed. */
   get handler(): TransportHandler | null {
     return this.#closed ? null : this.#handler;
   }

@@ -1,6 +1,7 @@
 /**
- * Aids for testing what is built on `@seaworthy/core`: time that a test moves, chance from a seed, stores in memory, and
- * a cluster of the pure protocol in which nothing happens but what a script says, watched for Raft's properties.
+ * Helpers for testing code that is built on `@seaworthy/core`: a clock that the test advances, a seeded random source,
+ * in-memory stores, and a scripted cluster. That cluster runs the pure protocol, does only what the script says, and is
+ * checked for Raft's properties.
  *
  * @packageDocumentation
  */

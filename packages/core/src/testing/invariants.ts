@@ -3,15 +3,18 @@ import type { Entry, NodeId, Term } from '../raft/types.ts';
 import type { ScriptedNode } from './scripted-node.ts';
 
 /**
- * Watches a scripted cluster for Raft's five properties (Raft figure 3), the order of its indices and their growth.
- * Every check throws `InvariantError` at the first step that breaks it. Loops over entries throw it themselves: building a
- * message for `invariant` at every entry would take most of a test's time.
+ * Checks a scripted cluster for Raft's five properties (Raft figure 3), and checks that each node's indices are ordered
+ * and grow. Every check throws `InvariantError` at the first step that violates it. Loops over entries throw the error
+ * directly, because building a message for `invariant` at every entry would take most of a test's time.
  */
 export class Invariants {
   readonly #leaders = new Map<Term, NodeId>();
-  /** What was committed, by anyone, ever; the index is one less than the entry's. */
+  /** Every entry that any node has ever committed. An entry's position in the array is its index minus one. */
   readonly #committed: Entry[] = [];
-  /** The term of the node that first applied each of them: it committed in that term or before. */
+  /**
+   * For each committed entry, the term of the node that first applied it. The entry was committed in that term or
+   * earlier.
+   */
   readonly #committedIn: Term[] = [];
   readonly #seen = new Map<
     NodeId,
@@ -31,7 +34,7 @@ export class Invariants {
     }
   }
 
-  /** Forgets what a node does not have to remember across a crash: all but what its disk holds. */
+  /** Resets the expectations for a crashed node, which has to remember only what is on its disk. */
   crashed({ id, disk }: ScriptedNode): void {
     const seen = this.#seen.get(id);
     if (seen === undefined) return;
@@ -54,7 +57,10 @@ export class Invariants {
     this.#leaders.set(view.term, id);
   }
 
-  /** Terms and commit indices grow; a leader's log grows; `snapshot <= commit <= last`, `durable <= last`. */
+  /**
+   * Checks that terms and commit indices never decrease, that a leader's log never shrinks, that `snapshot <= commit <=
+   * last`, and that `durable <= last`.
+   */
   #monotonic({ id, view, applied }: ScriptedNode): void {
     const seen = this.#seen.get(id) ?? { term: 0, commit: 0, leaderLast: 0, leaderTerm: 0 };
     invariant(view.term >= seen.term, `${id} went back from term ${seen.term} to ${view.term}`);
@@ -94,7 +100,7 @@ export class Invariants {
     }
   }
 
-  /** The leader of the newest term has everything that committed in a term before. */
+  /** A leader has every entry that was committed in an earlier term. */
   #leaderCompleteness(node: ScriptedNode): void {
     const { view } = node;
     if (view.role !== 'leader') return;
@@ -109,7 +115,7 @@ export class Invariants {
   }
 }
 
-/** Logs that share a position share everything before it. */
+/** If two logs have an entry with the same index and term, they agree on all earlier entries. */
 function logMatching(one: ScriptedNode, other: ScriptedNode): void {
   const first = Math.max(one.view.firstStored, other.view.firstStored);
   let agreed = false;

@@ -11,20 +11,20 @@ import type { NodeId } from '../raft/types.ts';
 import { HubSnapshot } from './hub-snapshot.ts';
 import { HubTransport } from './hub-transport.ts';
 
-/** How long anything takes. */
+/** The delay of every delivery. */
 const DELAY_MS = 1;
-/** The delay after which a node reports what it could not send, once for all of it. */
+/** The delay before a node reports a peer as unreachable. One report covers all messages lost during the delay. */
 const REPORT_AFTER_MS = 10;
-/** A snapshot whose way is cut breaks within this time. */
+/** A snapshot transfer fails within this time after its connection is cut. */
 const SILENCE_MS = 100;
-/** Messages on their way from one node to another; what exceeds this is dropped. */
+/** The limit on the bytes in flight from one node to another. Messages beyond the limit are dropped. */
 const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
 const MESSAGE_OVERHEAD_BYTES = 100;
 
 export interface HubTransportOptions {
   /** What the node tells its peers. Default: nothing. */
   readonly facts?: PeerFacts;
-  /** The nodes that it talks to whatever the membership is. Default: all. */
+  /** The nodes that this node talks to, regardless of the membership. Default: all nodes. */
   readonly knows?: readonly NodeId[];
 }
 
@@ -34,9 +34,9 @@ interface Way {
   reportPending: boolean;
 }
 
-/** Joins nodes of one process: what is sent arrives a millisecond later, in order. */
+/** Connects the nodes of one process. Messages arrive in order, a millisecond after they are sent. */
 export class MemoryHub {
-  /** The nodes that neither hear nor are heard. Their peers notice only that nothing comes. */
+  /** The isolated nodes, which can neither send nor receive. Their peers notice only that nothing arrives. */
   readonly cut: Set<NodeId> = new Set();
   readonly #clock: Clock;
   readonly #nodes = new Map<NodeId, HubTransport>();
@@ -47,7 +47,7 @@ export class MemoryHub {
     this.#clock = clock;
   }
 
-  /** The way from `id` to the others. After its end another one may be made for the same node. */
+  /** Creates the transport of node `id`. Once it is closed, another transport may be created for the same node. */
   transport(id: NodeId, { facts = {}, knows }: HubTransportOptions = {}): Transport {
     return new HubTransport(
       {
@@ -76,7 +76,7 @@ export class MemoryHub {
       if (snapshot.concerns(node.id)) snapshot.fail(new Error(`${node.id} closes`));
   }
 
-  /** What connecting does: both sides hear what the other says about itself. */
+  /** Simulates the handshake of a connection, in which each side learns the facts of the other. */
   #introduceAll(): void {
     this.#clock.schedule(DELAY_MS, () => {
       for (const one of this.#nodes.values()) {
@@ -105,7 +105,7 @@ export class MemoryHub {
   }
 
   #deliver(from: HubTransport, to: HubTransport, message: Message): void {
-    // A cut that has healed since both started kept them from hearing of each other.
+    // If the nodes were cut off from each other when they started, they have not exchanged their facts yet.
     to.learn(from.id, from.facts);
     from.learn(to.id, to.facts);
     to.handler?.onMessage(from.id, message);
@@ -149,7 +149,10 @@ export class MemoryHub {
     return handler;
   }
 
-  /** The node that `from` reaches as `to`: both take part, know each other, and are not cut off. */
+  /**
+   * Returns the transport of `to` if `from` can reach it, or else null. Both nodes must have joined the hub, neither
+   * may be cut off, and `to` must know `from`.
+   */
   #reach(from: NodeId, to: NodeId): HubTransport | null {
     const [sender, receiver] = [this.#nodes.get(from), this.#nodes.get(to)];
     if (sender === undefined || receiver === undefined || this.cut.has(from) || this.cut.has(to)) return null;

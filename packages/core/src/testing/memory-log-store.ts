@@ -18,20 +18,22 @@ interface Disk {
   readonly entries: Entry[];
 }
 
-/** A log store in memory. Opening another one over the same disk is how a test restarts a node. */
+/** A log store in memory. To restart a node, a test opens a new store on the simulated disk of the old store. */
 export class MemoryLogStore implements LogStore {
   readonly #disk: Disk;
   #failsNext = false;
   #ended: Error | null = null;
 
-  /** With `previous`, a store that holds what that one held. */
+  /** If `previous` is given, the new store takes over its contents. */
   constructor(previous?: MemoryLogStore) {
     const blank = { hardState: BLANK.hardState, base: BLANK.base, entries: [] };
     this.#disk = previous === undefined ? blank : previous.#disk;
     if (previous !== undefined) previous.#ended = closed();
   }
 
-  /** Makes the next write fail, as a broken disk does: it is not stored, and this store accepts nothing afterwards. */
+  /**
+   * Makes the next write fail, as on a broken disk. The write is not stored, and this store accepts nothing afterwards.
+   */
   failNext(): void {
     this.#failsNext = true;
   }
@@ -98,7 +100,7 @@ export class MemoryLogStore implements LogStore {
     return Promise.resolve();
   }
 
-  /** `change` says what it expected where the call is wrong. */
+  /** If the call is invalid, `change` returns a description of what was expected. Otherwise it returns null. */
   #write(change: (disk: Disk) => string | null): Promise<void> {
     if (this.#ended !== null) return Promise.reject(this.#ended);
     if (this.#failsNext) return this.#end(new Error('the disk failed, as it was told to'));

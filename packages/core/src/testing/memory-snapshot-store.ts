@@ -2,7 +2,7 @@ import { RaftError } from '../errors.ts';
 import type { SnapshotStore } from '../ports/snapshot-store.ts';
 import type { SnapshotMeta } from '../raft/types.ts';
 
-/** A snapshot, or the beginning of one. */
+/** A complete or partial snapshot. */
 interface Stored {
   readonly meta: SnapshotMeta;
   readonly parts: readonly Uint8Array[];
@@ -15,12 +15,12 @@ interface Disk {
   partial: Stored | null;
 }
 
-/** A snapshot store in memory. Opening another one over the same disk is how a test restarts a node. */
+/** A snapshot store in memory. To restart a node, a test opens a new store on the simulated disk of the old store. */
 export class MemorySnapshotStore implements SnapshotStore {
   readonly #disk: Disk;
   #closed = false;
 
-  /** With `previous`, a store that holds what that one held. */
+  /** If `previous` is given, the new store takes over its contents. */
   constructor(previous?: MemorySnapshotStore) {
     this.#disk = previous === undefined ? { snapshots: [], partial: null } : previous.#disk;
     if (previous !== undefined) previous.#closed = true;
@@ -72,7 +72,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     disk.snapshots = keep === 0 ? [] : disk.snapshots.slice(-keep);
   }
 
-  /** Of two snapshots of one position the later one takes the other's place. */
+  /** Adds a snapshot, replacing any earlier snapshot at the same position. */
   #add(added: Stored): void {
     const disk = this.#open();
     const others = disk.snapshots.filter(({ meta }) => !isAt(meta, added.meta));

@@ -9,7 +9,7 @@ import { nodeId, type NodeId } from '../raft/types.ts';
 import { Invariants } from './invariants.ts';
 import { ScriptedNode } from './scripted-node.ts';
 
-/** A message on its way. */
+/** A message in flight. */
 export interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -17,14 +17,14 @@ export interface Envelope {
 }
 
 export interface ScriptedClusterOptions {
-  /** The voters to begin with: n1, n2, … */
+  /** The number of initial voters, which are called n1, n2, … */
   readonly size: number;
-  /** Learners to begin with: the nodes behind the voters. */
+  /** The number of initial learners, which are numbered after the voters. */
   readonly learners?: number;
-  /** Nodes that wait to be added: the ones behind those. */
+  /** The number of nodes that wait to be added, which are numbered after the learners. */
   readonly spares?: number;
   readonly limits?: Partial<RaftLimits>;
-  /** What nodes start with, by name; a node that is not named starts blank. */
+  /** The initial disk of each node, by name. A node that is not listed starts with a blank disk. */
   readonly disks?: Readonly<Record<string, Restored>>;
   readonly seed?: number;
   /** Sees every effect as it happens. */
@@ -32,13 +32,13 @@ export interface ScriptedClusterOptions {
 }
 
 /**
- * A cluster of the pure protocol, in which nothing happens but what a script says: each tick, each delivery, each
- * completed write. Raft's properties are checked after every one. Nodes are called n1, n2, …
+ * A cluster that runs the pure protocol and does only what a script says. The script triggers each tick, each delivery
+ * and the completion of each write. Raft's properties are checked after every step. The nodes are called n1, n2, …
  */
 export class ScriptedCluster {
   readonly nodes: readonly ScriptedNode[];
   readonly invariants = new Invariants();
-  /** Messages on their way, oldest first. */
+  /** The messages in flight, oldest first. */
   readonly network: Envelope[] = [];
 
   constructor(options: ScriptedClusterOptions) {
@@ -107,7 +107,7 @@ export class ScriptedCluster {
     this.check();
   }
 
-  /** Crashes a node; the oldest `completed` of its writes under way reach the disk all the same. */
+  /** Crashes a node. Of its pending writes, the oldest `completed` still reach the disk. */
   crash(name: string, completed = 0): void {
     const node = this.node(name);
     node.crash(completed);
@@ -120,7 +120,7 @@ export class ScriptedCluster {
     this.check();
   }
 
-  /** Carries one of the snapshots that `name` wants to send, whole or not at all. */
+  /** Performs one of the snapshot transfers that `name` has requested. The snapshot arrives whole or not at all. */
   transferSnapshot(name: string, ok = true): void {
     const sender = this.node(name);
     const request = sender.snapshotRequests.shift();
@@ -137,7 +137,7 @@ export class ScriptedCluster {
     this.check();
   }
 
-  /** Completes every write, delivers every message and carries every snapshot until nothing is left to do. */
+  /** Completes every write, delivers every message and transfers every snapshot, until nothing is left to do. */
   stabilize(allowed: (envelope: Envelope) => boolean = () => true): void {
     for (;;) {
       this.drop((envelope) => !allowed(envelope));
@@ -150,7 +150,7 @@ export class ScriptedCluster {
     }
   }
 
-  /** Makes `name` leader by the ordinary way: its election timeout passes, all nodes answer. */
+  /** Makes `name` the leader through an ordinary election, in which it campaigns and all nodes answer. */
   elect(name: string): void {
     this.step(name, { type: 'campaign' });
     this.stabilize();

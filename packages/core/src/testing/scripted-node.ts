@@ -18,8 +18,8 @@ export interface ConfirmedRead {
 type Write = PersistEffect | (Effect & { readonly type: 'install' });
 
 /**
- * One node of a scripted cluster: the protocol, a disk whose writes a script completes one by one, and a state machine
- * that is the list of what was applied.
+ * One node of a scripted cluster. It consists of the protocol, a disk whose writes a script completes one by one, and a
+ * state machine that only lists the applied entries.
  */
 export class ScriptedNode {
   readonly id: NodeId;
@@ -53,7 +53,7 @@ export class ScriptedNode {
     this.#model = this.#follow(this.#raft);
   }
 
-  /** Every step of a scripted node must be one that Raft has. */
+  /** Creates the model that checks that each step of the node is a legal Raft transition. */
   #follow(raft: Raft): StepModel {
     return new StepModel({
       view: raft.view(),
@@ -70,7 +70,7 @@ export class ScriptedNode {
     return this.#running.view();
   }
 
-  /** Everything applied since the beginning of time, a restored snapshot's part included. */
+  /** All entries applied since the start of the log, including the entries that a restored snapshot covers. */
   get applied(): readonly Entry[] {
     return this.#applied;
   }
@@ -79,7 +79,9 @@ export class ScriptedNode {
     return this.#writes.length;
   }
 
-  /** What a node that starts now would begin with: a snapshot beyond its durable log takes the log's place. */
+  /**
+   * The state from which the node would start now. If the snapshot is ahead of the durable log, it replaces the log.
+   */
   get disk(): Restored {
     const { snapshot } = this.#disk;
     if (snapshot === null || diskHolds(this.#disk, snapshot)) return this.#disk;
@@ -118,7 +120,7 @@ export class ScriptedNode {
     this.step({ type: 'persisted', sequence: write.sequence });
   }
 
-  /** Loses everything but the disk, which the oldest `completed` writes reached without the node being told. */
+  /** Loses all state except the disk. The oldest `completed` writes reach the disk, but the node is not told. */
   crash(completed = 0): void {
     for (const write of this.#writes.slice(0, completed)) this.#store(write);
     this.#raft = null;
@@ -132,7 +134,8 @@ export class ScriptedNode {
     this.#disk = this.disk;
     this.#applied = this.#applied.slice(0, this.#disk.snapshot?.index ?? 0);
     this.#restarts++;
-    // What a node asks of others is named by its start: no start may share its seed with another.
+    // The requests that a node sends to its peers carry an id of the current start, so each start needs a different
+    // seed.
     this.#raft = new Raft(
       { ...this.#config, seed: this.#config.seed + 1_000_003 * this.#restarts },
       this.#disk,
@@ -140,7 +143,7 @@ export class ScriptedNode {
     this.#model = this.#follow(this.#raft);
   }
 
-  /** Makes a snapshot of what is applied, and lets the log be compacted. */
+  /** Takes a snapshot of the applied entries, and lets the log be compacted. */
   snapshot(): SnapshotMeta | null {
     const last = this.#applied.at(-1);
     const index = last?.index;
@@ -156,7 +159,7 @@ export class ScriptedNode {
     return meta;
   }
 
-  /** Receives all of a snapshot: what `applied` is up to `meta.index` on its sender. */
+  /** Receives a whole snapshot. Its content is the sender's `applied` entries up to `meta.index`. */
   receiveSnapshot(from: NodeId, term: Term, meta: SnapshotMeta, applied: readonly Entry[]): boolean {
     const answer = this.step({ type: 'snapshot-offered', from, term, meta }).find(
       ({ type }) => type === 'snapshot-answer',

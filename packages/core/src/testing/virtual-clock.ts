@@ -31,7 +31,7 @@ export class VirtualClock implements Clock {
     this.#deferred.push(run);
   }
 
-  /** Runs what was deferred, and what that defers in turn. */
+  /** Runs the deferred callbacks, including any that they defer in turn. */
   runDeferred(): void {
     while (this.#deferred.length > 0) {
       const batch = this.#deferred;

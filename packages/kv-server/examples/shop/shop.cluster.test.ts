@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { startShop, type Shop } from './shop.js';
 
-/** Deadlines that a busy machine meets. */
+/** Timeouts that are long enough for a busy machine. */
 const PATIENT = { timeoutMs: 60_000 };
 const SOON = { timeout: 60_000 };
 
@@ -12,7 +12,7 @@ function start(kv: Client, name: string, onError: (error: unknown) => void = () 
   return startShop(kv, name, { url: `http://${name}`, ttlMs: 1000, reportEveryMs: 50, onError });
 }
 
-it('follows a feature flag and reports an invalid one, with rights on shop/ only', async () => {
+it('the shop follows a feature flag and reports an invalid flag, with permissions on shop/ only', async () => {
   await using cluster = await startTestCluster({ accessControl: true, client: PATIENT });
   const user = await cluster.createUser('shop', [{ prefix: 'shop/', access: 'readwrite' }]);
   const errors: unknown[] = [];
@@ -25,7 +25,7 @@ it('follows a feature flag and reports an invalid one, with rights on shop/ only
   expect(errors).toContainEqual(expect.objectContaining({ code: 'invalid_value' }));
 });
 
-it('counts every visit once while the store loses its leader', async () => {
+it('the shop counts every visit exactly once while the store loses its leader', async () => {
   await using cluster = await startTestCluster({ nodes: 3, client: PATIENT });
   await using shop = await start(cluster.client, 'a');
 
@@ -35,7 +35,7 @@ it('counts every visit once while the store loses its leader', async () => {
   expect(await shop.visit()).toBe(21);
 });
 
-it('moves the job away from an instance that is cut off, and lists the instance again later', async () => {
+it('the shop moves its job away from an instance that is cut off, and later lists that instance again', async () => {
   await using cluster = await startTestCluster({ client: PATIENT });
   const other = await cluster.connect();
   const report = async (): Promise<string | undefined> => (await other.get('shop/report'))?.text;

@@ -6,12 +6,12 @@ import { z } from 'zod';
 const Flag = z.object({ enabled: z.boolean() });
 
 export interface ShopOptions {
-  /** Where this instance is reached. */
+  /** The URL at which this instance can be reached. */
   readonly url: string;
   /** After this time without a sign of life, an instance is unlisted and loses its job. */
   readonly ttlMs: number;
   readonly reportEveryMs: number;
-  /** Receives the errors that the shop outlasts. */
+  /** Receives the errors that do not stop the shop. */
   readonly onError: (error: unknown) => void;
 }
 
@@ -28,7 +28,7 @@ export async function startShop(store: Keyspace, name: string, options: ShopOpti
   const kv = store.scope('shop/');
   const { url, ttlMs, onError } = options;
 
-  // Feature flags are read from memory, so they cost no request and outlast an outage.
+  // Feature flags are read from memory, so they cost no request and stay available during an outage.
   const flags = await kv.scope('flags/', { schema: Flag, onInvalid: onError }).mirror();
 
   // The registration ends with this process, and comes back after an outage.
@@ -70,7 +70,7 @@ async function reportWhileLeader(
       while (!leader.signal.aborted) {
         await kv
           .transaction(async (tx) => {
-            // The store refuses the write of an instance that has not yet noticed its loss.
+            // The store refuses this write if the instance has lost the leadership without noticing it yet.
             tx.check(leader.held);
             tx.put('report', `${name} counted ${(await tx.get('visits'))?.text ?? 0} visits`);
           })

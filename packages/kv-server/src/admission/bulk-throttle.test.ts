@@ -12,7 +12,7 @@ const MIB = 1_048_576;
 const key = Buffer.from('a');
 const PUT: Request = { op: 'put', key, value: key };
 
-/** A client that has been around for a while, and was answered within `usualMs`. */
+/** Sets up an established client whose requests have so far been answered within `usualMs`. */
 function scene({ maxDelayMs = 5, usualMs = 1 } = {}) {
   const clock = new VirtualClock();
   const way = new BulkThrottle(clock, maxDelayMs);
@@ -89,7 +89,7 @@ describe('bulk work', () => {
     expect(ended).toBe(2);
   });
 
-  it('runs in smaller steps, and fewer large requests are admitted, while it is throttled', () => {
+  it('runs in smaller steps while it is throttled, and fewer large requests are admitted then', () => {
     const { clock, way, ask } = scene();
     const [budget, memory] = [new TickBudget(way, 800), new RequestMemory(clock, 8 * MIB, way)];
     ask(100, 20);
@@ -101,7 +101,7 @@ describe('bulk work', () => {
 it.each([
   [2, 8, true],
   [8, 2, false],
-])('a connection that is occupied for %i ms and idle for %i is light: %s', (busyMs, idleMs, isLight) => {
+])('a connection that is alternately busy for %i ms and idle for %i ms counts as light: %s', (busyMs, idleMs, isLight) => {
   const credit = new ClientCredit();
   for (let now = 0; now < 1_000; now += busyMs + idleMs) {
     credit.setOccupied(true, now);

@@ -5,11 +5,11 @@ import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { ClientCredit } from './client-credit.ts';
 
 export const DEFAULT_QUEUE_DELAY_MS = 5;
-/** Bulk work rests at most this many times as long as it worked. */
+/** The maximum rest factor: bulk work pauses for at most this many times as long as it has worked. */
 const MAX_REST = 7;
 /**
- * Caps on the time that counts as the work of one tick, and of one write. Any time beyond them was spent on other
- * work.
+ * Caps on the time that counts as the work of one tick and of one write. Any time beyond a cap is assumed to have been
+ * spent on other work.
  */
 const MAX_TICK_MS = 2;
 const MAX_WRITE_MS = 30;
@@ -21,7 +21,10 @@ const REST_PER_DELAY = 0.5;
 const LATE_SHARE = 0.01;
 /** Half-life of the rest factor. */
 const HALF_LIFE_MS = 2_000;
-/** A smaller factor is not worth a timer. A single late request, which may have any cause, stays below it. */
+/**
+ * A smaller rest factor is ignored, because the pause is not worth a timer. A single late request, which may have any
+ * cause, does not reach this value.
+ */
 const MIN_REST = 0.6;
 /** The minimum latency is kept for one to two such periods, because disks and network paths change. */
 const PERIOD_MS = 30_000;
@@ -54,14 +57,14 @@ export class BulkThrottle implements Scheduler {
     this.#maxDelayMs = maxDelayMs === 0 ? Infinity : maxDelayMs;
   }
 
-  /** The part of the time that bulk work gets, from 1/8 to 1. */
+  /** The fraction of the time that bulk work gets, from 1/8 to 1. */
   get share(): number {
     return 1 / (1 + this.#restNow());
   }
 
   /**
-   * Samples a request's latency, one per connection at a time. Returns the callback to use instead of
-   * `respond`.
+   * Samples the latency of a request. Only one request per connection is sampled at a time. Returns the callback to use
+   * instead of `respond`.
    */
   follow(
     credit: ClientCredit,

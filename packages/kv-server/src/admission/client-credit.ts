@@ -1,13 +1,19 @@
-/** A client with at least this much credit is light. */
+/** A client with at least this much credit counts as a light client, as opposed to a bulk client. */
 const LIGHT_MS = 250;
 /** Cap on both credit and debt. */
 const MAX_CREDIT_MS = 2_000;
-/** The cost of a request, and of each KiB in it: light clients stay below 500 requests or KiB a second. */
+/**
+ * The credit that a request costs. Each KiB in the request costs the same again, so a light client stays below 500
+ * requests or 500 KiB per second.
+ */
 const MS_PER_REQUEST = 2;
 const BYTES_PER_REQUEST = 1_024;
-/** A light client pays no more for the time of one request, since a longer wait is due to the load of others. */
+/**
+ * The most that a light client is charged for the duration of one request. Any longer wait is caused by the load of
+ * other clients.
+ */
 const MAX_LIGHT_COST_MS = 100;
-/** With more requests in flight, a client mostly waits behind its own. */
+/** A client with more requests in flight than this mostly waits behind its own requests. */
 const FEW_REQUESTS = 32;
 
 /**
@@ -26,7 +32,10 @@ export class ClientCredit {
     return this.#creditMs >= LIGHT_MS;
   }
 
-  /** Counts a request, and returns whether to sample its latency: one at a time, until {@link timed}. */
+  /**
+   * Counts a request, and returns whether to sample its latency. Only one request is sampled at a time, until {@link
+   * timed} is called.
+   */
   countRequest(bytes: number): boolean {
     const isFirst = this.#load === 0;
     this.#load += 1 + bytes / BYTES_PER_REQUEST;
@@ -34,8 +43,8 @@ export class ClientCredit {
   }
 
   /**
-   * Records a range scan. Scans are inherently slow, so if they served as latency samples, they would throttle
-   * themselves.
+   * Records a range scan. Scans are inherently slow, so using them as latency samples would make the server throttle
+   * scans for no reason.
    */
   countScan(): void {
     this.#hasScanned = true;

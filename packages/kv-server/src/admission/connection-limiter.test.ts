@@ -31,7 +31,7 @@ class FakeConnection implements TrackedConnection {
   }
 }
 
-it('evicts no upgraded connection for lack of memory', () => {
+it('the limiter does not evict an upgraded connection when memory is short', () => {
   const limiter = new ConnectionLimiter(clock, 100);
   const [native, http] = [
     Object.assign(new FakeConnection('native'), { isUpgraded: true }),
@@ -60,7 +60,7 @@ describe('connection slots', () => {
     expect(limiter.taken).toBe(2);
   });
 
-  it('pass from connections that sent no request to new connections, the oldest first', () => {
+  it('are taken from connections that have sent no request, oldest first, and given to new connections', () => {
     const limiter = new ConnectionLimiter(clock, 3);
     const polite = new FakeConnection('polite');
     limiter.take(polite);
@@ -101,7 +101,7 @@ describe('connection slots', () => {
     expect(limiter.take(new FakeConnection('fourth'))).toBe(false);
   });
 
-  it('are taken next from connections that have long been idle, but never while an answer is due', () => {
+  it('are otherwise taken from connections that have long been idle, but never from one that awaits an answer', () => {
     const limiter = new ConnectionLimiter(clock, 3);
     const [waiting, idle, busy] = ['waiting', 'idle', 'busy'].map((name) => new FakeConnection(name)) as [
       FakeConnection,
@@ -138,7 +138,7 @@ describe('connection slots', () => {
   });
 });
 
-describe('descriptors', () => {
+describe('file descriptors', () => {
   it('are reserved for the disk and the peers before clients get any', () => {
     expect(connectionsWithin(1024)).toBe(768);
     expect(connectionsWithin(256)).toBe(128);

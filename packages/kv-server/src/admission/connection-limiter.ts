@@ -2,20 +2,21 @@ import type { Clock } from '@seaworthy/core';
 
 /** A client connection that holds a slot of the {@link ConnectionLimiter}. */
 export interface TrackedConnection {
-  /** When its last request arrived, on the server's clock; null if it has sent none. */
+  /** When the connection's last request arrived, on the server's clock. Null if it has sent none. */
   readonly lastRequestAt: number | null;
-  /** Whether it waits for an answer. */
+  /** Whether the connection is waiting for an answer. */
   readonly isWaiting: boolean;
-  /** Whether reading is paused, so that it may have sent a request that the server has not seen. */
+  /** Whether reading is paused. If so, the client may have sent a request that the server has not seen. */
   readonly isPaused: boolean;
-  /** Whether it has left HTTP/1 for a protocol with many requests in flight. */
+  /** Whether the connection has switched from HTTP/1 to a protocol with many requests in flight. */
   readonly isUpgraded?: boolean;
   /** Closes the connection, which has no request in flight. */
   evict(): void;
 }
 
 /**
- * A connection may be evicted this long after its final response; it may still be sending an unwanted body.
+ * A connection may be evicted this long after its final response. The client may still be sending a body that the
+ * server does not want.
  */
 const LEAVING_MS = 200;
 /** A connection that never sent a request may be evicted after this long. */
@@ -26,9 +27,9 @@ const IDLE_MS = 10_000;
 const MAX_CANDIDATES = 32;
 
 /**
- * Connection limit with eviction, so that idle connections cannot lock clients out. At the limit, a new
- * connection replaces the oldest one that has had its final response, else the oldest that never sent a
- * request, else one that has been idle for long.
+ * A connection limit with eviction, so that idle connections cannot lock clients out. At the limit, a new connection
+ * replaces an existing one. The first choice is the oldest connection that has had its final response. The second is
+ * the oldest that never sent a request, and the third is one that has long been idle.
  */
 export class ConnectionLimiter {
   readonly #clock: Clock;
@@ -36,11 +37,11 @@ export class ConnectionLimiter {
   /** Connections that had sent no request when last examined, with their arrival times; oldest first. */
   readonly #silent = new Map<TrackedConnection, number>();
   /**
-   * Connections that have sent a request, in approximate LRU order: an active one moves to the end when
-   * examined.
+   * Connections that have sent a request, in approximate LRU order. A connection that is found to be active moves to
+   * the end.
    */
   readonly #active = new Set<TrackedConnection>();
-  /** Connections that have had their final response, with its time. */
+  /** Connections that have had their final response, with the time of that response. */
   readonly #leaving = new Map<TrackedConnection, number>();
 
   constructor(clock: Clock, count: number) {
@@ -60,7 +61,7 @@ export class ConnectionLimiter {
     return true;
   }
 
-  /** The connection had its last answer, and should end soon. */
+  /** Records that the connection has had its final response and should close soon. */
   markClosing(tracked: TrackedConnection): void {
     if (this.#silent.delete(tracked) || this.#active.delete(tracked))
       this.#leaving.set(tracked, this.#clock.monotonicNow());
@@ -84,8 +85,8 @@ export class ConnectionLimiter {
   }
 
   /**
-   * `sparesUpgraded` excludes upgraded connections from eviction. A client of the native protocol or gRPC has only
-   * one connection, and would not get another.
+   * `sparesUpgraded` excludes upgraded connections from eviction. A client of the native protocol or of gRPC has only
+   * one connection, and would not be able to open another.
    */
   #evictOne(sparesUpgraded: boolean): boolean {
     const idle = this.#longLeaving() ?? this.#longSilent() ?? this.#longIdle(sparesUpgraded);

@@ -1,6 +1,6 @@
 /**
- * File descriptors that clients may not use: they are for log and snapshot files and for peer connections, of
- * which 64 may be in their handshake and 64 may carry a peer request at a time.
+ * File descriptors that clients may not use. They are reserved for log and snapshot files and for peer connections. At
+ * any time, 64 peer connections may be in their handshake and 64 may carry a peer request.
  */
 const RESERVED = 256;
 
@@ -18,7 +18,10 @@ export function descriptorLimit(): number {
   return (limit = typeof soft === 'number' ? soft : Infinity);
 }
 
-/** The number of client connections that leaves the reserve free, but at least half of a very low limit. */
+/**
+ * The number of client connections that leaves the reserved descriptors free. Under a very low limit, clients still get
+ * half of the descriptors.
+ */
 export function connectionsWithin(limit: number): number {
   return Math.max(1, Math.floor(Math.max(limit - RESERVED, limit / 2)));
 }

@@ -5,7 +5,7 @@ import { FairQueue, type Requester } from './fair-queue.ts';
 it.each<[string, (at: number) => Requester]>([
   ['another address that tries many users', (at) => ['far', `user ${at}`]],
   ['another user at the same address', () => ['near', 'other']],
-])('serves a newcomer second, although the queue is full of %s', (_, requesterOf) => {
+])('a fair queue serves a new requester second, although the queue is full of %s', (_, requesterOf) => {
   const queue = new FairQueue<string>(8);
   const flood = (): (string | undefined)[] =>
     Array.from({ length: 20 }, (_item, at) => queue.add(requesterOf(at), 'guess'));
@@ -16,7 +16,7 @@ it.each<[string, (at: number) => Requester]>([
   expect(served).toEqual(['guess', 'login', ...Array<string>(6).fill('guess'), undefined]);
 });
 
-it('drops the newest item in a tie, and keeps the order of a requester', () => {
+it("a fair queue drops the newest item if requesters are tied, and keeps each requester's items in order", () => {
   const queue = new FairQueue<number>(2);
   expect([1, 2, 3].map((item) => queue.add([String(item), ''], item))).toEqual([undefined, undefined, 3]);
   expect([queue.take(), queue.take()]).toEqual([1, 2]);

@@ -7,14 +7,17 @@ export type Requester = readonly [address: string, user: string];
  */
 export class FairQueue<Item> {
   readonly #capacity: number;
-  /** In the order of service. The capacity is small, so each call may go through all of them. */
+  /**
+   * The entries in the order in which they will be served. The capacity is small, so each call can afford to scan all
+   * of them.
+   */
   readonly #entries: { readonly address: string; readonly user: string; readonly item: Item }[] = [];
 
   constructor(capacity: number) {
     this.#capacity = capacity;
   }
 
-  /** Adds an item. If the queue is full, drops and returns the newest item of the requester with the most. */
+  /** Adds an item. If the queue is full, drops and returns the newest item of the requester that has the most items. */
   add([address, user]: Requester, item: Item): Item | undefined {
     const entries = this.#entries;
     if (entries.push({ address, user, item }) <= this.#capacity) return undefined;
@@ -26,8 +29,8 @@ export class FairQueue<Item> {
   }
 
   /**
-   * Removes the next item. Other items from the same address move to the end of the queue, and those of the same
-   * user move behind them.
+   * Removes the next item. The other items from the same address then move to the end of the queue, with the items of
+   * the same user last.
    */
   take(): Item | undefined {
     const next = this.#entries.shift();

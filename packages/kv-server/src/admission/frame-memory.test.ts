@@ -70,7 +70,7 @@ describe('requests over WebSocket', () => {
     expect(apis.service.memory.taken).toBe(0);
   });
 
-  it('are not read until there is memory for them if they are large, but are read at once if they are small', async () => {
+  it('wait unread for memory if they are large, but are read at once if they are small', async () => {
     const apis = await openApis();
     const [large, small] = [await Client.connect(apis), await Client.connect(apis)];
     apis.service.memory.take(48 * MIB);
@@ -84,7 +84,7 @@ describe('requests over WebSocket', () => {
     expect(apis.service.memory.taken).toBe(0);
   });
 
-  it('do not include the bytes of pings, and the latest ping is answered', async () => {
+  it('are not charged for the bytes of pings, and the latest ping is answered', async () => {
     const apis = await openApis();
     const client = await Client.connect(apis);
     const pongs: string[] = [];
@@ -107,7 +107,7 @@ describe('requests over WebSocket', () => {
     client.socket.send(encodeItems(FRAME_REQUESTS, items.slice(0, 9_999)));
     client.socket.send(encodeItems(FRAME_REQUESTS, items.slice(9_999)));
     await until('10,000 replies', () => client.replies.size === 10_000);
-    // A slow machine may refuse some.
+    // A slow machine may refuse some of the requests.
     const revisions = items.flatMap(({ id }) => {
       const reply = client.replies.get(id);
       return reply?.ok === true ? [reply.answer.revision] : [];
@@ -116,7 +116,7 @@ describe('requests over WebSocket', () => {
     expect(apis.machine.revision).toBe(revisions.length);
   });
 
-  it('end the connection if there are more of them than any real client sends', async () => {
+  it('close the connection if one frame holds more requests than any real client sends', async () => {
     const apis = await openApis();
     const client = await Client.connect(apis);
     client.socket.send(Buffer.concat([Uint8Array.of(FRAME_REQUESTS), new Uint8Array(8 * 65_537)]));

@@ -9,7 +9,7 @@ const SMALL_BYTES = 65_536;
 export interface FrameControl {
   pause(): void;
   resume(): void;
-  /** Called when the frame arrives too slowly while other requests wait for its memory. */
+  /** Called when the frame arrives too slowly while other requests are waiting for the memory reserved for it. */
   giveUp(): void;
 }
 
@@ -46,8 +46,8 @@ export class FrameMemory {
   }
 
   /**
-   * Subtracts a ping or pong from the count. Otherwise, over days, their bytes would look like a large frame that
-   * never ends.
+   * Subtracts a ping or pong from the byte count. Otherwise, over several days, pings and pongs would add up to look
+   * like a large frame that never ends.
    */
   passOver(bytes: number): void {
     this.#bytes -= bytes;

@@ -11,11 +11,11 @@ it.each([
   ['a cgroup that is smaller than the named memory', { resident: 60, cgroup: 128, free: 68 }, 0],
   ['a larger cgroup above', { free: 4_000 }, 0],
   ["V8's heap", { heapShare: 0.8 }, 0.75],
-])('takes its level from %s', (_, use, from) => {
+])('the headroom derives the memory level from %s', (_, use, from) => {
   expect(fakeMemory(new VirtualClock(), use).headroom.sample.level.from).toBe(from);
 });
 
-it('samples more often as less memory is left', () => {
+it('the headroom samples memory more often as less of it is left', () => {
   const noticedAfterMs = (resident: number): number => {
     const clock = new VirtualClock();
     const { headroom, use } = fakeMemory(clock, { resident });
@@ -27,7 +27,7 @@ it('samples more often as less memory is left', () => {
   expect([184, 400].map(noticedAfterMs)).toEqual([100, 10]);
 });
 
-it('asks for the limit when it is used, at most twice a second, and applies it at once', () => {
+it('the headroom refreshes the memory limit at most twice a second, and applies a new limit at once', () => {
   const clock = new VirtualClock();
   const { headroom } = fakeMemory(clock);
   const limits = [8192, 210];

@@ -3,16 +3,17 @@ import type { Clock } from '@seaworthy/core';
 import { PROCESS_GAUGES, type MemoryGauges } from '../util/memory-gauges.ts';
 
 /**
- * What a node does at each level of memory use. The shares are of the usable memory.
+ * What a node does at each level of memory use. Each share is a fraction of the usable memory.
  *
- * - `from`: the part of the limit at which the level begins.
- * - `unsentShare`: for the bytes that wait for clients.
- * - `ampleShare`: that limit does not apply while less than this is in use beside the store.
- * - `activeShare`: up to this use, clients that read may exceed that limit a little.
- * - `answersShare`: long answers are refused while more than this is in use beside the store. A store that fills the
+ * - `from`: the fraction of the memory limit at which the level begins.
+ * - `unsentShare`: the limit on the bytes that wait to be sent to clients.
+ * - `ampleShare`: the limit on unsent bytes does not apply while less than this is in use outside the store.
+ * - `activeShare`: while no more than this is in use, clients that are reading may slightly exceed the limit on unsent
+ *   bytes.
+ * - `answersShare`: long answers are refused while more than this is in use outside the store. A store that fills the
  *   memory by itself can thus still be read.
- * - `watchShare`: for compacted changes that watches have yet to read.
- * - `isCritical`: writes enter the log one batch at a time, and answers and backups that keep old values end.
+ * - `watchShare`: the memory for compacted changes that watches have yet to read.
+ * - `isCritical`: writes enter the log one batch at a time. Answers and backups that keep old values alive are aborted.
  */
 // prettier-ignore
 export const LEVELS = {
@@ -26,24 +27,27 @@ interface MemorySample {
   /** The memory that counts against the limit, and how much of it is the kernel's socket buffers. */
   readonly chargedBytes: number;
   readonly socketBytes: number;
-  /** What is left until memory is exhausted. */
+  /** The bytes left until the level `exhausted` begins. */
   readonly leftBytes: number;
 }
 
-/** What a process takes besides its objects and buffers: code, stacks and the young generation. */
+/** The memory that a process needs besides its objects and buffers: code, stacks and the young generation. */
 const UNCOUNTED_BYTES = 64 * 1_048_576;
 /**
- * A sample costs as much as several writes. It is therefore reused until memory could have become short at this
- * rate of growth.
+ * The assumed maximum growth of memory use. A sample costs as much as several writes, so it is reused until memory
+ * could have become short at this rate.
  */
 export const MAX_GROWTH_BYTES_PER_MS: number = 2 * 1_048_576;
 const MIN_SAMPLE_MS = 10;
 const MAX_SAMPLE_MS = 1_000;
 const LIMIT_MS = 500;
 
-/** Samples a node's memory, and gives the level by which admission control decides. */
+/** Samples a node's memory use, and derives the level on which admission control bases its decisions. */
 export class Headroom {
-  /** May set `limitBytes`. Called when `sample` is read, at most twice a second, so a limit that can change needs no timer. */
+  /**
+   * A hook that may update `limitBytes`. It is called when `sample` is read, at most twice a second, so no timer is
+   * needed to follow a changing limit.
+   */
   refreshLimit: () => void = () => undefined;
   readonly #clock: Pick<Clock, 'monotonicNow'>;
   readonly #gauges: MemoryGauges;
@@ -83,7 +87,7 @@ export class Headroom {
     if (now < this.#expiresAt) return this.#latest;
     const limit = this.#limitBytes;
     const { residentBytes, limitBytes, freeBytes, socketBytes, heapShare } = this.#gauges.read();
-    // An operator may have named more memory than the cgroups allow.
+    // The operator may have configured a higher limit than the cgroups allow.
     const chargedBytes = Math.max(residentBytes, limit - freeBytes * Math.max(1, limit / limitBytes));
     const share = Math.max(chargedBytes / limit, heapShare);
     const level = Object.values(LEVELS).findLast(({ from }) => share >= from) ?? LEVELS.normal;
@@ -95,8 +99,8 @@ export class Headroom {
   }
 
   /**
-   * The memory of objects and buffers. Pages that were returned to the kernel would otherwise count until the next
-   * collection.
+   * The memory in use by objects and buffers. It is capped by the charged memory, because pages that were returned to
+   * the kernel would otherwise count until the next garbage collection.
    */
   get usedBytes(): number {
     return Math.min(this.#gauges.used(), this.sample.chargedBytes - UNCOUNTED_BYTES);

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 
 import { InputThrottle, MAX_POSTPONED_MS } from './input-throttle.ts';
 
-it('reads 256 KiB in a tick, and pauses for longer after a refusal', () => {
+it('the input throttle reads 256 KiB per tick, and pauses for longer after a request was refused', () => {
   const [clock, socket, memory] = [new VirtualClock(), new PassThrough(), { refusals: 0 }];
   const postpones = new InputThrottle(clock).follow(socket, memory);
   const piecesAfter = (ms: number): number => {
@@ -48,7 +48,7 @@ function setUp() {
   return { tick, deferred };
 }
 
-it('postpones input until a tick accepts no connection, and keeps its order', async () => {
+it('the input throttle postpones input until a tick accepts no connection, and keeps the input in order', async () => {
   const { tick, deferred } = setUp();
   expect(await tick({ accepts: false, input: 'a' })).toBe('a');
   expect(await tick({ input: 'b' })).toBe('a');
@@ -57,7 +57,7 @@ it('postpones input until a tick accepts no connection, and keeps its order', as
   expect(deferred).toEqual([]);
 });
 
-it('serves input for half of the time in a flood of connections', async () => {
+it('the input throttle serves input for half of the time during a flood of connections', async () => {
   const { tick } = setUp();
   const ms = MAX_POSTPONED_MS / 2;
   const seen: string[] = [];

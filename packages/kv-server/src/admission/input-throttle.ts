@@ -8,20 +8,23 @@ import type { RequestMemory } from './request-memory.ts';
 const STEP_BYTES = 262_144;
 /** The pause after each step while large requests are refused. */
 const BACKOFF_MS = 20;
-/** The longest time for which all input is postponed at once: enough for the requests in flight to finish. */
+/**
+ * The longest time for which all input is postponed without a break. It is enough for the requests in flight to finish.
+ */
 export const MAX_POSTPONED_MS = 100;
 
 /**
- * Backpressure for multiplexed connections, whose requests must be read even to be refused. Each is read in steps, so
- * that a client that repeats large requests leaves the node time to finish the accepted ones.
+ * Backpressure for multiplexed connections, whose requests must be read even to be refused. Each connection is read in
+ * steps, so that a client that keeps retrying large requests leaves the node time to finish the accepted requests.
  *
- * Node accepts one connection per tick of the event loop, so on a busy server the last of a few hundred would wait for
- * seconds in the kernel's backlog. While each tick accepts one, all input is therefore postponed, which keeps the ticks
- * short. Afterwards it is served for at least as long, so a flood of connections gets no more than half of the time.
+ * Node.js accepts one connection per tick of the event loop, so on a busy server the last of a few hundred new
+ * connections would wait for seconds in the kernel's backlog. All input is therefore postponed for as long as each tick
+ * accepts a connection, which keeps the ticks short. Afterwards, input is served for at least as long as it was
+ * postponed, so a flood of connections gets no more than half of the time.
  */
 export class InputThrottle {
   readonly #clock: Pick<Clock, 'monotonicNow' | 'defer' | 'schedule'>;
-  /** How to resume each postponed connection. Null while input is served. */
+  /** The functions that resume the postponed connections. Null while input is being served. */
   #postponed: Set<() => void> | null = null;
   #hasAccepted = false;
   #servesUntil = -Infinity;
@@ -30,7 +33,10 @@ export class InputThrottle {
     this.#clock = clock;
   }
 
-  /** Returns the function that says whether a piece must wait. If so, it is put back, and `socket` emits it again later. */
+  /**
+   * Returns a function that tells whether a received chunk must wait. A chunk that must wait is put back, and `socket`
+   * emits it again later.
+   */
   follow(socket: Readable, memory: Pick<RequestMemory, 'refusals'>): (piece: Buffer) => boolean {
     let [bytes, refusals, isWaiting] = [0, memory.refusals, false];
     const resume = (): void => {

@@ -20,9 +20,9 @@ export interface Ticket {
 }
 
 /**
- * Load shedding with an adaptive queue limit. From the waits of finished writes, which complete in roughly
- * FIFO order, it estimates how much can be done within `maxWaitMs`. Further writes should be refused at once:
- * their clients would time out with an unknown outcome.
+ * Load shedding with an adaptive queue limit. Writes complete in roughly FIFO order, so the waiting times of finished
+ * writes show how much can be done within `maxWaitMs`. Writes beyond that amount should be refused at once, because
+ * their clients would otherwise time out with an unknown outcome.
  */
 export class LoadShedder {
   readonly #options: LoadShedderOptions;
@@ -59,7 +59,7 @@ export class LoadShedder {
     const { maxWaitMs, minLimit } = this.#options;
     const waitedMs = Math.max(1, now - since);
     const inTime = (ahead * maxWaitMs) / waitedMs;
-    // Only a late write lowers the limit: a short, fast queue says little about a long one.
+    // Only a late write lowers the limit, because the speed of a short queue says little about a long queue.
     this.#limit = Math.max(waitedMs > maxWaitMs ? minLimit : this.#limit, inTime);
   }
 }

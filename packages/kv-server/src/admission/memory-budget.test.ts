@@ -9,7 +9,7 @@ const stateOf = (mebibytes: number): number => stateMemoryOf(mebibytes * MIB, {}
 const quotaOf = (stateMemory: number, settings: Partial<Settings> = {}): number =>
   (settingsWithin(stateMemory, { ...INITIAL_SETTINGS, ...settings }).quotaBytes ?? NaN) / MIB;
 
-describe('the budget of a node', () => {
+describe('the memory budget of a node', () => {
   it('gives valid settings for any amount of memory, and never a smaller quota for more memory', () => {
     let before = 1;
     for (let bytes = MIB; bytes <= 2 ** 48; bytes = Math.ceil(bytes * 1.07)) {
@@ -32,7 +32,7 @@ describe('the budget of a node', () => {
     }
   });
 
-  it('leaves room for the history and the buffers that were asked for', () => {
+  it('leaves memory for the configured history and buffers', () => {
     const usual = quotaOf(stateOf(2048));
     expect(quotaOf(stateOf(2048), { historyBytes: 116 * MIB })).toBe(usual - 100);
     expect(stateMemoryOf(2048 * MIB, { maxRequestMemoryBytes: 164 * MIB })).toBe(stateOf(2048) - 100 * MIB);
@@ -47,7 +47,7 @@ describe('the budget of a node', () => {
     expect(buffersFor(2048 * MIB)).toEqual({ maxRequestMemoryBytes: 64 * MIB, maxLogMemoryBytes: 32 * MIB });
   });
 
-  it.each([0, 5, 400 * MIB])('keeps an explicit quota of %i, which counts no overhead', (quotaBytes) => {
+  it.each([0, 5, 400 * MIB])('keeps an explicit quota of %i, and counts no overhead against it', (quotaBytes) => {
     const settings = settingsWithin(stateOf(512), { ...INITIAL_SETTINGS, quotaBytes });
     expect([settings.quotaBytes, settings.quotaCountsOverhead]).toEqual([quotaBytes, undefined]);
   });

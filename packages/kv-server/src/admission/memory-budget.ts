@@ -2,21 +2,27 @@ import { INITIAL_HISTORY, type Settings } from '../machine/entries/settings.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from './request-memory.ts';
 
 const MIB = 1_048_576;
-/** Node.js, the code, connections, and garbage that waits to be collected. */
+/** The memory for Node.js, the code, connections, and uncollected garbage. */
 export const RUNTIME_BYTES: number = 128 * MIB;
 export const DEFAULT_LOG_MEMORY_BYTES: number = 32 * MIB;
-/** Default growth of a small store's log between two snapshots. */
+/** By default, the log of a small store grows by this much between two snapshots. */
 const DEFAULT_REPLAY_BYTES = 160 * MIB;
-/** Pages may hold this much of replaced values, however small the store is. */
+/** The store's pages may hold this many bytes of replaced values, however small the store is. */
 const SPARE_BYTES = 16 * MIB;
-/** `historyBytes` leaves out the headers of records, which are most of the history of tiny keys. */
+/**
+ * The history takes up to this multiple of `historyBytes`. That setting does not count the headers of records, which
+ * make up most of the history if keys are tiny.
+ */
 const HISTORY_FACTOR = 3;
 /**
- * Pages take up to 1.5 times what they hold, and there are two sets of them while a snapshot is restored beside the old state, or is
- * written while keys are overwritten.
+ * The store takes up to this multiple of its contents. Its pages take up to 1.5 times the bytes that they hold, and two
+ * sets of pages can exist at once. That happens while a snapshot is restored beside the old state, and while keys are
+ * overwritten during the writing of a snapshot.
  */
 const STORE_FACTOR = 3;
-/** One session may keep 8 MiB of answers, and the limit for all sessions must not end such a session. */
+/**
+ * One session may keep 8 MiB of answers, so the limit for all sessions must be high enough not to end such a session.
+ */
 const MIN_ANSWER_BYTES = 16 * MIB;
 const MAX_ANSWER_BYTES = 256 * MIB;
 /** A quota of 0 would mean no limit, and a tiny quota would give a store that accepts no writes. */
@@ -26,7 +32,7 @@ const MIN_QUOTA_BYTES = 4 * MIB;
 export interface NodeBuffers {
   readonly maxRequestMemoryBytes: number;
   readonly maxLogMemoryBytes: number;
-  /** A node that starts reads into memory the part of its log that it does not know to be committed. */
+  /** This affects memory because a starting node loads the part of its log that it does not know to be committed. */
   readonly snapshotEveryBytes?: number;
 }
 
@@ -46,7 +52,7 @@ export function stateMemoryOf(memoryBytes: number, buffers: Partial<NodeBuffers>
   return Math.max(0, Math.floor(memoryBytes - RUNTIME_BYTES - maxRequestMemoryBytes - maxLogMemoryBytes));
 }
 
-/** `settings` with unset limits filled in, for members that have `stateMemory` each. */
+/** Returns `settings` with the unset limits filled in, assuming that each member has `stateMemory`. */
 export function settingsWithin(stateMemory: number, settings: Settings): Settings {
   const { maxAnswerMemoryBytes = answerMemoryOf(stateMemory) } = settings;
   const fitting = Math.max(0, quotaThatFits(stateMemory, settings));
@@ -57,8 +63,8 @@ export function settingsWithin(stateMemory: number, settings: Settings): Setting
 }
 
 /**
- * Why a node with `stateMemory` may run out of memory under `settings` before its store is full; null if they
- * fit.
+ * Explains why a node with `stateMemory` may run out of memory under `settings` before its store is full. Returns null
+ * if the settings fit into the memory.
  */
 export function whyNotFitting(stateMemory: number, settings: Settings): string | null {
   const { quotaBytes } = settings;

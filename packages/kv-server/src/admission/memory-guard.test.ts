@@ -19,7 +19,7 @@ function setUp(given: Partial<FakeMemory['use']> = { resident: 320, used: 250 })
   return { clock, state, use, guard: new MemoryGuard({ clock, headroom, stateMachine: state }) };
 }
 
-it('slows the writes while the resident memory is near the limit', () => {
+it('the guard slows writes while the resident memory is near the limit', () => {
   const { clock, use, guard } = setUp();
   const at = (resident: number): boolean => {
     use.resident = resident;
@@ -29,7 +29,7 @@ it('slows the writes while the resident memory is near the limit', () => {
   expect([at(300), at(480), at(400)]).toEqual([false, true, false]);
 });
 
-it('slows the writes that run far ahead of a snapshot, until it is written', async () => {
+it('the guard slows writes that run far ahead of a snapshot, until the snapshot is written', async () => {
   const { state, guard } = setUp();
   const after = (mebibytes: number): boolean => {
     state.appliedBytes += mebibytes * MIB;
@@ -39,7 +39,7 @@ it('slows the writes that run far ahead of a snapshot, until it is written', asy
   expect(after(100)).toBe(false);
 });
 
-it('ends the unfinished answers that keep overwritten values, once memory is exhausted', () => {
+it('once memory is exhausted, the guard aborts unfinished answers that keep overwritten values alive', () => {
   const { clock, state, use, guard } = setUp();
   const ended: string[] = [];
   guard.watchAnswer(() => ended.push('sent'))();
@@ -53,7 +53,7 @@ it('ends the unfinished answers that keep overwritten values, once memory is exh
   expect(ended).toEqual(['old']);
 });
 
-it('serves long answers if the store alone fills the memory, and refuses them if other use contributes', () => {
+it('the guard admits long answers if the store alone fills the memory, but refuses them if much else is in use', () => {
   const { state, guard } = setUp({ resident: 500, used: 430 });
   const outcomes = [400, 200].map((store) => {
     state.heldBytes = store * MIB;
@@ -78,7 +78,7 @@ it.each([
   },
 );
 
-it('releases what work has reserved when it fails', async () => {
+it("the guard releases a task's reservation when the task fails", async () => {
   const { guard } = setUp();
   const failed = guard.withReservation(300 * MIB, () => Promise.reject(new Error('failed')));
   const next = guard.withReservation(300 * MIB, () => Promise.resolve('done'));
@@ -86,7 +86,7 @@ it('releases what work has reserved when it fails', async () => {
   expect(await next).toBe('done');
 });
 
-it('starts as much work as memory allows; without memory, only the last few waiting tasks run, one at a time', async () => {
+it('the guard runs as many tasks at once as memory allows, and refuses all but a few waiting tasks once memory is exhausted', async () => {
   const { clock, use, guard } = setUp({ resident: 200, used: 100 });
   let [running, most] = [0, 0];
   const work = async (): Promise<string> => {
@@ -104,7 +104,7 @@ it('starts as much work as memory allows; without memory, only the last few wait
   expect([await Promise.all([...early, late]), most]).toEqual([expected, 2]);
 });
 
-it('ends an open backup when memory runs out, and says so once', async () => {
+it('the guard aborts an open backup when memory runs out, and this is reported once', async () => {
   const clock = new VirtualClock();
   const stateMachine = new KvStateMachine();
   const { headroom, use } = fakeMemory(clock);

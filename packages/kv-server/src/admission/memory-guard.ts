@@ -8,18 +8,24 @@ import { Semaphore } from './semaphore.ts';
 /** The interval between checks of the memory while long answers or backups are being read. */
 const CHECK_MS = 100;
 /**
- * An answer keeps few old values alive until this many bytes have been written since it began, or this much time
- * has passed.
+ * An answer is assumed to keep few old values alive until the store has had this many bytes of writes since the answer
+ * began, or until this much time has passed.
  */
 const GRACE_BYTES = 8 * 1_048_576;
 const GRACE_MS = 60_000;
-/** While a snapshot is written, the log may grow at full speed by this share of the store, or by the minimum. */
+/**
+ * While a snapshot is written, writes run at full speed until the log has grown by this share of the store, or by the
+ * minimum below if that is larger.
+ */
 const SNAPSHOT_LEAD_SHARE = 1 / 4;
 const MIN_SNAPSHOT_LEAD_BYTES = 32 * 1_048_576;
 const LONG_ANSWER_BYTES = 65_536;
-/** Long answers of this total size still pass when memory has become short, so that reads in flight can finish. */
+/**
+ * Long answers up to this total size are still admitted after memory has become short, so that reads in flight can
+ * finish.
+ */
 const OVERDRAFT_BYTES = 16 * 1_048_576;
-/** Reservations leave the rest of the usable memory for other work. */
+/** The share of the usable memory that can be reserved. The rest is left for other work. */
 const RESERVABLE_SHARE = 3 / 4;
 export const MAX_WATCH_HISTORY_BYTES: number = 512 * 1_048_576;
 const FEW_WAITING = 16;
@@ -35,8 +41,8 @@ const KINDS = {
   feed: { bytes: 32_768, assured: 1_024 },
 } as const;
 /**
- * The C allocator keeps this much of a TLS connection after it has closed, in pieces that the store cannot use. All of them
- * together must leave room for a store that fills later.
+ * The C allocator keeps this much memory after a TLS connection has closed, in fragments that the store cannot use. The
+ * total for all TLS connections is limited, so that enough memory remains if the store fills up later.
  */
 const KEPT_TLS_BYTES = 57_344;
 const KEPT_TLS_SHARE = 3 / 8;
@@ -48,8 +54,8 @@ export interface MemoryGuardOptions {
 }
 
 /**
- * Limits the work whose size no option bounds, according to the memory level, so that such work cannot get the
- * process killed.
+ * Limits work whose size is not bounded by any option, so that such work cannot get the process killed. The limits
+ * depend on the memory level.
  */
 export class MemoryGuard {
   readonly output: OutputBudget;
@@ -58,7 +64,7 @@ export class MemoryGuard {
   readonly #clock: Clock;
   readonly #headroom: Headroom;
   readonly #machine: MemoryGuardOptions['stateMachine'];
-  /** How to end each long answer, the oldest first. */
+  /** The functions that abort the long answers in progress, oldest first. */
   readonly #answers = new Map<() => void, { readonly at: number; readonly appliedBytes: number }>();
   readonly #reservations: Semaphore;
   #cancelCheck: Cancel = () => undefined;
@@ -124,7 +130,10 @@ export class MemoryGuard {
     return isAdmitted;
   }
 
-  /** Runs `work` once `bytes` are free or no other such work runs. Null if memory is exhausted and many wait. */
+  /**
+   * Runs `work` once `bytes` are free or no other reserved work is running. Resolves with null instead if memory is
+   * exhausted and many tasks are waiting.
+   */
   async withReservation<T>(bytes: number, work: () => Promise<T>): Promise<T | null> {
     const isOverrun = (): boolean => this.#reservations.waiting >= FEW_WAITING && this.isExhausted;
     if (isOverrun()) return null;
@@ -137,19 +146,25 @@ export class MemoryGuard {
     }
   }
 
-  /** Whether writes should enter the log one batch at a time. They never stop, so that clients can still delete. */
+  /**
+   * Whether writes should enter the log one batch at a time. Writes are never stopped completely, so that clients can
+   * still delete keys.
+   */
   get slowsWrites(): boolean {
     return this.#machine.appliedBytes > this.#maxAppliedBytes || this.#headroom.sample.level.isCritical;
   }
 
-  /** The node's `wrapSnapshot`. */
+  /** Slows down writes that run far ahead of a snapshot in progress. It serves as the node's `wrapSnapshot` option. */
   readonly paceSnapshot = async (take: () => Promise<void>): Promise<void> => {
     const { appliedBytes, heldBytes } = this.#machine;
     this.#maxAppliedBytes = appliedBytes + Math.max(MIN_SNAPSHOT_LEAD_BYTES, heldBytes * SNAPSHOT_LEAD_SHARE);
     await take().finally(() => (this.#maxAppliedBytes = Infinity));
   };
 
-  /** Until the returned function is called, calls `end` if the old values of a long answer or backup fill the memory. */
+  /**
+   * Monitors a long answer or a backup, and calls `end` if memory runs out while it keeps old values alive. The
+   * returned function stops the monitoring.
+   */
   watchAnswer(end: () => void): Cancel {
     if (this.#answers.size === 0) this.#cancelCheck = every(this.#clock, CHECK_MS, () => this.#check());
     this.#answers.set(end, { at: this.#clock.monotonicNow(), appliedBytes: this.#machine.appliedBytes });

@@ -10,26 +10,29 @@ import type { Waiter } from './semaphore.ts';
 export const SHORT_ANSWER_BYTES = 4_096;
 /** The longest single write. */
 export const SLICE_BYTES = 262_144;
-/** Longer answers take turns on a multiplexed connection. */
+/** Answers longer than this take turns on a multiplexed connection. */
 export const TURN_BYTES = 16_384;
 /**
- * A client that takes fewer bytes than this counts as not reading. Even a stopped client's kernel accepts pings and
- * headers.
+ * A client that accepts fewer bytes than this counts as not reading. Even the kernel of a stopped client accepts pings
+ * and headers.
  */
 export const MIN_PROGRESS_BYTES = 4_096;
-/** How long a client may read nothing while the node is at its limit. */
+/** How long a client may go without reading while the node is at its limit of unsent bytes. */
 export const UNREAD_MS = 5_000;
 /**
- * How long a client of a WebSocket, of server-sent events or of lines may read nothing, even if the node is not at
- * its limit.
+ * How long a client of a WebSocket, of server-sent events or of a stream of lines may go without reading, even if the
+ * node is not at its limit.
  */
 export const SLOW_READER_MS = 30_000;
-/** A TLS connection keeps a buffer of this size anyway, and one as large as its longest write. */
+/**
+ * The smallest write on a TLS connection. Such a connection always keeps a buffer of this size, and it also keeps a
+ * buffer as large as its longest write.
+ */
 const MIN_TLS_SLICE_BYTES = 16_000;
 
 /**
- * What is to be sent. A `piece` of a long message gets nothing from the reserve. The answer to a `write` does not wait for
- * the link, because the history may be pinned meanwhile.
+ * The kind of output. A `piece` of a long message may not use the reserve. The answer to a `write` does not wait for
+ * its turn on the connection, because the history may stay pinned during that wait.
  */
 export type OutputKind = 'answer' | 'piece' | 'write';
 
@@ -38,7 +41,10 @@ export type OutputGate = Pick<OutputAccount, 'admits' | 'wait' | 'delayedReads'>
 
 /** A protocol whose answers share a connection and may overtake each other. */
 export interface Multiplexer {
-  /** The bytes that a new answer would wait behind. The protocol calls {@link OutputAccount.resume} when they shrink. */
+  /**
+   * The bytes that a new answer would wait behind. The protocol calls {@link OutputAccount.resume} when this number
+   * falls.
+   */
   readonly queuedBytes: () => number;
   /** Long answers wait while this much is queued. */
   readonly fullBytes: number;
@@ -63,51 +69,57 @@ export function outputOf(socket: object): OutputAccount | undefined {
 }
 
 /**
- * Accounts for the bytes that wait for one client, whichever API it uses: the bytes in its socket, and the bytes
- * that an API holds for it. Long answers are admitted one after another as the link takes them, so a short answer
- * has little to wait behind.
+ * Accounts for the bytes that wait to be sent to one client, whichever API it uses. These are the bytes in its socket
+ * and the bytes that an API holds for it. Long answers are admitted one at a time, as fast as the connection (the link)
+ * carries them, so a short answer has little to wait behind.
  */
 export class OutputAccount {
   /** Set by a protocol whose own flow control stops the whole connection. */
   isBlocked = false;
   multiplexer: Multiplexer | null = null;
-  /** The connection is closed when its client has read nothing for this long, even if the node has room. */
+  /** The connection is closed when its client has read nothing for this long, even if the node is below its limit. */
   maxUnreadMs = Infinity;
-  /** How many confirmed reads wait for the link, or for their turn to scan. */
+  /** The number of confirmed reads that are waiting for the connection to drain, or for their turn to scan. */
   delayedReads = 0;
   /** When a check last found that the client had sent something. */
   heardAt = -Infinity;
   /**
-   * When a check last found that bytes were waiting, minus the time during which the client is known to have read
-   * nothing.
+   * When the client is last assumed to have read. This is the time of the last check that found bytes waiting, minus
+   * the time for which the client is known to have read nothing.
    */
   progressAt = -Infinity;
   readonly budget: OutputBudget;
   readonly #socket: Socket;
   readonly #queueOverhead: () => number;
-  /** Answers that wait for the budget, and those that also wait for the link; the oldest first. */
+  /**
+   * `#waiting` holds the answers that wait only for the budget. `#turns` holds the answers that also wait for their
+   * turn on the connection. Both are ordered oldest first.
+   */
   readonly #waiting: WaitingAnswer[] = [];
   readonly #turns: WaitingAnswer[] = [];
   #bytes = 0;
   #held = 0;
   #inSocket = 0;
   #heard = 0;
-  /** The bytes that the kernel has taken, and those of them that count as unsent. */
+  /** `#written` counts all bytes handed to the kernel. `#inKernel` is the part of them that still counts as unsent. */
   #written = 0;
   #inKernel = 0;
   /** The bytes taken from the budget's reserve. Each byte that is sent returns one byte to the reserve. */
   #reserved = 0;
-  /** The value of `#written` at which the latest long answer has left. */
+  /** The value that `#written` will have once the latest long answer has been handed to the kernel. */
   #turnEndsAt = 0;
-  /** `sent` had reached the client at `since`, and all that waited then has reached it once that number is `end`. */
+  /**
+   * The client's last known progress. At the time `since`, it had received `sent` bytes. Once it has received `end`
+   * bytes, it has everything that was waiting at that time.
+   */
   #stalled: { readonly since: number; readonly sent: number; readonly end: number } | null = null;
   /** For how long the client had read nothing at the latest reading of the send queues. */
   #unreadMs = 0;
-  /** Whether bytes have had to wait, and no reading has found the kernel's send queue empty since. */
+  /** Whether bytes have had to wait, and the kernel's send queue has not been found empty since then. */
   #isLagging = false;
-  /** The value of `#written` when the latest reading began. */
+  /** The value of `#written` when the latest reading of the send queues began. */
   #writtenBeforeReading = 0;
-  /** Answers that were admitted and are not read yet. */
+  /** The bytes of the answers that were admitted but have not been read from the store yet. */
   #promised = 0;
   /** The queue whose answer is being resumed. */
   #resumed: WaitingAnswer[] | null = null;
@@ -135,7 +147,7 @@ export class OutputAccount {
     socket.once('close', () => this.#close());
   }
 
-  /** The size of the answer that only the budget delays; undefined if there is none. */
+  /** The size of the next answer that waits only for the budget, or undefined if there is none. */
   get nextBytes(): number | undefined {
     return this.#nextQueue[0]?.bytes;
   }
@@ -153,12 +165,12 @@ export class OutputAccount {
     return this.#bytes <= this.budget.fairShare;
   }
 
-  /** Whether bytes wait for the client, and not for the server. */
+  /** Whether output is waiting because of the client rather than the server. */
   get waitsForClient(): boolean {
     return this.isBlocked || this.#inSocket + this.#inKernel > 0;
   }
 
-  /** Whether only the kernel's send queue can tell if the client reads. */
+  /** Whether the client is behind, so that only the kernel's send queue can show whether it is still reading. */
   get isLagging(): boolean {
     return this.#isLagging;
   }
@@ -185,7 +197,8 @@ export class OutputAccount {
   /** Counts `bytes` that an API keeps for the client. A negative number releases them. */
   hold(bytes: number): void {
     this.#held += bytes;
-    // An API releases what it has written, so the socket need not be asked for each answer that is added.
+    // An API releases bytes after it has written them to the socket. It is therefore enough to check the socket on a
+    // release, and not for each added answer.
     if (bytes <= 0) this.#inSocket = this.#socket.writableLength;
     const total = this.#isClosed ? 0 : this.#held + this.#inSocket + this.#queueOverhead() + this.#inKernel;
     if (total !== this.#bytes) this.budget.add(total - this.#bytes);
@@ -212,14 +225,20 @@ export class OutputAccount {
     return true;
   }
 
-  /** Calls `run(true)` when the producer should ask {@link admits} again at once, and `run(false)` if the client is gone. */
+  /**
+   * Queues an answer. Calls `run(true)` when the producer should call {@link admits} again, which it must do at once.
+   * Calls `run(false)` if the client is gone.
+   */
   wait(bytes: number, run: Waiter, kind: OutputKind = 'answer'): void {
     if (this.#isClosed) return run(false);
     this.#queueOf(bytes, kind).push({ bytes, run });
     this.budget.enqueue(this);
   }
 
-  /** Keeps the room of an admitted answer that is read in a later tick, until the returned function is first called. */
+  /**
+   * Reserves capacity for an admitted answer that will be read from the store in a later tick. The first call of the
+   * returned function releases the capacity.
+   */
   promise(bytes: number): () => void {
     this.#promised += bytes;
     this.hold(bytes);
@@ -231,13 +250,13 @@ export class OutputAccount {
     };
   }
 
-  /** Resolves when a piece of `bytes` may be encoded. Null if it may be now. */
+  /** Resolves when a piece of `bytes` may be encoded. Returns null if the piece may be encoded now. */
   untilAdmitted(bytes: number): Promise<unknown> | null {
     if (this.admits(bytes, 'piece')) return null;
     return new Promise((resolve) => this.wait(bytes, () => resolve(this.admits(bytes, 'piece')), 'piece'));
   }
 
-  /** The link may have room for the next long answer. */
+  /** Call this when the connection may have capacity for the next long answer. */
   resume(): void {
     if (this.#turns.length > 0 && this.#isLinkFree) this.budget.enqueue(this);
   }
@@ -254,30 +273,33 @@ export class OutputAccount {
     return next.bytes;
   }
 
-  /** Notes what the client has sent, and whether it lags. */
+  /** Records whether the client has sent anything since the last check, and whether it is behind with reading. */
   refresh(now: number): void {
     if (this.#socket.bytesRead > this.#heard) [this.#heard, this.heardAt] = [this.#socket.bytesRead, now];
     this.#setInKernel(this.budget.countsKernel ? this.#inKernel : 0);
     this.#isLagging ||= this.waitsForClient;
-    // Readings may be far apart. Between two readings, the client is assumed to be reading.
+    // The send queues may be sampled only rarely. Between two samples, the client is assumed to be reading.
     if (this.#isLagging) this.progressAt = now - this.#unreadMs;
   }
 
-  /** A reading of the send queues begins. It may miss the bytes that are written from now on. */
+  /**
+   * Call this when a reading of the kernel's send queues begins. The reading may miss bytes that are written from now
+   * on.
+   */
   beginReading(): void {
     this.#writtenBeforeReading = this.#written;
   }
 
   /**
-   * Processes a reading of the send queues that began at `beganAt`. Returns how long the client has read none of
+   * Processes a reading of the send queues that began at `beganAt`. Returns for how long the client has not read any of
    * its pending bytes.
    */
   measureUnreadMs(beganAt: number, now: number, queues: SendQueues): number {
     if (!this.#isLagging && !this.budget.countsKernel) return 0;
     const queued = queues.bytesOf(this.#socket);
     if (this.budget.countsKernel) this.#setInKernel(queued + this.#written - this.#writtenBeforeReading);
-    // The kernel asks for more only when a third of its queue has left, which may be megabytes. This number also falls,
-    // when the kernel takes a part of a slice.
+    // `#written` alone is too coarse, because the kernel accepts more only when a third of its queue has been sent,
+    // which may be megabytes. Note that `sent` can also fall, namely when the kernel has accepted only part of a slice.
     const sent = this.#written - queued;
     const stalled = this.#stalled;
     const hasRead =
@@ -298,7 +320,7 @@ export class OutputAccount {
     this.#returnReserve(Math.max(left, this.#reserved - this.#bytes));
   }
 
-  /** Every client takes a lost connection as the signal to reconnect and resume. */
+  /** Closes the connection. Every client treats a lost connection as the signal to reconnect and resume. */
   drop(why: string): void {
     if (this.#socket.destroyed) return;
     this.reportDrop(`the connection was closed: ${why}`);

@@ -43,7 +43,7 @@ async function setUp(count: number, sockets = 0, readQueues?: ReadSendQueues) {
   };
 }
 
-it('lets short answers pass at the limit, and serves the long ones round robin when there is room', async () => {
+it('at its limit, the budget admits short answers at once, and serves long answers round robin once memory is freed', async () => {
   const { clock, connections } = await setUp(3);
   const [{ account: full }, { account: one }, { account: other }] = connections;
   full.hold(60 * MIB);
@@ -66,7 +66,7 @@ it('lets short answers pass at the limit, and serves the long ones round robin w
   ]);
 });
 
-it('keeps room for shorter answers, however many longer ones have taken from the reserve', async () => {
+it('the budget keeps part of its reserve for shorter answers, however many longer answers have drawn on it', async () => {
   const { clock, budget, connections } = await setUp(60);
   const [{ account: full }, { account: bystander }, ...others] = connections;
   full.hold(60 * MIB);
@@ -80,7 +80,7 @@ it('keeps room for shorter answers, however many longer ones have taken from the
   expect(budget.reservedBytes).toBe(0);
 });
 
-it('admits the long answers of a multiplexed connection one by one as its link takes them, and others at once', async () => {
+it('on a multiplexed connection, the budget admits long answers one by one as they are sent, and other answers at once', async () => {
   const { clock, connections } = await setUp(1);
   const [{ account }] = connections;
   let queued = 0;
@@ -101,7 +101,7 @@ it('admits the long answers of a multiplexed connection one by one as its link t
   expect(account.waitsForLink).toBe(false);
 });
 
-it('keeps the turn of an answer that is read in a later tick', async () => {
+it('an admitted answer keeps its turn even if it is read from the store in a later tick', async () => {
   const { clock, budget, connections } = await setUp(1);
   const [{ account }] = connections;
   account.multiplexer = { fullBytes: MIB, queuedBytes: () => 0 };
@@ -114,7 +114,7 @@ it('keeps the turn of an answer that is read in a later tick', async () => {
   expect(releases).toHaveLength(2);
 });
 
-it('gives a long answer its turn although short ones keep the link busy', async () => {
+it('a long answer gets its turn even if short answers keep the connection busy', async () => {
   const { clock, connections } = await setUp(1);
   const [{ account, socket, client }] = connections;
   account.multiplexer = { fullBytes: MIB, queuedBytes: () => MIB };
@@ -126,7 +126,7 @@ it('gives a long answer its turn although short ones keep the link busy', async 
   expect(account.waitsForLink).toBe(false);
 });
 
-it("sees a slow reader's progress in the kernel's send queue", async () => {
+it("an account detects a slow reader's progress from the kernel's send queue", async () => {
   const { connections } = await setUp(1);
   const [{ account }] = connections;
   account.isBlocked = true;
@@ -142,7 +142,7 @@ describe.each([
   { sockets: 100_000, dropsWithinMs: 42_000 },
   { sockets: 1_000_000, dropsWithinMs: 202_000 },
 ])('on a host with $sockets sockets', ({ sockets, dropsWithinMs }) => {
-  /** Two lagging readers, of which the first takes 200 bytes a second and the second none. */
+  /** Sets up two lagging readers. The first reads 200 bytes a second, and the second reads nothing. */
   async function setUpReaders() {
     const table = { lines: 0 };
     const { clock, connections } = await setUp(2, 0, (done) => {
@@ -158,13 +158,13 @@ describe.each([
     return { clock, connections, table };
   }
 
-  it('reads a bounded number of lines of the table each second', async () => {
+  it("the budget reads a bounded number of lines of the kernel's socket table each second", async () => {
     const { clock, table } = await setUpReaders();
     clock.advance(600_000);
     expect(table.lines - sockets).toBeLessThanOrEqual(600 * 5_001);
   });
 
-  it('closes a stalled reader, and keeps a slow one', async () => {
+  it('the budget disconnects a stalled reader, but keeps a slow reader', async () => {
     const { clock, connections } = await setUpReaders();
     const [slow, stalled] = connections;
     clock.advance(SLOW_READER_MS);
@@ -179,7 +179,7 @@ describe.each([
   });
 });
 
-it('begins no reading of the send queues during another, and does not blame a reader for its length', async () => {
+it('the budget runs one scan of the send queues at a time, and does not count a slow scan against a client', async () => {
   const readings: Parameters<ReadSendQueues>[0][] = [];
   const { clock, budget, connections } = await setUp(1, 0, (done) => readings.push(done));
   const [{ account, socket }] = connections;
@@ -193,7 +193,7 @@ it('begins no reading of the send queues during another, and does not blame a re
   expect(socket.destroyed).toBe(false);
 });
 
-it('has no limit while little memory is in use, as when all watches wait for the same bytes', async () => {
+it('the budget applies no limit while little memory is really in use, as when all watches share the same bytes', async () => {
   const { clock, used, connections } = await setUp(3);
   const [{ account: slow }, { account: other }] = connections;
   slow.hold(600 * MIB);
@@ -205,7 +205,7 @@ it('has no limit while little memory is in use, as when all watches wait for the
   expect([admitsAt(60), admitsAt(200)]).toEqual([true, false]);
 });
 
-it('serves a client that has just sent a request and has read all its answers, while slow readers keep the budget full', async () => {
+it('while slow readers keep it full, the budget serves a client that has just sent a request and read all its answers', async () => {
   const { clock, connections } = await setUp(3);
   const [slow, silent, asking] = connections;
   slow.account.hold(60 * MIB);
@@ -220,7 +220,7 @@ it('serves a client that has just sent a request and has read all its answers, w
   expect(served.map((one) => one === asking)).toEqual([true]);
 });
 
-it('frees what a closed connection held, and gives it no more long answers', async () => {
+it('the budget frees the bytes of a closed connection, and admits no more long answers for that connection', async () => {
   const { budget, connections } = await setUp(1);
   const [{ socket, account }] = connections;
   account.hold(60 * MIB);
@@ -233,14 +233,14 @@ it('frees what a closed connection held, and gives it no more long answers', asy
   expect(await new Promise((resolve) => account.wait(2 * MIB, resolve))).toBe(false);
 });
 
-it('closes the connections that are not read, and only while the node is at its limit', async () => {
+it('the budget closes connections whose clients do not read, but only while the node is at its limit', async () => {
   const { clock, budget, connections } = await setUp(3, 0, (done) => done({ bytesOf: () => 0, sockets: 3 }));
   const [unread, blocked, busy] = connections;
   const states = (): boolean[] => connections.map(({ socket }) => socket.destroyed);
   const logged: string[] = [];
   budget.onDrop = (message) => logged.push(message);
   const addresses = [unread, blocked].map(({ client }) => `127.0.0.1:${client.localPort}`);
-  // The bytes stay out of the kernel, whose delayed acknowledgement comes in real time and counts as progress.
+  // Keep the bytes out of the kernel. Its delayed acknowledgement would arrive in real time and count as progress.
   unread.socket.cork();
   unread.socket.write(Buffer.alloc(40 * MIB));
   unread.account.hold(0);
@@ -248,14 +248,14 @@ it('closes the connections that are not read, and only while the node is at its 
   blocked.account.hold(MIB);
   clock.advance(2 * UNREAD_MS);
   expect([budget.isOverLimit, states()]).toEqual([false, [false, false, false]]);
-  // The server itself is slow to write these bytes.
+  // These bytes wait because the server is slow to write them, which is not the client's fault.
   busy.account.hold(30 * MIB);
   clock.advance(1_000);
   expect(states()).toEqual([true, true, false]);
   expect([budget.drops, logged.map((line) => line.split(': ')[0])]).toEqual([2, addresses]);
 });
 
-it("closes a connection at the limit once the kernel's buffers take no more of it", async () => {
+it('at its limit, the budget closes a connection once the kernel accepts no more of its bytes', async () => {
   const { clock, budget, connections } = await setUp(2);
   const [unread, busy] = connections;
   unread.socket.write(Buffer.alloc(40 * MIB));
@@ -268,7 +268,7 @@ it("closes a connection at the limit once the kernel's buffers take no more of i
 });
 
 it.runIf(process.platform === 'linux')(
-  "counts the kernel's send queues where the limit covers them",
+  "the budget counts the kernel's send queues if they are charged to the memory limit",
   async () => {
     const { clock, budget, connections } = await setUp(2, 100);
     const [unread, read] = connections;

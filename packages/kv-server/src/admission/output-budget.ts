@@ -10,38 +10,39 @@ const MIB = 1_048_576;
 const MIN_SHARE_BYTES = 4_096;
 const MAX_SHARE_BYTES = MIB;
 /**
- * One tick of the event loop admits this part of the limit within the connections' fair shares, and the same amount
- * again beyond those shares. Encoding leaves several times that much garbage, and the garbage collector and the
- * peers are served only between ticks.
+ * One tick of the event loop admits this fraction of the limit within the connections' fair shares, and the same amount
+ * again beyond those shares. Encoding leaves several times that much garbage, and the garbage collector and the peers
+ * get time only between ticks.
  */
 const TICK_SHARE = 1 / 12;
 const MAX_TICK_BYTES = 8 * MIB;
-/** The part of the memory that is kept for answers that would otherwise wait for longer ones. */
+/** The fraction of the memory that is reserved for answers that would otherwise wait behind longer answers. */
 const RESERVE_SHARE = 1 / 32;
 /**
- * A connection may use this part of what is left of the reserve, as with the dynamic thresholds of a switch's shared buffer.
- * However many answers of one size ask for it, shorter ones still fit.
+ * A connection may use this fraction of the remaining reserve, as with the dynamic thresholds of a network switch's
+ * shared buffer. However many answers of one size draw on the reserve, shorter answers still fit.
  */
 const SHARE_OF_FREE_RESERVE = 1 / 16;
 export const MAX_RESERVED_BYTES: number = MIB / 2;
-/** With more unsent bytes, the connections are checked even if no socket is full. */
+/** With more unsent bytes than this, the connections are checked even if no socket is full. */
 const FEW_BYTES = 4 * MIB;
 /** Reading the send queues is costly, so they count only when socket buffers take this share of the memory. */
 const KERNEL_SHARE = 1 / 16;
 const CHECK_MS = 250;
 const READERS_CHECK_MS = 1_000;
 /**
- * The kernel's table also lists the sockets of other programs. Each of them delays the next reading by this long, so readings
- * take about 2 % of a core however many there are. While memory is short, they may take ten times as much.
+ * The kernel's socket table also lists the sockets of other programs. Each such socket delays the next reading of the
+ * table by this long, so that the readings take about 2 % of a core however many sockets there are. While memory is
+ * short, the readings may take ten times as much CPU.
  */
 const MS_PER_OTHER_SOCKET = { usually: 0.2, whileShort: 0.02 };
 const ACTIVE_MS = 5_000;
 
 /**
- * The memory for the bytes that wait for clients, on all connections of all APIs. A connection may always send within its
- * fair share. For more it waits, round robin, until the sum is below the limit, so a large fan-out gets slower and not
- * larger. Shorter answers pass those that wait, from a reserve. While the sum is at the limit, connections that do not read
- * are closed.
+ * The memory budget for the bytes that wait to be sent to clients, across all connections and APIs. A connection may
+ * always send within its fair share. To send more, it waits in round-robin order until the total is below the limit, so
+ * a large fan-out takes more time rather than more memory. Shorter answers draw on a reserve and overtake the waiting
+ * answers. While the total is at the limit, connections whose clients do not read are closed.
  */
 export class OutputBudget {
   /** The sum of all accounts. */
@@ -61,7 +62,7 @@ export class OutputBudget {
   /** The bytes of the long answers that each connection has begun in this tick. */
   readonly #turnBytes = new Map<OutputAccount, number>();
   readonly #readQueues: ReadSendQueues;
-  /** When the latest reading of the send queues ended; Infinity during one. */
+  /** When the latest reading of the send queues ended, or Infinity while a reading is in progress. */
   #readAt = -Infinity;
   #otherSockets = 0;
   #maxBytes = 0;
@@ -70,13 +71,16 @@ export class OutputBudget {
    * the same bytes.
    */
   #isAmple = false;
-  /** What this tick has admitted. It counts here because the APIs may add it to their accounts only later in the tick. */
+  /**
+   * The bytes admitted in this tick. They are counted here because the APIs may not add them to their accounts until
+   * later in the tick.
+   */
   #admitted = 0;
   #isTickDue = false;
   #sentSinceSample = 0;
   #cancelChecks: Cancel | null = null;
 
-  /** `usedBytes` returns the memory that is in use beside the store. */
+  /** `usedBytes` returns the memory that is in use outside the store. */
   constructor(
     clock: Clock,
     headroom: Headroom,
@@ -109,7 +113,7 @@ export class OutputBudget {
     return Math.min(MAX_RESERVED_BYTES, free * SHARE_OF_FREE_RESERVE);
   }
 
-  /** Whether little memory is in use beside the store. */
+  /** Whether little memory is in use outside the store. */
   get hasSpareMemory(): boolean {
     return this.#usedBytes() < this.#headroom.usableBytes * this.#headroom.sample.level.ampleShare;
   }
@@ -159,7 +163,7 @@ export class OutputBudget {
     else if (this.bytes > FEW_BYTES) this.startChecks();
   }
 
-  /** The kernel has taken `bytes`, and may keep them for a long time. */
+  /** Records that the kernel has accepted `bytes`, which it may keep for a long time. */
   onSent(bytes: number): void {
     if ((this.#sentSinceSample += bytes) > MIB) this.#sample();
   }
@@ -189,8 +193,8 @@ export class OutputBudget {
   }
 
   /**
-   * Slow readers may keep the budget full. So clients that have read everything may exceed it a little, beginning
-   * with the client that sent a request most recently.
+   * Slow readers may keep the budget full. Clients that have read all their answers may therefore exceed the budget a
+   * little, beginning with the client that sent a request most recently.
    */
   #admitActive(now: number): void {
     const { usableBytes, sample } = this.#headroom;
@@ -237,11 +241,12 @@ export class OutputBudget {
   get #readingPauseMs(): number {
     const { usually, whileShort } = MS_PER_OTHER_SOCKET;
     const forOthers = this.#otherSockets * (this.countsKernel || this.isOverLimit ? whileShort : usually);
-    // A reading ends a moment after a check, and the pause must not miss the check at which the next one is due.
+    // Shorten the pause by half a check interval. A reading ends just after a check, so a full pause would narrowly
+    // miss the check at which the next reading is due.
     return Math.max(forOthers, (this.countsKernel ? CHECK_MS : READERS_CHECK_MS) - CHECK_MS / 2);
   }
 
-  /** Reads the send queues, and closes the connections that are not read. */
+  /** Reads the kernel's send queues, and closes the connections whose clients do not read. */
   #checkReaders(beganAt: number): void {
     this.#readAt = Infinity;
     for (const account of this.accounts) account.beginReading();

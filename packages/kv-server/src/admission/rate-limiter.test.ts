@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { RateLimiter, type RateLimits } from './rate-limiter.ts';
 
 /**
- * How many requests per second each caller gets through in ten seconds, with its number of `attempts` every 10 ms.
+ * Returns how many requests per second are admitted for each caller, measured over ten seconds. Each caller makes its
+ * number of `attempts` every 10 ms.
  */
 function through(
   limits: RateLimits,
@@ -18,7 +19,7 @@ function through(
     clock.advance(10);
     for (const [caller, count] of Object.entries(attempts))
       for (let attempt = 0; attempt < count; attempt++)
-        // The first second may bring a burst.
+        // Skip the first second, which may include a burst.
         if (limiter.take(caller, bytes) === 0 && round >= 100) passed[caller] = (passed[caller] ?? 0) + 0.1;
   }
   return Object.fromEntries(Object.entries(passed).map(([caller, rate]) => [caller, Math.round(rate)]));
@@ -30,7 +31,7 @@ describe('a rate limit', () => {
     expect(through({ bytesEach: 10_000 }, { greedy: 50 }, 1_000)).toEqual({ greedy: 10 });
   });
 
-  it('for all callers gives modest callers what they ask for, and splits the rest evenly among greedy callers', () => {
+  it('on all callers together admits all requests of modest callers, and splits the rest evenly among greedy callers', () => {
     const rates = through({ requests: 1_000 }, { a: 50, b: 20, modest: 1 });
     expect(rates['modest']).toBe(100);
     expect((rates['a'] ?? 0) + (rates['b'] ?? 0)).toBeGreaterThan(850);
@@ -50,7 +51,7 @@ describe('a rate limit', () => {
     expect(limiter.take('a', 0)).toBe(0);
   });
 
-  it('does not exist unless one is set', () => {
+  it('is not created unless a rate is configured', () => {
     const clock = new VirtualClock();
     expect([RateLimiter.of(clock, undefined), RateLimiter.of(clock, { burstMs: 5 })]).toEqual([null, null]);
     expect(RateLimiter.of(clock, { bytes: 5 })).not.toBeNull();

@@ -1,8 +1,8 @@
 import type { Clock } from '@seaworthy/core';
 
-/** What callers may send. Each is a number per second; without one there is no such limit. */
+/** Limits on what callers may send, each per second. An omitted field means no limit. */
 export interface RateLimits {
-  /** Requests of one caller, which is an address. */
+  /** The requests of one caller. Callers are identified by their address. */
   readonly requestsEach?: number | undefined;
   readonly bytesEach?: number | undefined;
   /** Requests of all callers together. */
@@ -19,7 +19,10 @@ const DEFAULT_BURST_MS = 1_000;
 /** A caller that is idle for this long is forgotten, and no longer counts when a total limit is divided. */
 const FORGET_MS = 1_000;
 
-/** GCRA's theoretical arrival times: until when, on the server's clock, past requests use up each limit. */
+/**
+ * The theoretical arrival times of GCRA. Each is the time, on the server's clock, until which past requests have used
+ * up a limit.
+ */
 interface Account {
   /** For the per-caller limit. */
   readonly own: Record<Unit, number>;
@@ -66,8 +69,7 @@ export class RateLimiter {
   }
 
   /**
-   * Charges the bytes of a request that was admitted before its size was known. This delays the caller's next
-   * ones.
+   * Charges the bytes of a request that was admitted before its size was known. This delays the caller's next requests.
    */
   charge(caller: string, bytes: number): void {
     const now = this.#clock.monotonicNow();

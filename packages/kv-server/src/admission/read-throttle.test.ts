@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 
 import { ReadThrottle } from './read-throttle.ts';
 
-/** Like a socket of Node's server, which is resumed after each request. */
+/** Imitates a socket of the Node.js HTTP server, which resumes the socket after each request. */
 class FakeSocket extends EventEmitter {
   destroyed = false;
   writableEnded = false;
@@ -42,7 +42,7 @@ function setUp(count: number) {
   return { clock, throttle, sockets, begin, read };
 }
 
-it('few large requests begin in a tick, and the other connections are resumed in batches', () => {
+it('the throttle lets only a few large requests begin per tick, and resumes the other connections in batches', () => {
   const { clock, sockets, begin, read } = setUp(100);
   const answers = Array.from({ length: 8 }, (_, at) => begin(at, 1_000_000));
   expect(read()).toBe(8);
@@ -54,7 +54,7 @@ it('few large requests begin in a tick, and the other connections are resumed in
   expect(read()).toBe(8);
 });
 
-it('small requests pause no connection', () => {
+it('the throttle pauses no connection because of small requests', () => {
   const { begin, read } = setUp(100);
   for (let at = 0; at < 100; at++) begin(at, 1_000);
   expect(read()).toBe(100);
@@ -90,7 +90,7 @@ function setUpPipeline() {
   return { socket, handled, ask, answer };
 }
 
-it('handles one request of a connection at a time', () => {
+it('the throttle handles one request of a connection at a time', () => {
   const { handled, ask, answer } = setUpPipeline();
   ask();
   ask();
@@ -102,7 +102,7 @@ it('handles one request of a connection at a time', () => {
   expect(handled).toHaveLength(3);
 });
 
-it('stops reading while many requests wait, however often Node resumes the socket', () => {
+it('the throttle stops reading while many requests wait, however often Node.js resumes the socket', () => {
   const { socket, handled, ask, answer } = setUpPipeline();
   for (let asked = 0; asked < 64; asked++) ask();
   expect(socket.isRead).toBe(true);
@@ -116,7 +116,7 @@ it('stops reading while many requests wait, however often Node resumes the socke
   expect(socket.listenerCount('resume')).toBe(0);
 });
 
-it('handles no further request of a connection that has closed', () => {
+it('the throttle handles no further request of a connection that has closed', () => {
   const { socket, handled, ask, answer } = setUpPipeline();
   ask();
   ask();

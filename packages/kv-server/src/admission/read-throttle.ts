@@ -7,22 +7,26 @@ import { Semaphore } from './semaphore.ts';
 import { TickBudget } from './tick-budget.ts';
 
 /**
- * Node reads up to 128 KiB of a body with the headers, before it can be refused. Bodies up to this size are
- * cheap.
+ * Bodies up to this size are cheap. Longer bodies are not, because Node.js reads up to 128 KiB of a body with the
+ * headers, before the request can be refused.
  */
 const SHORT_BYTES = 16_384;
 /** Requests with longer bodies that may begin in one tick of the event loop. */
 const PER_TICK = 8;
-/** Connections resumed per tick; more than `PER_TICK`, because most may have nothing to send. */
+/**
+ * The number of connections resumed per tick. It exceeds `PER_TICK`, because most connections may have nothing to send.
+ */
 const RESUMED_PER_TICK = 32;
 /** Reading from a connection pauses when this many requests wait behind the current one. */
 const MANY_BEHIND = 64;
 
 /**
- * Throttles how many large HTTP requests begin in one tick of the event loop. When a thousand arrive
- * together, the bytes read before they are refused would stall peer traffic for a large part of a second. So
- * once a tick's quota is used, idle connections are paused, and later resumed in batches. Pipelined requests begin one
- * at a time: their responses go out in order anyway, and other clients would otherwise wait behind thousands.
+ * Limits how many large HTTP requests begin in one tick of the event loop. When a thousand arrive together, merely
+ * reading their first bytes before refusing them would stall peer traffic for a large part of a second. Once a tick's
+ * quota is used, idle connections are therefore paused, and later resumed in batches.
+ *
+ * Pipelined requests begin one at a time. Their responses must go out in order anyway, and other clients would
+ * otherwise wait behind thousands of them.
  */
 export class ReadThrottle {
   readonly #clock: Clock;
@@ -48,7 +52,10 @@ export class ReadThrottle {
     this.#idle.delete(socket);
   }
 
-  /** Takes a request whose headers have arrived, and calls `handle` when its response is the connection's next. */
+  /**
+   * Accepts a request whose headers have arrived, and calls `handle` once the connection's earlier requests have been
+   * answered.
+   */
   take({ socket, headers }: IncomingMessage, response: ServerResponse, handle: () => void): void {
     const pipeline = this.#pipelines.get(socket) ?? Semaphore.of(() => 1);
     this.#pipelines.set(socket, pipeline);
@@ -85,7 +92,7 @@ export class ReadThrottle {
   }
 }
 
-/** Node resumes the socket after each request. */
+/** Pauses the socket again, because Node.js resumes it after each request. */
 function pauseAgain(this: Socket): void {
   this.pause();
 }

@@ -8,7 +8,7 @@ const MIB = 1_048_576;
 const never = (): void => expect.unreachable('nothing is to be revoked');
 
 describe('memory for requests', () => {
-  it('is refused when all of it is taken, and large requests leave some for small requests', () => {
+  it('is refused once it is used up, and large requests cannot use the part kept for small requests', () => {
     const memory = new RequestMemory(new VirtualClock(), 4 * MIB);
     expect([memory.take(3 * MIB), memory.take(MIB), memory.take(1000)]).toEqual([true, false, true]);
     memory.give(3 * MIB);
@@ -16,7 +16,7 @@ describe('memory for requests', () => {
     expect(memory.taken).toBe(2 * MIB + 1000);
   });
 
-  it('admits a request that exceeds the whole budget, but no other request beside it', () => {
+  it('is granted to a request that exceeds the whole budget, but then to no other request', () => {
     const memory = new RequestMemory(new VirtualClock(), MIB);
     expect([memory.take(2 * MIB), memory.take(1)]).toEqual([true, false]);
   });
@@ -43,7 +43,7 @@ describe('memory for requests', () => {
     expect(memory.receive(MIB, never)).toBeNull();
   });
 
-  it('goes to waiting requests in order, also when none is released', () => {
+  it('goes to waiting requests in order, even if no request releases any', () => {
     const clock = new VirtualClock();
     const memory = new RequestMemory(clock, 4 * MIB);
     const served: string[] = [];
@@ -63,7 +63,7 @@ describe('memory for requests', () => {
   });
 });
 
-it('a tick budget admits its amount per tick, and the rest later in order', () => {
+it('a tick budget admits its amount in each tick, and admits the excess in order in later ticks', () => {
   const clock = new VirtualClock();
   const budget = new TickBudget(clock, 10);
   const passed: string[] = [];
@@ -79,7 +79,7 @@ it('a tick budget admits its amount per tick, and the rest later in order', () =
   expect(passed).toHaveLength(6);
 });
 
-it('keeps memory for small requests when a large request grows in small steps', () => {
+it('the request memory keeps a part for small requests even if a large request grows in small steps', () => {
   const memory = new RequestMemory(new VirtualClock(), 4 * MIB);
   memory.take(1);
   const reservation = memory.receive(1_000, () => undefined);
@@ -87,7 +87,7 @@ it('keeps memory for small requests when a large request grows in small steps', 
   expect(memory.taken).toBeLessThanOrEqual(3 * MIB);
 });
 
-it('counts requests that wait towards the total, and lets large ones arrive beside them while bulk work is throttled', () => {
+it('the request memory counts queued requests towards its total, but not towards the share that shrinks under throttling', () => {
   const MIB = 1_048_576;
   const clock = new VirtualClock();
   const memory = new RequestMemory(clock, 64 * MIB, { defer: (run) => clock.defer(run), share: 0.01 });

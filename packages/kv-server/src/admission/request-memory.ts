@@ -5,8 +5,7 @@ import type { Scheduler } from './bulk-throttle.ts';
 import { TickBudget } from './tick-budget.ts';
 
 /**
- * A large request that has not fully arrived after this long loses its reservation if another request needs
- * it.
+ * A large request that has not fully arrived after this long loses its reservation if another request needs the memory.
  */
 const ARRIVAL_MS = 5_000;
 const CHECK_MS = 1_000;
@@ -17,12 +16,12 @@ const BYTES_PER_TICK = 262_144;
  */
 const SMALL_BYTES = 65_536;
 const SHARE_OF_LARGE = 3 / 4;
-/** No connection may take more than this part, unless a single request is larger. */
+/** No connection may take more than this fraction of the memory, unless a single request is larger. */
 const SHARE_OF_ONE = 1 / 4;
 
 export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;
 
-/** Why a body is refused before it is read. */
+/** The reason that is given when a body is refused without being read. */
 export const NO_MEMORY = 'the memory for request bodies is used up';
 
 /** The memory reserved for one request. */
@@ -36,9 +35,9 @@ export interface MemoryReservation {
 }
 
 /**
- * The memory budget for the requests of all clients and APIs, both arriving and waiting for their answers, so
- * that a flood cannot exhaust the process's memory. A request that does not fit is refused unread, or read
- * later (backpressure).
+ * The memory budget for the requests of all clients and APIs, so that a flood cannot exhaust the memory of the process.
+ * It covers requests that are arriving and requests that wait for their answers. A request that does not fit is either
+ * refused unread or read later (backpressure).
  */
 export class RequestMemory {
   readonly total: number;
@@ -47,7 +46,10 @@ export class RequestMemory {
   readonly #budget: TickBudget;
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
-  /** How to revoke the reservation of each request that is still arriving, with their start times; oldest first. */
+  /**
+   * For each request that is still arriving, the function that revokes its reservation and its start time, oldest
+   * first.
+   */
   readonly #arriving = new Map<() => void, number>();
   /** Callbacks of {@link retry}, in FIFO order. */
   #waiting: (() => boolean)[] = [];
@@ -73,7 +75,8 @@ export class RequestMemory {
   }
 
   /**
-   * Takes memory until {@link give}; false if it does not fit. A request above the total is admitted alone.
+   * Takes memory until {@link give} is called. Returns false if the bytes do not fit. A request that exceeds the total
+   * is admitted only if no other request holds memory.
    */
   take(bytes: number, had = 0): boolean {
     if (!this.hasCapacity(bytes, had)) return false;
@@ -81,7 +84,7 @@ export class RequestMemory {
     return true;
   }
 
-  /** `had`: the bytes that the same request has already taken. */
+  /** Whether `bytes` more would fit. `had` is the number of bytes that the same request has already taken. */
   hasCapacity(bytes: number, had = 0): boolean {
     // While bulk work is throttled, fewer large requests are admitted: a quick refusal beats a long wait.
     const share = had + bytes > SMALL_BYTES ? SHARE_OF_LARGE * Math.sqrt(this.#scheduler.share ?? 1) : 1;
@@ -92,9 +95,9 @@ export class RequestMemory {
   }
 
   /**
-   * Takes memory for a complete request that waits in a queue, until {@link release}. It counts towards the
-   * total, but not towards the share that shrinks while bulk work is throttled: etcd clients do not retry, so
-   * their requests wait instead.
+   * Takes memory for a complete request that waits in a queue, until {@link release} is called. The memory counts
+   * towards the total, but not towards the share that shrinks while bulk work is throttled. The reason is that etcd
+   * clients do not retry, so their requests must wait rather than be refused.
    */
   hold(bytes: number): boolean {
     const share = bytes > SMALL_BYTES ? SHARE_OF_LARGE : 1;
@@ -147,8 +150,8 @@ export class RequestMemory {
   }
 
   /**
-   * Resolves when a chunk of a large request may be read: at once, or in a later tick if this one's budget is
-   * spent.
+   * Resolves when a chunk of a large request may be read. That is at once, or in a later tick if the budget of the
+   * current tick is spent.
    */
   async throttle(bytes: number): Promise<void> {
     if (!this.#budget.passes(bytes)) await new Promise<void>((resolve) => this.#budget.later(bytes, resolve));
@@ -167,7 +170,7 @@ export class RequestMemory {
   /** Calls `attempt` whenever memory may have become free, until it returns true. */
   retry(attempt: () => boolean): void {
     this.#waiting.push(attempt);
-    // If the arriving requests stall, no `give` ever triggers a retry.
+    // Also retry on a timer, because `give` is never called if the arriving requests stall.
     this.#cancelRetries ??= every(this.#clock, CHECK_MS, () => this.#serveWaiting());
   }
 

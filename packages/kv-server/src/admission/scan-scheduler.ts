@@ -7,14 +7,14 @@ import type { Waiter, WhenWritable } from './semaphore.ts';
 const TICK_MS = 2;
 
 /**
- * Time slicing for reads that scan many keys or changes. Each takes a few milliseconds, but a thousand fit
- * into one frame, and their answers may be too short to trigger backpressure. So scans get a slice of each
- * tick of the event loop, round robin by client.
+ * Time slicing for reads that scan many keys or changes. Each scan takes only a few milliseconds, but a thousand
+ * requests fit into one frame, and their answers may be too short to trigger backpressure. Scans therefore get a slice
+ * of each tick of the event loop, and clients are served round robin.
  */
 export class ScanScheduler {
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;
-  /** By client; the first one is next. */
+  /** The waiting scans of each client. The first client is served next. */
   readonly #waiting = new Map<WhenWritable, (() => void)[]>();
   /** Null until the first scan of a tick. */
   #endsAt: number | null = null;
@@ -25,7 +25,7 @@ export class ScanScheduler {
     this.#scheduler = scheduler;
   }
 
-  /** Calls `run` when the tick has time left and, checked at that moment, the client can take the answer. */
+  /** Calls `run` once the tick has time left and, at that same moment, the client can accept the answer. */
   take(whenWritable: WhenWritable, run: Waiter): void {
     whenWritable((isWanted) => {
       if (isWanted && this.#isUsedUp) return this.#wait(whenWritable, run);

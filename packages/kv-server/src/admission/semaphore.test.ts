@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { Semaphore } from './semaphore.ts';
 
-it('a semaphore runs queries in order as the client takes the answers, and cancels them when the client is gone', () => {
+it('a semaphore runs queries in order as the client reads the answers, and cancels them when the client is gone', () => {
   let unsent = 0;
   const backpressure = new Semaphore(() => unsent < 3);
   const done: string[] = [];
@@ -21,7 +21,7 @@ it('a semaphore runs queries in order as the client takes the answers, and cance
   expect(done.slice(5)).toEqual(['6 false', '7 false', '8 false', '9 false']);
 });
 
-it('queues writes in order, and admits an oversized one alone', () => {
+it('a semaphore queues writes in order, and admits an oversized write only on its own', () => {
   const writes = Semaphore.of(() => 10);
   const begun: string[] = [];
   const take = (name: string, bytes: number): boolean => writes.take(() => begun.push(name), bytes);

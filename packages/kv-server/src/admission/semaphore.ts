@@ -1,7 +1,7 @@
 /** Does the work that has waited, or cancels it if `isWanted` is false because the client is gone. */
 export type Waiter = (isWanted: boolean) => void;
 
-/** Backpressure: calls `run` when the client can take an answer. */
+/** Backpressure: calls `run` when the client can accept an answer. */
 export type WhenWritable = (run: Waiter) => void;
 
 export const alwaysWritable: WhenWritable = (run) => run(true);
@@ -25,7 +25,10 @@ export class Semaphore {
     this.#hasCapacity = hasCapacity;
   }
 
-  /** A semaphore of `capacity()` that admits a larger amount alone. */
+  /**
+   * Creates a semaphore with the capacity `capacity()`. An amount above the capacity is admitted when nothing else is
+   * taken.
+   */
   static of(capacity: () => number): Semaphore {
     return new Semaphore((taken, amount) => taken === 0 || taken + amount <= capacity());
   }
@@ -46,7 +49,7 @@ export class Semaphore {
     return this.tryTake(held) ? () => void (held > 0 && this.release(held--)) : null;
   }
 
-  /** Calls `run` once `amount` is taken, and returns whether that was at once. */
+  /** Calls `run` once `amount` has been acquired, and returns whether that happened immediately. */
   readonly take = (run: Waiter, amount = 0): boolean => {
     const isTaken = this.tryTake(amount);
     if (isTaken) run(!this.#isClosed);
@@ -64,26 +67,30 @@ export class Semaphore {
     return amount === 0 || this.tryTake(amount) ? null : new Promise((run) => this.enqueue(run, amount));
   }
 
-  /** Also call it, without an amount, when the capacity may have grown. */
+  /**
+   * Releases `amount` and resumes the waiters that now fit. Also call it, without an amount, when the capacity may have
+   * grown.
+   */
   release(amount = 0): void {
     this.taken -= amount;
-    // A waiter may call this method.
+    // Guard against re-entry, because a waiter may call this method.
     if (this.#isResuming || this.#queue.length === 0) return;
     this.#isResuming = true;
     for (let next; (next = this.#queue[this.#done]) !== undefined;) {
       if (!this.#isClosed && !this.#hasCapacity(this.taken, next.amount)) break;
-      // The closure may refer to its answer, and would keep it in memory.
+      // Drop the waiter's closure, which might otherwise keep its answer in memory.
       this.#queue[this.#done++] = DONE;
       this.taken += next.amount;
       this.resumed++;
       next.run(!this.#isClosed);
     }
-    // A slow client releases one waiter at a time; copying the queue for each would take quadratic time.
+    // Shorten the queue only when half of it is done. A slow client releases one waiter at a time, and copying the
+    // queue each time would take quadratic time.
     if (2 * this.#done >= this.#queue.length) [this.#queue, this.#done] = [this.#queue.slice(this.#done), 0];
     this.#isResuming = false;
   }
 
-  /** Cancels all waiters, and all later ones. */
+  /** Cancels all current and future waiters. */
   close(): void {
     this.#isClosed = true;
     this.release();

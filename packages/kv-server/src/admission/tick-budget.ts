@@ -21,7 +21,10 @@ export class TickBudget {
     return this.#spent.waiting;
   }
 
-  /** Spends `amount` if it fits into this tick. If not, returns false: pass the work to {@link later}. */
+  /**
+   * Spends `amount` if it fits into this tick. Otherwise returns false, and the caller should pass the work to {@link
+   * later}.
+   */
   passes(amount: number): boolean {
     if (!this.#spent.tryTake(amount)) return false;
     // Small amounts accumulate across ticks, which saves scheduling a reset for each.

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { TickQueue } from './tick-queue.ts';
 
-it('runs 32 tasks in a tick, and the rest in later ticks, in order', () => {
+it('the queue runs 32 tasks per tick, and runs the rest in order in later ticks', () => {
   const clock = new VirtualClock();
   const queue = new TickQueue(clock);
   const done: number[] = [];
@@ -14,7 +14,7 @@ it('runs 32 tasks in a tick, and the rest in later ticks, in order', () => {
   expect(done).toEqual(Array.from({ length: 70 }, (_, task) => task));
 });
 
-it('ends a tick when its time slice is spent', () => {
+it('the queue runs no more tasks in a tick once its time slice is spent', () => {
   let now = 0;
   const queue = new TickQueue({ ...systemClock, monotonicNow: () => now });
   let done = 0;

@@ -5,11 +5,11 @@ import type { Scheduler } from './bulk-throttle.ts';
 /** Limits per tick of the event loop: tasks, and milliseconds. */
 const MAX_TASKS = 32;
 const TICK_MS = 2;
-/** Even when throttled, a task should not wait for many more ticks than this: refusals must come quickly. */
+/** Even under throttling, a task should not wait for many more ticks than this, because refusals must come quickly. */
 const MAX_TICKS = 64;
 
 /**
- * Time slicing for HTTP requests: a thousand that arrive together would otherwise stall peers and other
+ * Time slicing for HTTP requests. Without it, a thousand requests that arrive together would stall peers and other
  * clients. The excess runs in later ticks of the event loop, in FIFO order.
  */
 export class TickQueue {
@@ -35,8 +35,8 @@ export class TickQueue {
     const now = this.#clock.monotonicNow();
     if (this.#isOver) this.#begin(now);
     const { share = 1 } = this.#scheduler;
-    // Most of the work runs later in promises, unmeasured here, so the limit shrinks with the square of the
-    // share.
+    // Most of a task's work runs later in promises, and is not measured here. To compensate, the limit shrinks with the
+    // square of the share.
     const most = Math.max(MAX_TASKS * share ** 2, Math.min(MAX_TASKS, this.#waiting.length / MAX_TICKS));
     return this.#done++ < most && now - this.#begunAt < TICK_MS;
   }

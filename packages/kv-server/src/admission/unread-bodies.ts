@@ -6,7 +6,10 @@ import type { Clock } from '@seaworthy/core';
 import type { Scheduler } from './bulk-throttle.ts';
 import { TickBudget } from './tick-budget.ts';
 
-/** Node's server drains an unread body to reuse the connection; for a longer body that is not worth it. */
+/**
+ * The Node.js server drains an unread body so that it can reuse the connection. That is not worthwhile for a body
+ * longer than this.
+ */
 const SHORT_BYTES = 65_536;
 /** Limits on draining a closing connection. A client that sends more, or for longer, is disconnected. */
 const MAX_BYTES = 16 * 1_048_576;
@@ -47,7 +50,7 @@ export class UnreadBodies {
 
   #linger(socket: Socket): void {
     let bytes = 0;
-    // Node's own listener would go on to read requests.
+    // Remove the listener of Node.js, which would continue to parse requests.
     socket.removeAllListeners('data');
     socket.on('data', (piece: Buffer) => {
       bytes += piece.length;

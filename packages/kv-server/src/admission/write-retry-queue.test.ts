@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { WriteRetryQueue } from './write-retry-queue.ts';
 
-it('lets writes wait for capacity in order, and gives up those that wait too long', () => {
+it('the queue lets writes wait in order for capacity, and gives up on writes that wait too long', () => {
   const clock = new VirtualClock();
   let capacity = 0;
   const line = new WriteRetryQueue(clock, () => capacity > 0);

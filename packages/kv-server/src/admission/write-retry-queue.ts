@@ -28,14 +28,14 @@ export class WriteRetryQueue {
     this.#hasCapacity = hasCapacity;
   }
 
-  /** Whether the queue can take a write of this size. */
+  /** Whether the queue can accept a write of this size. */
   hasCapacityFor(bytes: number): boolean {
     return this.#waiting.length < MAX_WAITING && this.#bytes + bytes <= MAX_BYTES;
   }
 
   /**
-   * Calls `run`, now or once the store has capacity; or `giveUp` if `endsAt` passes first or the queue is
-   * full.
+   * Calls `run`, either now or once the store has capacity. Calls `giveUp` instead if the queue is full or `endsAt`
+   * passes first.
    */
   enter(write: Waiting): void {
     if (!this.#isClosed) return write.run();

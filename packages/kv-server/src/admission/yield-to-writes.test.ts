@@ -5,7 +5,7 @@ import { yieldToWrites } from './yield-to-writes.ts';
 
 const STEP_MS = 2;
 
-/** Returns a function that runs one step, with or without a write, and measures the rest that follows it. */
+/** Returns a function that runs one step, with or without a write, and measures the pause after that step. */
 function setUp(): (hasWrite: boolean) => number {
   const clock = new VirtualClock();
   let applied = 0;
@@ -21,11 +21,11 @@ function setUp(): (hasWrite: boolean) => number {
   };
 }
 
-it('does not rest in an idle cluster', () => {
+it('background work does not pause in an idle cluster', () => {
   expect([false, false].map(setUp())).toEqual([0, 0]);
 });
 
-it('rests seven times as long as it works while entries are applied, and no longer once the writes have ended', () => {
+it('background work pauses seven times as long as it runs during writes, and stops pausing soon after they end', () => {
   const rests = [true, true, ...Array<boolean>(8).fill(false)].map(setUp());
   expect(rests).toEqual([14, 14, 14, 14, 14, 14, 14, 14, 0, 0]);
 });

@@ -4,14 +4,15 @@ import type { Scheduler } from './bulk-throttle.ts';
 
 /** A step takes about 2 ms, so the work gets an eighth of the time. */
 const STEP_EVERY_MS = 16;
-/** A step shorter than this was either the last step, or delayed nothing. */
+/** A step shorter than this needs no pause, because it was either the last step or too short to delay anything. */
 const MIN_STEP_MS = 1;
 /** The cluster counts as busy for this long after an entry was applied. */
 const BUSY_MS = 100;
 
 /**
- * Slows down background work while the cluster takes writes. The throttle alone does not do that on a follower, because it
- * measures only the node's own clients. Yet every write waits for a follower, over several turns of its event loop.
+ * Slows down background work while the cluster is handling writes. On a follower, the throttle alone would not do that,
+ * because it measures only the latency of the node's own clients. Yet a busy follower delays every write, because a
+ * write waits for several turns of a follower's event loop.
  */
 export function yieldToWrites(throttle: Scheduler, clock: Clock, lastApplied: () => number): Scheduler {
   let applied = lastApplied();

@@ -34,7 +34,7 @@ describe('MemoryLogStore', () => {
   });
 });
 
-/** A store that is right but for what a mutant overrides. */
+/** A store that is correct except for the methods that a mutant overrides. */
 class Wrapped implements LogStore {
   protected readonly inner: MemoryLogStore;
 
@@ -66,7 +66,7 @@ function changed(write: LogWrite, change: (entry: Entry) => Entry): LogWrite {
   return { hardState: write.hardState, entries: write.entries.map(change) };
 }
 
-/** Runs `work` some turns of the microtask queue later. */
+/** Runs `work` after the given number of turns of the microtask queue. */
 async function later(turns: number, work: () => Promise<void>): Promise<void> {
   for (let turn = 0; turn < turns; turn++) await Promise.resolve();
   await work();
@@ -381,7 +381,7 @@ class MutantHarness implements LogStoreFaultHarness {
   }
 
   crash(): Promise<void> {
-    // What comes later comes too late.
+    // Opening a new store closes the old one, so later writes to the old store are lost.
     this.#inner = new MemoryLogStore(this.#inner);
     return Promise.resolve();
   }
@@ -435,9 +435,9 @@ const MUTANTS: readonly (readonly [Mutant, string])[] = [
   [ReadsWhenItIsOver, 'reads nothing after a write that failed'],
 ];
 
-describe('a log store that', () => {
+describe('a faulty log store', () => {
   it.each(MUTANTS.map(([mutant, name]) => [mutant.name, mutant, name] as const))(
-    '%s is caught by its case',
+    '%s fails the conformance case that targets its bug',
     async (_, mutant, name) => {
       const named = ALL.find((each) => each.name === name);
       await expect(named?.run(new MutantHarness(mutant))).rejects.toThrow();

@@ -25,7 +25,7 @@ describe('MemorySnapshotStore', () => {
   });
 });
 
-/** What may be wrong with a {@link NaiveStore}, and the case that tells. */
+/** The possible bugs of a {@link NaiveStore}, each with the conformance case that detects it. */
 const BUGS = {
   'begins with something': 'holds nothing at first',
   'acknowledges before it stored':
@@ -80,7 +80,7 @@ interface Stored {
   bytes: Uint8Array;
 }
 
-/** Stands for the disk: what is in it stays. */
+/** A simulated disk, whose contents outlive the store. */
 class NaiveDisk {
   stored: Stored[] = [];
   partials: Stored[] = [];
@@ -88,7 +88,7 @@ class NaiveDisk {
   crashes = 0;
 }
 
-/** A store that is right but for one bug. */
+/** A store that is correct except for one bug. */
 class NaiveStore implements SnapshotStore {
   readonly #disk: NaiveDisk;
   readonly #bug: Bug | null;
@@ -268,8 +268,8 @@ class NaiveHarness implements SnapshotStoreHarness {
   }
 }
 
-describe('a snapshot store that', () => {
-  it.each(Object.entries(BUGS) as [Bug, string][])('%s is caught by its case', async (bug, name) => {
+describe('a conformance case catches a snapshot store that', () => {
+  it.each(Object.entries(BUGS) as [Bug, string][])('%s', async (bug, name) => {
     const named = snapshotStoreConformance.find((each) => each.name === name);
     await expect(named?.run(new NaiveHarness(bug))).rejects.toThrow();
     await named?.run(new NaiveHarness(null));

@@ -5,7 +5,7 @@ import type { Random } from '../../ports/random.ts';
 import type { Entry } from '../../raft/types.ts';
 import { stateMachineConformance, type StateMachineHarness } from './state-machine/index.ts';
 
-/** What may be wrong with {@link Accounts}, and the case that tells. */
+/** The possible bugs of {@link Accounts}, each with the conformance case that detects it. */
 const BUGS = {
   'answers one too many': 'gives one result for each command, and none for none',
   'answers nothing to a refused command': 'gives one result for each command, and none for none',
@@ -46,7 +46,10 @@ interface State {
 let shared = 0;
 let refusals = 0;
 
-/** Accounts that are added to and taken from; right but for one bug. A command is an account's letter and an amount. */
+/**
+ * A state machine of accounts with deposits and withdrawals, which is correct except for one bug. A command is the
+ * letter of an account and an amount.
+ */
 class Accounts implements StateMachine<string> {
   #state: State = { balances: new Map(), applied: 0 };
   #left: Uint8Array[] = [];
@@ -163,7 +166,7 @@ describe('a sound state machine', () => {
 });
 
 describe('a state machine that', () => {
-  it.each(Object.entries(BUGS) as [Bug, string][])('%s is caught by its case', async (bug, name) => {
+  it.each(Object.entries(BUGS) as [Bug, string][])('%s is caught by a conformance case', async (bug, name) => {
     const named = stateMachineConformance.find((each) => each.name === name);
     await expect(named?.run(harnessOf(bug))).rejects.toThrow();
   });

@@ -37,7 +37,7 @@ const WHAT_IS_LACKING = 'asks the source for what the receiver lacks, once, and 
 const WHOLE = 'transfers a snapshot of megabytes and resolves when it is stored';
 const CLOSED = 'can be closed twice, and is silent afterwards';
 
-/** What is wrong, a case that says so, and the transport. */
+/** Each row has a bug, a conformance case that detects it, and a transport with that bug. */
 const MUTANTS: readonly (readonly [string, string, Mutant])[] = [
   [
     'forgets what a leader adds to timeout-now',
@@ -502,15 +502,15 @@ const MUTANTS: readonly (readonly [string, string, Mutant])[] = [
   ],
 ];
 
-describe('a wrong transport', () => {
-  it.each(shareOf(MUTANTS))('that %s does not pass: "%s"', async (_what, caughtBy, mutant) => {
+describe('a faulty transport', () => {
+  it.each(shareOf(MUTANTS))('that %s fails the case "%s"', async (_what, caughtBy, mutant) => {
     const found = [...transportConformance, ...transportFaultConformance].find(
       ({ name }) => name === caughtBy,
     );
     await expect(found?.run(new MutantHarness(mutant))).rejects.toThrow();
   });
 
-  it('is wrong only where it differs', async () => {
+  it('passes every case once its bug is removed', async () => {
     for (const each of [...transportConformance, ...transportFaultConformance])
       await each.run(new MutantHarness(Wrapped));
   });

@@ -1,6 +1,6 @@
 /**
- * One thing that every implementation of a port must do, free of any test framework. `run` rejects when it does not.
- * Each case gets a harness of its own, which nothing has used before.
+ * One requirement that every implementation of a port must meet, independent of any test framework. `run` rejects if
+ * the implementation does not meet it. Each case gets a fresh harness of its own.
  */
 export interface ConformanceCase<Harness> {
   readonly name: string;

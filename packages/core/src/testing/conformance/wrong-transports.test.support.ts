@@ -9,7 +9,7 @@ import type { Message } from '../../raft/message.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { VirtualClock } from '../virtual-clock.ts';
 
-/** What all wrong transports of one run share. */
+/** The state that all faulty transports of one run share. */
 export class Shared {
   readonly clock: VirtualClock;
   readonly handlers = new Map<NodeId, TransportHandler>();
@@ -21,7 +21,7 @@ export class Shared {
   }
 }
 
-/** Right but for what a mutant overrides. */
+/** A transport that is correct except for the methods that a mutant overrides. */
 export class Wrapped implements Transport {
   protected readonly inner: Transport;
   protected readonly id: NodeId;

@@ -3,7 +3,7 @@ import type { ScriptedCluster } from '../scripted-cluster.ts';
 import { names } from './scripting.ts';
 import type { Raw } from './stage.ts';
 
-/** What no count, no term and no index can be. */
+/** Numbers that are never a valid count, term or index. */
 export const NO_NUMBERS: readonly number[] = [
   2 ** 53,
   Number.MAX_VALUE,
@@ -50,7 +50,7 @@ export function samples(): Raw[] {
   ];
 }
 
-/** Every message that comes of `message` by putting one of `values` in the place of one of its numbers. */
+/** All variants of `message` in which one of its numbers is replaced with one of `values`. */
 export function spoiled<Value>(message: Value, values: readonly number[]): Value[] {
   if (typeof message === 'number') return values as unknown as Value[];
   if (typeof message !== 'object' || message === null || message instanceof Uint8Array) return [];
@@ -62,7 +62,7 @@ export function spoiled<Value>(message: Value, values: readonly number[]): Value
   );
 }
 
-/** All that a node is, remembers and has stored, to be compared with what it is later. */
+/** A copy of a node's whole state, in memory and on disk, for comparison with its state later. */
 export function picture(cluster: ScriptedCluster, name: string): unknown {
   const node = cluster.node(name);
   const { view } = node;

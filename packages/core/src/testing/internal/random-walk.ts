@@ -4,7 +4,9 @@ import type { ScriptedCluster } from '../scripted-cluster.ts';
 import type { ScriptedNode } from '../scripted-node.ts';
 import type { SeededRandom } from '../../system/seeded-random.ts';
 
-/** Lets things happen to a cluster by chance: loss, duplication, partitions, crashes and changes of the members among them. */
+/**
+ * Applies random events to a cluster, including message loss, duplication, partitions, crashes and membership changes.
+ */
 export class RandomWalk {
   readonly cluster: ScriptedCluster;
   readonly #random: SeededRandom;
@@ -83,7 +85,7 @@ export class RandomWalk {
 
 type Act = (walk: RandomWalk, node: ScriptedNode) => void;
 
-/** What may happen next, and how often as compared with the rest. */
+/** The possible next events, with their relative weights. */
 const ACTS: readonly (readonly [weight: number, act: Act])[] = [
   [200, ({ cluster }, node) => cluster.tick(node.id)],
   [400, (walk) => walk.deliver()],

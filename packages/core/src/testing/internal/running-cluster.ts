@@ -11,7 +11,9 @@ import { MemorySnapshotStore } from '../memory-snapshot-store.ts';
 import { SeededRandom } from '../../system/seeded-random.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
-/** A state machine that is the text of all commands, one after the other; its snapshots come in chunks of a few bytes. */
+/**
+ * A state machine whose state is the concatenated text of all commands. Its snapshots come in chunks of `chunkBytes`.
+ */
 export class TextMachine implements StateMachine<string> {
   readonly #chunkBytes: number;
   text = '';
@@ -40,7 +42,7 @@ async function* inChunks(bytes: Uint8Array, size: number): AsyncGenerator<Uint8A
   for (let at = 0; at < bytes.length; at += size) yield await Promise.resolve(bytes.slice(at, at + size));
 }
 
-/** A node of a {@link RunningCluster}, with what survives its restarts. */
+/** A node of a {@link RunningCluster}, with the stores that survive its restarts. */
 export interface RunningMember {
   readonly id: NodeId;
   readonly machine: TextMachine;
@@ -49,7 +51,7 @@ export interface RunningMember {
   readonly snapshots: MemorySnapshotStore;
 }
 
-/** What a test may change of the nodes that a cluster starts. */
+/** The settings that a test may override for the nodes of a cluster. */
 export interface RunningClusterOptions {
   readonly options?: Partial<NodeOptions<string>>;
   /** Bytes in each chunk of a snapshot. */
@@ -58,7 +60,7 @@ export interface RunningClusterOptions {
   readonly snapshots?: (previous?: MemorySnapshotStore) => MemorySnapshotStore;
 }
 
-/** Real nodes over memory and virtual time. They are called n1, n2, … */
+/** A cluster of real nodes that run on in-memory stores and virtual time. The nodes are called n1, n2, … */
 export class RunningCluster {
   readonly clock = new VirtualClock();
   readonly hub = new MemoryHub(this.clock);
@@ -87,7 +89,7 @@ export class RunningCluster {
     for (const id of started) this.#members.set(id, await this.#start(id));
   }
 
-  /** Starts a stopped node, or stops and starts a running one, over what it has stored. */
+  /** Starts a node again on its stored data. If the node is running, it is stopped first. */
   async restart(id: string): Promise<void> {
     const previous = this.member(id);
     await previous.node.stop();
@@ -102,7 +104,7 @@ export class RunningCluster {
     await this.clock.advanceUntil(condition, 60_000, 5);
   }
 
-  /** The leader that is not cut off, once there is one. */
+  /** Waits for a leader that is not cut off, and returns it. */
   async leader(): Promise<RunningMember> {
     const find = (): RunningMember | undefined =>
       this.members.find(({ id, node }) => node.status().role === 'leader' && !this.hub.cut.has(id));

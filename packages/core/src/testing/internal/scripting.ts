@@ -21,7 +21,7 @@ export function at(index: number, ofTerm: number): LogPosition {
   return { index: logIndex(index), term: term(ofTerm) };
 }
 
-/** A command whose text names its place, such as `2/7`: term 2, index 7. */
+/** A command whose text is its position, such as `2/7` for term 2 and index 7. */
 export function commandAt(index: number, ofTerm: number): Entry {
   return { ...at(index, ofTerm), kind: 'command', data: new TextEncoder().encode(`${ofTerm}/${index}`) };
 }
@@ -37,7 +37,7 @@ interface DiskOptions {
   readonly configurations?: Readonly<Record<number, Configuration>>;
 }
 
-/** A disk that saw `currentTerm`, and whose log holds entries of these terms, one after the other. */
+/** A disk whose current term is `currentTerm`, and whose log holds one entry for each of `terms`, in order. */
 export function diskOf(
   terms: readonly number[],
   currentTerm: number,
@@ -54,8 +54,8 @@ export function diskOf(
 }
 
 /**
- * A disk as {@link diskOf} makes it, on which damage then took the entries at these indices; those behind the first of them
- * were saved. The last entry is intact.
+ * Like {@link diskOf}, but the entries at the `damaged` indices have been lost to disk damage. The intact entries after
+ * the first damaged index were salvaged. The last entry is intact.
  */
 export function damagedDiskOf(terms: readonly number[], ...damaged: readonly number[]): Restored {
   const { entries, ...disk } = diskOf(terms, (terms.at(-1) ?? 0) + 1);
@@ -69,7 +69,7 @@ export function damagedDiskOf(terms: readonly number[], ...damaged: readonly num
   };
 }
 
-/** The terms of the entries that `name` holds, from its first one on. */
+/** The terms of the entries in the log of `name`, starting with its first stored entry. */
 export function termsOf(cluster: ScriptedCluster, name: string): number[] {
   const { view } = cluster.node(name);
   const length = view.last - view.firstStored + 1;
@@ -88,12 +88,12 @@ export function names(...ids: readonly string[]): NodeId[] {
   return ids.map(nodeId);
 }
 
-/** Hands a message over that need not have been sent. */
+/** Delivers a message to a node, whether or not any node has sent it. */
 export function hear(cluster: ScriptedCluster, name: string, from: string, message: Message): Effect[] {
   return cluster.step(name, { type: 'receive', from: nodeId(from), message });
 }
 
-/** Whom a message goes from and to, and what it is; everything that is named must agree. */
+/** A filter on the sender, receiver and type of a message. Every field that is set must match. */
 interface Wanted {
   readonly from?: string;
   readonly to?: string;
@@ -107,7 +107,7 @@ export function fits({ from, to, type }: Wanted): (envelope: Envelope) => boolea
     (type ?? envelope.message.type) === envelope.message.type;
 }
 
-/** Takes what fits off the network without delivering it; at least one message must. */
+/** Takes the matching messages off the network without delivering them. At least one message must match. */
 export function hold(cluster: ScriptedCluster, wanted: Wanted): Envelope[] {
   const held = cluster.network.filter(fits(wanted));
   invariant(held.length > 0, `nothing on its way fits ${JSON.stringify(wanted)}`);
@@ -115,24 +115,24 @@ export function hold(cluster: ScriptedCluster, wanted: Wanted): Envelope[] {
   return held;
 }
 
-/** Puts what was held, or is to arrive once more, on its way. */
+/** Puts messages on the network, either after they were held or so that they arrive a second time. */
 export function release(cluster: ScriptedCluster, held: readonly Envelope[]): void {
   cluster.network.push(...held);
 }
 
-/** Delivers what fits of what is on its way now; at least one message must. */
+/** Delivers the matching messages that are in flight now. At least one message must match. */
 export function deliver(cluster: ScriptedCluster, wanted: Wanted): void {
   const chosen = cluster.network.filter(fits(wanted));
   invariant(chosen.length > 0, `nothing on its way fits ${JSON.stringify(wanted)}`);
   for (const envelope of chosen) cluster.deliver(cluster.network.indexOf(envelope));
 }
 
-/** Delivers and stores everything, but nothing to or from these nodes: that is lost. */
+/** Completes all writes and delivers all messages, except that messages to or from these nodes are dropped. */
 export function stabilizeWithout(cluster: ScriptedCluster, ...cut: readonly string[]): void {
   cluster.stabilize(({ from, to }) => !cut.includes(from) && !cut.includes(to));
 }
 
-/** Delivers and stores everything that is sent among these nodes; the rest is lost. */
+/** Completes all writes and delivers the messages among these nodes. All other messages are dropped. */
 export function stabilizeAmong(cluster: ScriptedCluster, ...joined: readonly string[]): void {
   cluster.stabilize(({ from, to }) => joined.includes(from) && joined.includes(to));
 }
@@ -142,7 +142,7 @@ export function flush(cluster: ScriptedCluster, name: string): void {
   while (cluster.node(name).pendingWrites > 0) cluster.completeWrite(name);
 }
 
-/** Lets enough time pass on these nodes that none of them counts on a leader any more, whatever they then ask for. */
+/** Ticks these nodes until none of them believes in a leader any more, and drops the messages that they have sent. */
 export function forgetLeader(cluster: ScriptedCluster, ...ids: readonly string[]): void {
   for (const id of ids) cluster.tick(id, 60);
   cluster.drop(({ from }) => ids.includes(from));

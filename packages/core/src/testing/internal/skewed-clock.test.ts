@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { SkewedClock } from './skewed-clock.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
-it('counts its own time, and fires its timers by it', () => {
+it('a skewed clock runs at its own rate, and fires its timers by that rate', () => {
   const real = new VirtualClock();
   real.advance(1_000);
   const fast = new SkewedClock(real, 2);

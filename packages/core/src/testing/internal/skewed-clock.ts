@@ -1,6 +1,6 @@
 import type { Cancel, Clock } from '../../ports/clock.ts';
 
-/** A clock that runs `rate` times as fast as another one, which stands for real time. */
+/** A clock that runs `rate` times as fast as another clock, which represents real time. */
 export class SkewedClock implements Clock {
   readonly #real: Clock;
   readonly #rate: number;

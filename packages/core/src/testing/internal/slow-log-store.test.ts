@@ -30,7 +30,7 @@ describe('SlowLogStore', () => {
     await each.run(new Harness());
   });
 
-  it('makes what gathered during a sync durable with the next one, and loses in a crash what was not synced', async () => {
+  it('makes the writes that arrive during a sync durable with the next sync, and loses unsynced writes in a crash', async () => {
     const clock = new VirtualClock();
     const store = new SlowLogStore(clock, 10);
     const durable: number[] = [];

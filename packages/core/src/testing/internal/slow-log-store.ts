@@ -10,11 +10,11 @@ interface Waiting {
 }
 
 /**
- * A log store whose syncs take their time, one at a time, each for everything that has gathered. What was not synced is
- * lost in a crash.
+ * A log store with slow syncs. One sync runs at a time, and it covers all writes that have accumulated. Unsynced writes
+ * are lost in a crash.
  */
 export class SlowLogStore implements LogStore {
-  /** How long a sync takes. One that has begun takes as long as was said then. */
+  /** How long a sync takes. A change does not affect a sync that has already begun. */
   delayMs: number;
   /** While true, no sync begins. */
   stuck = false;
@@ -36,13 +36,13 @@ export class SlowLogStore implements LogStore {
     return this.#waiting.length;
   }
 
-  /** Ends the process: what waits is lost, and no call is answered any more. */
+  /** Simulates a crash: the waiting writes are lost, and no call is answered any more. */
   crash(): void {
     this.#ended ??= 'crashed';
     this.#waiting = [];
   }
 
-  /** Begins to sync again. */
+  /** Lets syncs start again. */
   unstick(): void {
     this.stuck = false;
     this.#sync();
@@ -52,7 +52,7 @@ export class SlowLogStore implements LogStore {
     return this.#disk.load(omitThrough);
   }
 
-  /** Takes as long as a sync, and goes on beside it. */
+  /** A read takes as long as a sync, and runs concurrently with syncs. */
   async read(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[] | null> {
     if (this.#ended === 'closed') throw closed();
     const found = this.#isCrashed() ? null : this.#disk.read(from, through, maxBytes);

@@ -5,16 +5,16 @@ import type { RaftView } from '../../raft/view.ts';
 import type { ScriptedCluster } from '../scripted-cluster.ts';
 import type { ScriptedNode } from '../scripted-node.ts';
 
-/** The terms of a log's entries, from the first one that ever was, compacted or not. */
+/** The term of each entry of a log, starting at index 1 and including compacted entries. */
 export type Terms = readonly number[];
 
 /** One node as the specification sees it. */
 export interface Member {
   readonly id: NodeId;
-  /** The log in memory, or on the disk of a node that is down. */
+  /** The log in memory or, if the node is down, the log on its disk. */
   readonly log: Terms;
   readonly durable: Terms;
-  /** What it knows to be committed, and what else can be seen of it; null for a node that is down. */
+  /** The entries that the node knows to be committed, and the rest of its visible state. Null if the node is down. */
   readonly running: { readonly committed: Terms; readonly view: RaftView } | null;
 }
 
@@ -23,23 +23,24 @@ export interface Scene {
   readonly members: readonly Member[];
   /** Everything that any node ever knew to be committed. */
   readonly everCommitted: Terms;
-  /** For each of those, the term in which it committed, or a later one. */
+  /** For each entry of `everCommitted`, the term in which it was committed, or a later term. */
   readonly committedIn: Terms;
-  /** Who led each term, as far as any node was ever seen to lead it. */
+  /** For each term, the nodes that were ever observed as its leader. */
   readonly leaders: ReadonlyMap<number, ReadonlySet<NodeId>>;
 }
 
-/** On how many things a property was tried; null where it does not hold. */
+/** Checks a property. Returns the number of items that were checked, or null if the property is violated. */
 export type Property = (scene: Scene) => number | null;
 
-/** What etcd's specification of Raft in TLA+ demands of every state, put in terms of this design. */
+/** The invariants of etcd's TLA+ specification of Raft, adapted to this design. */
 export const SPECIFICATION = {
   LogInv: (scene) =>
     all(pairs(runningIn(scene)), ([one, other]) => {
       return one.committed.length > other.committed.length || isPrefix(one.committed, other.committed);
     }),
 
-  // Of all times: two may lead at once, in different terms, and a term must not get a second leader later.
+  // This is checked over the whole history. Two nodes may lead at once in different terms, but a term must never get a
+  // second leader, even later.
   MoreThanOneLeaderInv: ({ leaders }) => all([...leaders.values()], (ofTerm) => ofTerm.size === 1),
 
   ElectionSafetyInv: (scene) =>
@@ -58,20 +59,22 @@ export const SPECIFICATION = {
       meetsEveryQuorum(scene, view, ({ log }) => isPrefix(committed, log)),
     ),
 
-  // Not of any two logs: one that is newer than another's may lack what the other knows to be committed (figure 8).
+  // This is checked only for nodes that could be elected, not for every pair of logs. A log that is newer than another
+  // node's log may still lack entries that the other node knows to be committed (figure 8).
   MoreUpToDateCorrectInv: (scene) =>
     all(
       runningIn(scene).filter((member) => couldBeElected(scene, member)),
       ({ log }) => isPrefix(scene.everCommitted, log),
     ),
 
-  // By the term in which an entry committed, not by its own: until then, leaders of terms in between may lack it (figure 8).
+  // This uses the term in which an entry was committed, not the entry's own term. Leaders of the terms between those
+  // two may lack the entry (figure 8).
   LeaderCompletenessInv: ({ everCommitted, committedIn, ...scene }) =>
     all(leadersIn(scene), ({ log, view }) =>
       everCommitted.every((term, offset) => (committedIn[offset] ?? 0) >= view.term || log[offset] === term),
     ),
 
-  // On the disks of a quorum. The leader's own need not be one of them (thesis §10.2.1).
+  // Committed entries are on the disks of a quorum, which need not include the leader (thesis §10.2.1).
   CommittedIsDurableInv: (scene) =>
     all(runningIn(scene), ({ view, committed }) =>
       meetsEveryQuorum(scene, view, ({ durable }) => isPrefix(committed, durable)),
@@ -82,7 +85,7 @@ export type PropertyName = keyof typeof SPECIFICATION;
 
 export const PROPERTY_NAMES = Object.keys(SPECIFICATION) as PropertyName[];
 
-/** A node that runs. */
+/** A running node. */
 type Running = Omit<Member, 'running'> & NonNullable<Member['running']>;
 
 function runningIn({ members }: Pick<Scene, 'members'>): Running[] {
@@ -119,14 +122,14 @@ function meetsEveryQuorum(
   return !isQuorum(configuration, (voter) => members.some((member) => member.id === voter && !holds(member)));
 }
 
-/** Whether a quorum could vote for a node, by their logs alone. */
+/** Whether a quorum could vote for a node, judging only by the logs. */
 function couldBeElected({ members }: Scene, { id, log, view: { configuration } }: Running): boolean {
   const grants = (voter: NodeId): boolean =>
     members.some((member) => member.id === voter && isUpToDate(log, member.log));
   return isVoter(configuration, id) && isQuorum(configuration, grants);
 }
 
-/** Looks at a cluster after each of its steps. */
+/** Observes a cluster after each of its steps. */
 export class Spectator {
   readonly #committedIn: number[] = [];
   readonly #leaders = new Map<number, Set<NodeId>>();

@@ -6,15 +6,15 @@ import type { RaftView } from '../../raft/view.ts';
 import { ScriptedCluster, type ScriptedClusterOptions } from '../scripted-cluster.ts';
 import { flush, stabilizeAmong } from './scripting.ts';
 
-/** Short timeouts: heartbeats at every tick, elections after 10 to 19. */
+/** Short timeouts: a heartbeat at every tick, and an election after 10 to 19 ticks. */
 export const QUICK: Partial<RaftLimits> = { heartbeatTicks: 1, electionTicks: 10 };
 
 export const ROLES = ['follower', 'pre-candidate', 'candidate', 'leader'] as const;
 
-/** A message in plain numbers, as a test writes it down. */
+/** A message with plain numbers instead of branded types, which is easier to write in a test. */
 export type Raw = { readonly type: Message['type'] } & Readonly<Record<string, unknown>>;
 
-/** Hands over a message that no node need have sent, or could have. */
+/** Delivers an arbitrary message, even one that no correct node could have sent. */
 export function hearRaw(cluster: ScriptedCluster, name: string, from: string, message: Raw): Effect[] {
   return cluster.step(name, { type: 'receive', from: nodeId(from), message: message as unknown as Message });
 }
@@ -28,7 +28,7 @@ export function ledByN1(options: Partial<ScriptedClusterOptions> = {}): Scripted
   return cluster;
 }
 
-/** A cluster in which n1 has a role, and in which nothing is on its way. */
+/** A cluster in which n1 has the given role, and no message is in flight. */
 export function withN1As(role: Role, options: Partial<ScriptedClusterOptions> = {}): ScriptedCluster {
   const { limits, ...others } = options;
   const cluster = new ScriptedCluster({ size: 3, ...others, limits: { ...QUICK, ...limits } });
@@ -40,14 +40,14 @@ export function withN1As(role: Role, options: Partial<ScriptedClusterOptions> = 
   return cluster;
 }
 
-/** Lets a leader's next heartbeat be due, and everything come to rest. */
+/** Ticks the leader so that it sends a heartbeat, and runs the cluster until it is idle. */
 export function beat(cluster: ScriptedCluster, leader: string, ...among: readonly string[]): void {
   cluster.tick(leader);
   if (among.length === 0) cluster.stabilize();
   else stabilizeAmong(cluster, ...among);
 }
 
-/** Lets time pass until `condition` holds, and says how many ticks that took; 1,000 at most. */
+/** Ticks a node until `condition` holds, at most 1,000 times, and returns the number of ticks. */
 export function tickUntil(
   cluster: ScriptedCluster,
   name: string,
@@ -60,7 +60,7 @@ export function tickUntil(
   throw new Error(`${name} did not come to it in 1,000 ticks`);
 }
 
-/** The messages of one type among what was sent, at once or after a write. */
+/** The messages of one type that these effects send, whether at once or after a write. */
 export function sentIn<Type extends Message['type']>(
   effects: readonly Effect[],
   type: Type,

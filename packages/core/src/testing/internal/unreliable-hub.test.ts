@@ -12,7 +12,7 @@ const COUNT = 2_000;
 interface Heard {
   readonly hub: UnreliableHub;
   readonly clock: VirtualClock;
-  /** What arrived, as `from>to term at time`. */
+  /** The messages that arrived, each as `from>to term at time`. */
   readonly log: string[];
   readonly terms: number[];
   send(from: typeof a, to: typeof a, number: number): void;
@@ -40,14 +40,14 @@ async function listen(seed: number): Promise<Heard> {
 }
 
 describe('UnreliableHub', () => {
-  it('is fair at first: everything arrives once and in order', async () => {
+  it('starts as a reliable network, which delivers every message once and in order', async () => {
     const { clock, terms, send } = await listen(1);
     for (let number = 0; number < COUNT; number++) send(a, b, number);
     clock.advance(1);
     expect(terms).toEqual(Array.from({ length: COUNT }, (_, number) => number));
   });
 
-  it('loses, doubles and reorders about as much as it says, and the same for the same seed', async () => {
+  it('loses, duplicates and reorders messages at about the configured rates, and identically for the same seed', async () => {
     const runs = [];
     for (const seed of [1, 1, 2]) {
       const run = await listen(seed);
@@ -67,7 +67,7 @@ describe('UnreliableHub', () => {
     expect(terms).not.toEqual([...terms].sort((x, y) => x - y));
   });
 
-  it('brings some messages long after they were sent', async () => {
+  it('delivers some messages long after they were sent', async () => {
     const { hub, clock, terms, send } = await listen(3);
     hub.weather = LATE;
     for (let number = 0; number < COUNT; number++) send(a, b, number);
@@ -77,7 +77,7 @@ describe('UnreliableHub', () => {
     expect(terms.length - soon).toBeGreaterThan(COUNT / 3);
   });
 
-  it('parts nodes, cuts them off, and blocks single ways', async () => {
+  it('partitions nodes, isolates them, and blocks single directions', async () => {
     const { hub, clock, log, send } = await listen(4);
     const all = (): string[] => {
       log.length = 0;

@@ -6,19 +6,19 @@ import { HubSnapshot } from '../hub-snapshot.ts';
 import { HubTransport, type HubPort } from '../hub-transport.ts';
 import type { SeededRandom } from '../../system/seeded-random.ts';
 
-/** How a network treats what is sent over it. Chances are from 0 to 1, times in milliseconds. */
+/** How a network treats messages. Probabilities are from 0 to 1, and times are in milliseconds. */
 export interface Weather {
-  /** How likely a message is lost. */
+  /** The probability that a message is lost. */
   readonly loss: number;
-  /** How likely a message arrives twice. */
+  /** The probability that a message arrives twice. */
   readonly duplication: number;
-  /** A message takes from `minDelayMs` to `maxDelayMs`, so that messages overtake each other where these differ. */
+  /** A message takes between `minDelayMs` and `maxDelayMs`. If the two differ, messages can overtake each other. */
   readonly minDelayMs: number;
   readonly maxDelayMs: number;
-  /** How likely a message takes up to `lateMs` instead. */
+  /** The probability that a message takes up to `lateMs` instead. */
   readonly late: number;
   readonly lateMs: number;
-  /** How likely each part of a snapshot breaks the way it is on. */
+  /** The probability, for each chunk of a snapshot, that the transfer breaks. */
   readonly breaks: number;
 }
 
@@ -32,7 +32,7 @@ export const FAIR: Weather = {
   breaks: 0,
 };
 
-/** Loses one message in ten on each way, delays and reorders the others. */
+/** Loses one message in ten in each direction, and delays and reorders the rest. */
 export const ROUGH: Weather = {
   loss: 0.1,
   duplication: 0.02,
@@ -43,26 +43,29 @@ export const ROUGH: Weather = {
   breaks: 0.1,
 };
 
-/** As rough, and many messages arrive long after their senders have given them up. */
+/** Like `ROUGH`, but many messages also arrive long after their senders have stopped waiting for an answer. */
 export const LATE: Weather = { ...ROUGH, late: 0.5, lateMs: 2_200 };
 
-/** What has been sent, lost or not. */
+/** Counts of the messages that were sent, including lost messages. */
 export interface Traffic {
   messages: number;
-  /** Bytes of commands in them. */
+  /** The bytes of the commands in those messages. */
   payload: number;
   readonly byType: Partial<Record<Message['type'], number>>;
 }
 
-/** Joins nodes of one process by a network that loses, doubles, delays and reorders, all by chance from a seed. */
+/**
+ * Connects the nodes of one process through a network that loses, duplicates, delays and reorders messages. A seed
+ * determines all random choices.
+ */
 export class UnreliableHub {
   weather: Weather = FAIR;
-  /** Nodes that neither hear nor are heard. */
+  /** The isolated nodes, which can neither send nor receive. */
   readonly cut: Set<NodeId> = new Set();
-  /** Ways, as `from to`, on which nothing arrives. */
+  /** The directions in which nothing arrives, each as `from to`. */
   readonly blocked: Set<string> = new Set();
   traffic: Traffic = { messages: 0, payload: 0, byType: {} };
-  /** May keep a message from being sent, to be sent by hand: return false to do so. */
+  /** Called for each message. Return false to intercept the message, for example to deliver it by hand. */
   watch: (from: NodeId, to: NodeId, message: Message) => boolean = () => true;
   readonly #clock: Clock;
   readonly #random: SeededRandom;
@@ -82,12 +85,15 @@ export class UnreliableHub {
     };
   }
 
-  /** The way from `id` to the others. After its end another one may be made for the same node. */
+  /** Creates the transport of node `id`. Once it is closed, another transport may be created for the same node. */
   transport(id: NodeId, facts: PeerFacts = {}): Transport {
     return new HubTransport(this.#port, id, facts, null);
   }
 
-  /** Lets nodes reach only those of their own group; a node that is in none is isolated. Cuts stay. */
+  /**
+   * Lets each node reach only the nodes of its own group. A node that is in no group is isolated. The nodes in `cut`
+   * stay cut off.
+   */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.blocked.clear();
     const ids = [...new Set([...this.#nodes.keys(), ...groups.flat()])];
@@ -106,7 +112,7 @@ export class UnreliableHub {
     this.traffic = { messages: 0, payload: 0, byType: {} };
   }
 
-  /** Sends a message as if `from` did. */
+  /** Sends a message on behalf of `from`. */
   send(from: NodeId, to: NodeId, message: Message): void {
     this.#count(message);
     if (!this.watch(from, to, message)) return;
@@ -116,12 +122,12 @@ export class UnreliableHub {
     if (this.#random.chance(duplication)) this.deliver(from, to, message, this.#delay());
   }
 
-  /** Lets a message arrive after `delayMs`, whatever the weather, if it can arrive then. */
+  /** Delivers a message after `delayMs`, regardless of `weather`, provided that the receiver is reachable then. */
   deliver(from: NodeId, to: NodeId, message: Message, delayMs: number): void {
     this.#clock.schedule(delayMs, () => this.#reach(from, to)?.handler?.onMessage(from, message));
   }
 
-  /** Breaks every snapshot that is on its way to `to`. */
+  /** Breaks every snapshot transfer to `to` that is in progress. */
   breakSnapshots(to: NodeId): void {
     for (const snapshot of this.#snapshots)
       if (snapshot.concerns(to)) snapshot.fail(new Error('the way broke'));

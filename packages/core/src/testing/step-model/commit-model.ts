@@ -2,16 +2,19 @@ import type { Entry, NodeId } from '../../raft/types.ts';
 import type { LogModel } from './log-model.ts';
 import { allow, decides, received, type Step } from './step.ts';
 
-/** What is committed: by whom, by what right, and that it is applied once and in order (Raft §5.3, §5.4.2). */
+/**
+ * Checks that a node commits entries only when Raft allows it, and that it applies them once and in order (Raft §5.3,
+ * §5.4.2).
+ */
 export class CommitModel {
-  /** Up to where each follower has said that it holds this leader's log. */
+  /** The highest index of this leader's log that each follower has acknowledged. */
   readonly #held = new Map<NodeId, number>();
 
   heldBy(follower: NodeId): number {
     return this.#held.get(follower) ?? 0;
   }
 
-  /** Looks once the log has. */
+  /** Checks a step. Call it after the log model has seen the same step. */
   look(step: Step, log: LogModel): void {
     const { before, after, input } = step;
     if (before.role !== 'leader' && this.#held.size > 0) this.#held.clear();
@@ -35,7 +38,10 @@ export class CommitModel {
     appliesAll(step, log);
   }
 
-  /** A majority holds it, and it ends with an entry of this very term. */
+  /**
+   * The highest index that a leader may commit. A majority must hold the entry, and the entry must be from the leader's
+   * current term.
+   */
   #mostAsLeader({ before, after }: Step, log: LogModel): number {
     const isHeld = decides(before.configuration, (voter) =>
       voter === before.id ? log.durable >= after.commit : this.heldBy(voter) >= after.commit,
@@ -44,9 +50,12 @@ export class CommitModel {
   }
 }
 
-/** Only what this very message has shown to agree with the leader's log. */
+/**
+ * The highest index that a follower may commit. It may commit only entries that the current message proves to match the
+ * leader's log.
+ */
 function mostAsFollower(step: Step, log: LogModel): number {
-  // Only the checks of the whole cluster know what was committed before this node's start.
+  // This model cannot know what was committed before the node started. The cluster-wide checks cover that.
   if (step.input.type === 'replay') return step.before.last;
   const { input, before } = step;
   if (input.type === 'snapshot-offered' || input.type === 'snapshot-received') return input.meta.index;

@@ -3,14 +3,16 @@ import type { NodeId } from '../../raft/types.ts';
 import type { LogModel } from './log-model.ts';
 import { allow, decides, isUpToDate, received, type Step } from './step.ts';
 
-/** Terms, votes and roles: who may stand, whom others may vote for, and who has won (Raft §5.2, thesis §9.6). */
+/**
+ * Checks terms, votes and roles: who may campaign, who may receive a vote, and who has won (Raft §5.2, thesis §9.6).
+ */
 export class ElectionModel {
   readonly #preVotes = new Set<NodeId>();
   readonly #votes = new Set<NodeId>();
-  /** The write that makes the vote for itself durable. */
+  /** The write that makes the node's vote for itself durable. */
   #ownVote = 0;
 
-  /** Looks before the log does: what a vote rests on is the log as it was. */
+  /** Checks a step. Call it before the log model sees the step, because a vote is based on the log as it was before. */
   look(step: Step, log: LogModel): void {
     const { before, after } = step;
     this.#count(step);
@@ -38,7 +40,7 @@ export class ElectionModel {
     votes.add(own);
   }
 
-  /** By standing for election in the next term, or by hearing of a later one. */
+  /** A node enters a term either by campaigning in the next term or by learning of a later term. */
   #entersTerm(step: Step, log: LogModel): void {
     const { before, after, input } = step;
     if (after.role === 'candidate') {
@@ -62,7 +64,8 @@ export class ElectionModel {
   #mayStand(step: Step, log: LogModel): boolean {
     const { input, before, after } = step;
     const isMember = [...after.configuration.voters, ...after.configuration.outgoing].includes(after.id);
-    // A node that a change under way removes may be the only one that knows of it (thesis §4.2.2).
+    // A node that an uncommitted change removes may still campaign, because it may be the only node that has the change
+    // (thesis §4.2.2).
     if (before.lost !== null || (!isMember && after.configurationIndex <= after.commit)) return false;
     if (input.type === 'campaign') return true;
     if (input.type === 'tick') return decides(before.configuration, (voter) => voter === before.id);
@@ -72,7 +75,7 @@ export class ElectionModel {
     return decides(before.configuration, (voter) => this.#preVotes.has(voter));
   }
 
-  /** Within one term. */
+  /** Checks a change of role within one term. */
   #changesRole(step: Step): void {
     const { before, after, input } = step;
     allow(this.#isRoleChange(step), step, () => `becomes ${after.role} of the same term`);
@@ -94,14 +97,18 @@ export class ElectionModel {
         return input.type === 'tick' && before.role !== 'leader';
       case 'follower':
         if (before.role !== 'leader') return input.type === 'receive' || input.type === 'snapshot-offered';
-        // A leader ends by itself: it hears no majority, hands over, or has been removed (thesis §4.2.2, §6.2).
+        // A leader steps down by itself if it loses contact with a majority, transfers leadership, or has been removed
+        // (thesis §4.2.2, §6.2).
         if (input.type === 'tick' || input.type === 'step-down') return true;
         return !after.configuration.voters.includes(after.id) && after.configurationIndex <= after.commit;
     }
   }
 }
 
-/** Once in a term, for a candidate that lacks nothing that may have committed (Raft §5.2, §5.4.1). */
+/**
+ * A node may vote once per term, and only for a candidate that has every entry that may be committed (Raft §5.2,
+ * §5.4.1).
+ */
 function votes(step: Step, log: LogModel, isFree: boolean): void {
   const { after, input } = step;
   const request = received(step, 'vote-request');
@@ -114,7 +121,7 @@ function votes(step: Step, log: LogModel, isFree: boolean): void {
   );
 }
 
-/** Whether a new round of pre-votes begins. A request that is repeated for one rival belongs to the round under way. */
+/** Whether a new round of pre-votes begins. A request that is repeated to one rival belongs to the current round. */
 function asksForPreVotes({ input, effects }: Step): boolean {
   return (
     input.type === 'tick' &&
@@ -122,7 +129,7 @@ function asksForPreVotes({ input, effects }: Step): boolean {
   );
 }
 
-/** The term that the receiver must know from then on; null where it does not bind the receiver. */
+/** The term that an input obliges the receiver to adopt, or null if the input does not affect the receiver's term. */
 function termToldBy(input: Input): number | null {
   if (input.type === 'snapshot-offered') return input.term;
   if (input.type !== 'receive') return null;

@@ -9,19 +9,20 @@ import { mayTell } from './message-model.ts';
 import { ReadModel } from './read-model.ts';
 import type { Step } from './step.ts';
 
-/** What the model has to know of a node that it follows from its start on. */
+/** The initial state of the node that the model follows. */
 export interface StepModelOptions {
   readonly view: RaftView;
-  /** The term of each entry in its log. */
+  /** The term of each entry in the node's log. */
   readonly termAt: (index: LogIndex) => Term | undefined;
-  /** Whether its leaders answer reads by leases. Default false. */
+  /** Whether the node answers reads from a lease when it is the leader. Default false. */
   readonly hasLeases?: boolean;
 }
 
 /**
- * Raft as transitions: what a node may become, say and decide on an input, given what it was. It follows one node from its start
- * to its end and remembers on its own what was voted, held and made durable, so that no mistake in the node's own books hides
- * from it. What `specification.ts` says of states, this says of the steps between them.
+ * A model of Raft's transitions. Given a node's previous state and an input, it checks the new state, the messages and
+ * the decisions of the node. The model follows one node from its start to its end. It keeps its own record of votes,
+ * log entries and durable writes, so that a mistake in the node's bookkeeping cannot go unnoticed. Whereas
+ * `specification.ts` checks states, this model checks the steps between them.
  */
 export class StepModel {
   #view: RaftView;
@@ -36,7 +37,7 @@ export class StepModel {
     this.#reads = new ReadModel(hasLeases);
   }
 
-  /** Looks at the next step of the node. Throws `InvariantError` if Raft has none like it. */
+  /** Checks the next step of the node. Throws `InvariantError` if the step is not a legal Raft transition. */
   look(input: Input, effects: readonly Effect[], after: RaftView): void {
     const step: Step = { input, effects, before: this.#view, after };
     this.#elections.look(step, this.#log);

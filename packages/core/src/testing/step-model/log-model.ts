@@ -6,19 +6,22 @@ import { allow, received, type Step } from './step.ts';
 
 interface Write {
   readonly sequence: number;
-  /** The first entry that it holds; infinite without any. */
+  /** The index of the first entry in the write, or Infinity if the write has no entries. */
   readonly first: number;
-  /** Where the log ends once it is durable. */
+  /** The last index of the log once this write is durable. */
   last: number;
   readonly hasHardState: boolean;
 }
 
-/** The log of a node as its effects tell it: what it may take in, remove and forget, and what of it is durable. */
+/**
+ * The log of a node, reconstructed from its effects. The model checks which entries the node may append, truncate and
+ * compact, and tracks which entries are durable.
+ */
 export class LogModel {
   #base: LogPosition;
   #terms: number[];
   #durable: number;
-  /** What is not durable yet, in order. */
+  /** The writes that are not durable yet, in order. */
   #writes: Write[] = [];
 
   constructor({ firstStored, last }: RaftView, termAt: (index: LogIndex) => Term | undefined) {
@@ -48,12 +51,12 @@ export class LogModel {
     return this.termAt(index) === wanted;
   }
 
-  /** Whether everything up to `index` is durable once the writes up to `sequence` are. */
+  /** Whether all entries up to `index` will be durable once the writes up to `sequence` have completed. */
   outlives(index: number, sequence: number): boolean {
     return this.#writes.every((write) => write.first > index || write.sequence <= sequence);
   }
 
-  /** Whether the newest term and vote are durable once the writes up to `sequence` are. */
+  /** Whether the newest term and vote will be durable once the writes up to `sequence` have completed. */
   remembersVote(sequence: number): boolean {
     return this.#writes.every((write) => !write.hasHardState || write.sequence <= sequence);
   }
@@ -83,7 +86,7 @@ export class LogModel {
       this.#durable = Math.max(this.#durable, (this.#writes.shift() as Write).last);
   }
 
-  /** Only what contradicts the leader of the term, and is not committed, may go (Raft §5.3). */
+  /** A node may truncate only uncommitted entries that conflict with the leader's log (Raft §5.3). */
   #truncate(step: Step, { from }: Effect & { readonly type: 'truncated' }): void {
     const own = this.termAt(from);
     const theirs = received(step, 'append-request')?.entries.find(({ index }) => index === from);
@@ -98,7 +101,7 @@ export class LogModel {
     for (const write of this.#writes) write.last = Math.min(write.last, from - 1);
   }
 
-  /** A snapshot takes the place of a log that lacks what it stands for (Raft §7). */
+  /** A snapshot replaces a log that lacks the entries that the snapshot covers (Raft §7). */
   #install(step: Step, { sequence, meta }: Effect & { readonly type: 'install' }): void {
     allow(
       step.input.type === 'snapshot-received' &&
@@ -139,7 +142,7 @@ export class LogModel {
     this.#terms.push(own);
   }
 
-  /** Only what a snapshot stands for may be forgotten. */
+  /** A node may compact only entries that a snapshot covers. */
   #compact(step: Step, through: LogPosition): void {
     const { snapshot } = step.after;
     allow(
@@ -152,7 +155,10 @@ export class LogModel {
   }
 }
 
-/** A leader makes entries of its own term; others copy them from it, or get back what damage took. */
+/**
+ * Whether a node may append an entry. A leader creates entries of its own term. Other nodes copy entries from the
+ * leader, or recover entries that were lost to disk damage.
+ */
 function mayTake(step: Step, { index, term: own }: Entry, log: LogModel): boolean {
   const { before, after } = step;
   const led = before.role === 'leader' && before.term === after.term;

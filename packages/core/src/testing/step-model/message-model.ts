@@ -3,7 +3,7 @@ import type { CommitModel } from './commit-model.ts';
 import type { LogModel } from './log-model.ts';
 import { allow, received, type Step } from './step.ts';
 
-/** Whether a node may say what it says, when it says it (Raft figure 2). */
+/** Checks that each message of a step is allowed, and that it is not sent too early (Raft figure 2). */
 export function mayTell(step: Step, log: LogModel, commits: CommitModel): void {
   for (const effect of step.effects) {
     if (effect.type !== 'send') continue;
@@ -26,7 +26,7 @@ function isTrue(
     case 'pre-vote-request':
       return message.term === now.term + 1 || now.role === 'candidate';
     case 'vote-request':
-      // What it stands with, and its vote for itself, must outlive a crash before a voter grants it.
+      // The candidate's log and its vote for itself must be durable before any voter can grant the request.
       return (
         now.role === 'candidate' &&
         message.term === now.term &&

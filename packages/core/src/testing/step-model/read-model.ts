@@ -4,16 +4,21 @@ import { allow, decides, received, type Step } from './step.ts';
 
 interface Asked {
   readonly commit: number;
-  /** The first round that a majority has to answer: it was not on its way before the read came. */
+  /**
+   * The first round that counts for this read, because it was sent after the read arrived. A majority must answer it.
+   */
   readonly round: number;
-  /** The follower that asked, and so was in the leader's term after the read began. */
+  /** The follower that forwarded the read. Its request proves that it was in the leader's term after the read began. */
   readonly follower: NodeId | null;
 }
 
-/** Linearizable reads (thesis §6.4): a majority answers the leader after the read came, and the state holds what was committed then. */
+/**
+ * Checks linearizable reads (thesis §6.4). A majority must answer the leader after the read arrives, and the read must
+ * see everything that was committed when it arrived.
+ */
 export class ReadModel {
   readonly #hasLeases: boolean;
-  /** By their names; the same may be asked again. */
+  /** The pending reads by name. The same read may be requested more than once. */
   readonly #asked = new Map<string, Asked[]>();
   readonly #answered = new Map<NodeId, number>();
   #round = 0;
@@ -25,7 +30,7 @@ export class ReadModel {
   look(step: Step, log: LogModel): void {
     const { input, before, effects } = step;
     if (before.role !== 'leader') {
-      // To clear a map makes a new table, and this is most steps.
+      // Check the size first, because clearing a map allocates a new table and most steps take this branch.
       if (this.#asked.size > 0) this.#asked.clear();
       if (this.#answered.size > 0) this.#answered.clear();
       this.#round = 0;

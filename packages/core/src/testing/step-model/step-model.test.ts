@@ -13,7 +13,7 @@ import { StepModel } from './index.ts';
 
 const [N1, N2, N3] = names('n1', 'n2', 'n3') as [RaftView['id'], RaftView['id'], RaftView['id']];
 
-/** A follower of three in term 1, whose log holds two entries, with the model that watches it. */
+/** A follower in a cluster of three, in term 1 and with two log entries, together with the model that checks it. */
 class Watched {
   readonly raft: Raft;
   readonly model: StepModel;
@@ -24,7 +24,7 @@ class Watched {
     this.model = new StepModel({ view: this.raft.view(), termAt: (index) => this.raft.termAt(index) });
   }
 
-  /** Steps, and lets the model see something else than what came of it. */
+  /** Performs a step. `lie` can falsify the effects and the view before the model sees them. */
   step(input: Input, lie: Lie = (effects, view) => [effects, view]): void {
     const effects = this.raft.step(input);
     this.model.look(input, ...lie(effects, this.raft.view()));
@@ -141,11 +141,11 @@ it.each<[string, (node: Watched) => void]>([
     'a log that is durable before it was written',
     (node) => node.hear(N2, APPEND, seems({ durable: logIndex(3) })),
   ],
-])('the model of steps knows no %s', (_, play) => {
+])('the step model rejects %s', (_, play) => {
   expect(() => play(new Watched())).toThrow(/no transition of Raft/);
 });
 
-it('the model of steps lets a node be elected, and lead', () => {
+it('the step model accepts a node that is elected and then commits an entry', () => {
   const node = new Watched().lead();
   node.hear(nodeId('n2'), { type: 'append-accepted', term: term(2), match: logIndex(3), round: 0 });
   expect(node.raft.view().commit).toBe(3);

@@ -5,7 +5,7 @@ import type { Message } from '../../raft/message.ts';
 import type { Configuration, LogPosition, NodeId } from '../../raft/types.ts';
 import type { RaftView } from '../../raft/view.ts';
 
-/** One step of one node: what came in, what it led to, and what could be seen of the node on both sides of it. */
+/** One step of one node: the input, the effects, and the node's visible state before and after. */
 export interface Step {
   readonly input: Input;
   readonly effects: readonly Effect[];
@@ -13,7 +13,7 @@ export interface Step {
   readonly after: RaftView;
 }
 
-/** Throws unless the step is one that Raft has. */
+/** Throws unless `condition` holds, reporting the step as an illegal Raft transition. */
 export function allow(condition: boolean, { before, input }: Step, what: () => string): void {
   if (condition) return;
   const cause = input.type === 'receive' ? `a ${input.message.type} of ${input.from}` : input.type;
@@ -32,8 +32,9 @@ export function received<Type extends Message['type']>(
 }
 
 /**
- * Whether those for whom `holds` is true make a quorum: more than half of the voters, and of those before in a joint configuration.
- * It shares nothing with the code that it checks.
+ * Whether the voters for which `holds` is true form a quorum. That takes more than half of the voters and, in a joint
+ * configuration, also more than half of the outgoing voters. This function shares no code with the implementation that
+ * it checks.
  */
 export function decides(
   { voters, outgoing }: Pick<Configuration, 'voters' | 'outgoing'>,

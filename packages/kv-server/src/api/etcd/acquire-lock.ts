@@ -23,7 +23,7 @@ export interface LockHolder {
   readonly lease: Int;
 }
 
-/** The `range_end` for all keys that begin with `prefix`, which must not be empty. */
+/** Returns the `range_end` that covers all keys that begin with `prefix`. The prefix must not be empty. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let at = prefix.length - 1; at >= 0; at--) {
     const byte = prefix[at] as number;
@@ -100,9 +100,9 @@ async function enqueue(
 }
 
 /**
- * Returns the key ahead of a waiter and the revision at which it was read, or null if the waiter is first. This is
- * a separate function so that the waiting `acquireLock` does not keep these requests and answers alive. They are
- * views of shared buffers.
+ * Returns the key ahead of a waiter and the revision at which that key was read, or null if the waiter is first. This
+ * is a separate function so that `acquireLock` does not keep the requests and answers alive while it waits. They are
+ * views of shared buffers, and would keep those buffers in memory.
  */
 async function predecessorOf(
   store: EtcdStore,
@@ -157,8 +157,8 @@ function whenDeleted(
       end,
       fail: end,
     },
-    // The interceptors see the reads before and after this watch, but not the watch itself. If they could refuse
-    // the watch, the waiter would read in a busy loop.
+    // The interceptors see the reads before and after this watch, but not the watch itself. If an interceptor could
+    // refuse the watch, the waiter would repeat its read in a busy loop.
     { ...call, isIntercepted: true },
     // Retry without limit: a client keeps waiting for a lock through an outage, for as long as its lease lasts.
     Infinity,

@@ -34,7 +34,7 @@ it.each([
   ['NOSPACE', 'quota_exceeded', 'ok'],
   ['CORRUPT', 'store_corrupt', 'store_corrupt'],
 ] as const)(
-  'refuses writes, but no renewal, until every alarm %s is disarmed',
+  'the store refuses writes, but still renews leases, until every %s alarm is disarmed',
   async (kind, adding, removing) => {
     const { store, done, ask } = setUp();
     const outcomeOf = (work: Promise<unknown>): Promise<unknown> =>
@@ -62,7 +62,7 @@ it.each([
   },
 );
 
-it('keeps alarms in snapshots, and ends them at a restore', async () => {
+it('the store keeps alarms in snapshots, but clears them when it is restored from a backup', async () => {
   const { store, ask } = setUp();
   await ask('ACTIVATE', 'CORRUPT');
   const copy = new KvStateMachine();
@@ -72,7 +72,7 @@ it('keeps alarms in snapshots, and ends them at a restore', async () => {
   expect(copy.alarms.all).toEqual([]);
 });
 
-it('reports 3.4, and logs no alarm, while an older member holds the feature level back', async () => {
+it('the server reports etcd 3.4 and writes no alarm to the log while an older member holds the feature level back', async () => {
   const { store, ask, get } = setUp();
   vi.spyOn(store.machine, 'level', 'get').mockReturnValue(4);
   const { lastIndex } = store.machine;
@@ -81,7 +81,7 @@ it('reports 3.4, and logs no alarm, while an older member holds the feature leve
   expect(await get('/version')).toContain('"etcdserver":"3.4.31"');
 });
 
-it('is unhealthy while no majority confirms a read, unless a serializable one is enough', async () => {
+it('/health fails while no majority confirms a read, unless the caller asks for a serializable check', async () => {
   const { clock, node, respond, get } = setUp();
   node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
   node.held = true;

@@ -9,9 +9,9 @@ import { ALARM_ACTIONS, ALARM_KINDS, type alarmRequest } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 
 /**
- * The alarms that this member reports. Besides the alarms that an operator activated, it reports NOSPACE while the
- * store is full, and CORRUPT while its data differs from the majority's. These two end when their cause does. The
- * automatic CORRUPT alarm refuses no write, because the majority's data is sound.
+ * The alarms that this member reports. Besides the alarms that an operator has activated, the member reports NOSPACE
+ * while the store is full, and CORRUPT while its data differs from that of the majority. These two automatic alarms end
+ * when their cause ends. The automatic CORRUPT alarm blocks no writes, because the majority's data is sound.
  */
 export class EtcdAlarms {
   readonly #store: EtcdStore;
@@ -42,8 +42,8 @@ export class EtcdAlarms {
     const kind = ALARM_KINDS[request.alarm];
     if (action === undefined || kind === undefined)
       throw new GrpcError('invalidArgument', 'the alarm or the action is unknown');
-    // Catch up, so that an alarm that was changed through another member shows here. Without a leader, answer from
-    // this member's own state, which is still useful.
+    // Catch up first, so that an alarm that was changed through another member is visible here. Without a leader,
+    // answer from this member's own state, which is still useful.
     if (service.leader !== null) await probeRead(service, false);
     if (action === 'GET') return this.all.filter((alarm) => kind === 'NONE' || alarm.kind === kind);
     await asEtcd(store, call, () => service.privileges.requireRoot(call.caller, 'alarm'));

@@ -21,14 +21,14 @@ async function post(path: string, body: object, authorization = ''): Promise<Rec
   return (await response.json()) as Record<string, string>;
 }
 
-it('does not mistake a hashed password for an empty password', async () => {
+it('the server does not mistake a hashed password for an empty password', async () => {
   for (const call of ['add', 'changepw'])
     expect(await post(`/v3/auth/user/${call}`, { name: 'a', hashedPassword: 'JDJh' })).toMatchObject({
       code: 3,
     });
 });
 
-it('logs in with the password of a bcrypt hash, and refuses a hash that is too costly', async () => {
+it('the server accepts a login with the password behind a bcrypt hash, and refuses a hash whose cost is too high', async () => {
   const base64 = (hash: string): string => Buffer.from(hash).toString('base64');
   const hashed = (password: string): object => ({
     name: 'root',
@@ -44,12 +44,12 @@ it('logs in with the password of a bcrypt hash, and refuses a hash that is too c
   expect(await post('/v3/auth/authenticate', { name: 'root', password: 'first' })).toMatchObject({ code: 3 });
 });
 
-it('does not mistake a permission without keys for a permission on all keys', async () => {
+it('the server does not mistake a permission without keys for a permission on all keys', async () => {
   const answer = await post('/v1/roles', { name: 'r', permissions: [{ access: 'read' }] });
   expect(JSON.stringify(answer)).toContain('a permission needs');
 });
 
-it('logs in a name with a colon, until its password changes', async () => {
+it('a user whose name contains a colon can log in, and the token is valid until the password changes', async () => {
   const user = { name: 'system:ann', password: 'x' };
   await post('/v3/auth/user/add', { name: 'root', password: 'r' });
   await post('/v3/auth/user/grant', { user: 'root', role: 'root' });

@@ -50,8 +50,8 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
     }),
     Authenticate: unary(messages.credentials, messages.authenticateResponse, async (request, call) =>
       header({
-        // The Go client logs in with the headers of the watch that it reopens, and cancels that watch if the
-        // login fails.
+        // The login waits for a leader even if the call requires one. The Go client logs in with the headers of the
+        // watch that it is reopening, and it cancels that watch if the login fails.
         token: await asEtcd(store, { ...call, needsLeader: false }, () =>
           auth.login(request.name, request.password, call),
         ),
@@ -125,8 +125,8 @@ export function authMethods(store: EtcdStore, accounts: Accounts): Readonly<Reco
 }
 
 /**
- * Users and roles with etcd's semantics. The role root always exists in this store, but etcd's clients see it only
- * once they have added it or a user has it.
+ * Users and roles with etcd's semantics. The role `root` always exists in this store, but etcd's clients see it only
+ * after they have added it or after it has been granted to a user.
  */
 class EtcdAuth {
   readonly #store: EtcdStore;
@@ -178,7 +178,7 @@ class EtcdAuth {
     );
   }
 
-  /** Users may read their own roles; reading another user's requires root. */
+  /** Users may read their own roles. Reading the roles of another user requires root. */
   async rolesOf(name: string, call: CallContext): Promise<readonly string[]> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
@@ -263,7 +263,7 @@ class EtcdAuth {
   }
 
   /**
-   * Catches up with the leader and requires root, so that the checks before a change see current state and
+   * Catches up with the leader and requires root. The checks that precede a change then see the current state, and
    * reveal nothing to other users.
    */
   async #mayChange(caller: CallContext['caller']): Promise<void> {
@@ -290,7 +290,10 @@ class EtcdAuth {
     return permissions;
   }
 
-  /** Maps `already_exists` to `text`: etcd has a separate error for each kind of object. */
+  /**
+   * Converts an `already_exists` error to an etcd error with `text`, because etcd has a separate error for each kind of
+   * object.
+   */
   async #named(text: string, change: Promise<void>): Promise<void> {
     await change.catch((error: unknown) => {
       const exists = (error as { readonly code?: string }).code === 'already_exists';
@@ -302,7 +305,7 @@ class EtcdAuth {
 const NOTHING = new Uint8Array(0);
 const EVERYTHING: PermissionText = { key: '', end: '', read: true, write: true };
 
-/** `hashedPassword` is a bcrypt hash in base64. As in etcd, a password takes precedence. */
+/** `hashedPassword` is a bcrypt hash in base64. As in etcd, a plain password takes precedence over the hash. */
 function passwordIn({
   password,
   hashedPassword,

@@ -7,7 +7,7 @@ import type { CallContext, UnaryMethod } from '../grpc/method.ts';
 import { kvMethods, range } from './kv.ts';
 import { rangeRequest, rangeResponse, type RangeResponse } from './messages.ts';
 
-/** The methods of a store in virtual time, which has opened its session. */
+/** Sets up the KV methods of a store that runs in virtual time and has already opened its session. */
 async function setUp() {
   const etcd = virtualEtcd();
   const methods = kvMethods(etcd.store);
@@ -21,7 +21,7 @@ async function setUp() {
   return { ...etcd, call, put };
 }
 
-it('puts the writes that arrive together into one entry, each at a revision of its own', async () => {
+it('writes that arrive together share one log entry, but each gets its own revision', async () => {
   const { node, service, put, done } = await setUp();
   const propose = vi.spyOn(node, 'propose');
   const puts: Promise<unknown>[] = [];
@@ -32,7 +32,7 @@ it('puts the writes that arrive together into one entry, each at a revision of i
   expect(propose).toHaveBeenCalledTimes(1);
 });
 
-it('lets small writes and reads pass the large writes that arrived with them', async () => {
+it('small writes and reads overtake the large writes that arrived with them', async () => {
   const { service, call, put, done } = await setUp();
   const ended: string[] = [];
   const calls: Promise<unknown>[] = [];
@@ -48,7 +48,7 @@ it('lets small writes and reads pass the large writes that arrived with them', a
   expect(ended.at(-1)).toBe('large');
 });
 
-it('answers a read of one key exactly as the general range does', async () => {
+it('the fast path for reading one key gives exactly the same answer as a general range', async () => {
   const { store, call, put, done } = await setUp();
   const leases = [7, Number.MAX_SAFE_INTEGER];
   for (const lease of leases) {
@@ -68,7 +68,7 @@ it('answers a read of one key exactly as the general range does', async () => {
     }
 });
 
-it('reads one key only when the client can take the answer', async () => {
+it('the server reads a single key only when the client can accept the answer', async () => {
   const { call, respond, done } = await setUp();
   let hasCapacity = false;
   const backpressure = new Semaphore(() => hasCapacity);

@@ -32,7 +32,7 @@ export class EtcdMembers {
     return ((await this.#execute({ type: 'list' })) as MemberList).members;
   }
 
-  /** The member id in this store for an etcd member id. Rejects if there is no such member. */
+  /** Returns this store's member id for an etcd member id. Rejects if there is no such member. */
   async find(id: Int): Promise<string> {
     const found = (await this.list()).find((member) => memberIdOf(member.id) === id);
     if (found === undefined) throw etcdError('notFound', 'member not found');
@@ -66,7 +66,8 @@ export class EtcdMembers {
   async change(change: Change, call: CallContext): Promise<unknown> {
     const what = `member-${change.type}`;
     await this.requireRoot(call, what);
-    // Between distant members, the lookup before a change and the list after it take seconds each.
+    // Restart the call's timeout. If the members are far apart, the lookup before a change and the member list after it
+    // take seconds each.
     call.onProgress?.();
     const done = await this.intercept(call, what, nameIn(change), () =>
       this.#store.retryWithoutLeader(
@@ -105,7 +106,10 @@ export async function asEtcd<Result>(
   }
 }
 
-/** Admits a call that reads the status, members or alarms. Only the strict rules demand a login for that. */
+/**
+ * Admits a call that reads the status, the members or the alarms. Such a call needs a login only under strict access
+ * control.
+ */
 export async function admitInspection(store: EtcdStore, call: CallContext): Promise<void> {
   const { privileges } = store.service;
   await asEtcd(store, call, async () => {
@@ -114,7 +118,10 @@ export async function admitInspection(store: EtcdStore, call: CallContext): Prom
   });
 }
 
-/** An attempt that waits for a leader must not be made after the client's deadline. */
+/**
+ * Wraps `run` so that it rejects once the call is cancelled. A retry that has waited for a leader must not run after
+ * the client's deadline.
+ */
 function unlessCancelled<Result>(
   { isCancelled }: CallContext,
   run: () => Promise<Result>,

@@ -9,12 +9,12 @@ import { RangePlan } from './range.ts';
 import { rangeOf, type EtcdStore } from './store.ts';
 
 /*
- * The store limits the size of a transaction's answer, because every replica builds the answer and sessions keep
- * it. A transaction with a larger answer therefore runs without its reads. The reads follow page by page from the
- * pinned history. They name the transaction's revision, so the transaction is still atomic.
+ * The store limits the size of a transaction's answer, because every replica builds the answer and sessions keep it. A
+ * transaction with a larger answer therefore runs without its reads. The reads are performed afterwards, page by page,
+ * on the pinned history. They read at the transaction's revision, so the transaction is still atomic.
  */
 
-/** Whether the store refused a transaction for the size of its answer. */
+/** Whether the store refused a transaction because its answer would be too large. */
 export function isAnswerTooLarge(error: unknown): boolean {
   return error instanceof GrpcError && error.limit === 'answer';
 }

@@ -8,7 +8,7 @@ import { deleteRequest } from './messages.ts';
 const KEYS = [...'abcdef'].map((key) => Buffer.from(key));
 const RANGE = { key: Buffer.from('a'), end: Buffer.from('z') };
 
-/** A store whose values are too many bytes for one answer. */
+/** Sets up a store whose values are too large in total for one answer. */
 async function setUp() {
   const etcd = virtualEtcd();
   const value = Buffer.alloc(1_000_000);
@@ -16,7 +16,7 @@ async function setUp() {
   return etcd;
 }
 
-it('deletes each key once, though the previous values are too large for the first attempt', async () => {
+it('DeleteRange deletes each key only once, even if the previous values are too large for the first attempt', async () => {
   const { store, service, done } = await setUp();
   const deletions = vi.spyOn(store.machine.store, 'delete');
   const request = deleteRequest.complete({ key: RANGE.key, range_end: RANGE.end, prev_kv: true });
@@ -26,7 +26,7 @@ it('deletes each key once, though the previous values are too large for the firs
   expect(service.refusals.get('transaction_too_large')).toBe(1);
 });
 
-it('refuses a key that is changed twice before an answer that is too large, as all releases do', async () => {
+it('a transaction that changes a key twice and has too large an answer fails with changed_twice, as in all releases', async () => {
   const { store, done } = await setUp();
   const both = only(
     { do: 'put', key: Buffer.from('g'), value: RANGE.key, lease: 0, previous: false },

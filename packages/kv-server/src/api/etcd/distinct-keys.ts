@@ -2,8 +2,8 @@ import { etcdError } from './errors.ts';
 import type { RequestOp, TxnRequest } from './messages.ts';
 
 /**
- * The keys that operations may change, in any branch, as sets of bits. A key's bit is its rank among the
- * transaction's keys.
+ * The keys that operations may change in any branch, as bit sets. The position of a key's bit is the rank of that key
+ * among the transaction's keys.
  */
 interface Touched {
   readonly puts: bigint;
@@ -23,7 +23,7 @@ export function checkKeysDiffer({ success, failure }: TxnRequest): void {
   touchedBy(failure, ranks);
 }
 
-/** Adds to `keys`, and returns it. */
+/** Appends the keys and range ends that the operations write to `keys`, and returns that array. */
 function keysIn(operations: readonly RequestOp[], keys: Uint8Array[]): Uint8Array[] {
   for (const { request_put, request_delete_range, request_txn } of operations) {
     if (request_put !== undefined) keys.push(request_put.key);

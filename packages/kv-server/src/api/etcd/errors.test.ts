@@ -4,13 +4,13 @@ import { refusal } from '../../service/refusals.ts';
 import { isAnswerTooLarge } from './deferred-reads.ts';
 import { errorOf } from './errors.ts';
 
-it('recognizes a large answer by its limit, whatever the message', () => {
+it("an oversized answer is recognized by the refusal's limit field, whatever the message says", () => {
   const tooLarge = refusal('transaction_too_large', 'reworded');
   expect(isAnswerTooLarge(errorOf({ ...tooLarge, limit: 'answer' }, false))).toBe(true);
   expect(isAnswerTooLarge(errorOf(tooLarge, false))).toBe(false);
 });
 
-it('explains the limit on leases, which etcd does not have', () => {
+it('the error for too many leases includes an explanation, because etcd has no such limit', () => {
   const full = refusal('quota_exceeded', 'reworded');
   expect(errorOf({ ...full, limit: 'leases' }, false).message).toMatch(/exceeded: reworded$/);
   expect(errorOf(full, false).message).toMatch(/exceeded$/);

@@ -34,7 +34,7 @@ const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: 
   root_required: ['invalidArgument', 'invalid auth management'],
 };
 
-/** The error for a key of `bytes`, where `most` are allowed. */
+/** The error message for a key that is `bytes` long, when at most `most` bytes are allowed. */
 export function keyTooLong(bytes: number, most: number): string {
   return `etcdserver: request is too large${detailOf('key_too_long', `the key has ${bytes} bytes; the maximum is ${most} (--max-key-bytes)`)}`;
 }
@@ -49,8 +49,8 @@ function detailOf(code: ErrorCode, message: string, limit?: Limit): string {
 }
 
 /**
- * The error code under which etcd's API handles a refusal. A starting server refuses with `busy`, which etcd's
- * clients would mistake for overload and would not retry.
+ * The error code under which etcd's API handles a refusal. A starting server refuses with `busy`. That code is
+ * replaced, because etcd's clients would mistake it for overload and would not retry.
  */
 export function codeOf(refusal: ErrorReply): ErrorCode {
   if (refusal === RECOVERING) return 'not_leader';

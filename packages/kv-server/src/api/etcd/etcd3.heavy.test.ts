@@ -22,11 +22,12 @@ afterEach(async () => {
 afterAll(async () => {
   etcd.close();
   await server.end();
-  // If the answer to a renewal crosses the revocation, etcd3 starts a timer for the lease's TTL, and never clears it.
+  // If the answer to a renewal arrives after the lease was revoked, etcd3 starts a timer for the lease's TTL and never
+  // clears it.
   for (const { value } of timers.mock.results) (value as NodeJS.Timeout).unref();
 });
 
-/** The same store through its native API. */
+/** Sends a request to the same store through its native API. */
 const native = async (method: string, key: string, value = '', user = ''): Promise<string | undefined> => {
   const headers = {
     'content-type': 'application/octet-stream',
@@ -40,7 +41,7 @@ const native = async (method: string, key: string, value = '', user = ''): Promi
 const valueOf = (key: string): Promise<string | undefined> => native('GET', key);
 
 describe('the etcd3 client for Node', () => {
-  it('shares keys with the other clients', async () => {
+  it('sees the same keys as clients of the native API', async () => {
     await etcd.put('a').value('1');
     expect(await valueOf('a')).toBe('1');
     await native('PUT', 'b', '2');
@@ -51,7 +52,7 @@ describe('the etcd3 client for Node', () => {
     expect(await etcd.get('a')).toBeNull();
   });
 
-  it('compares and changes atomically', async () => {
+  it('runs conditional transactions atomically', async () => {
     const attempt = (): Promise<{ succeeded: boolean }> =>
       etcd.if('k', 'Create', '==', 0).then(etcd.put('k').value('mine')).else(etcd.get('k')).commit();
     expect((await attempt()).succeeded).toBe(true);
@@ -75,7 +76,7 @@ describe('the etcd3 client for Node', () => {
     await watcher.cancel();
   });
 
-  it('holds keys by leases, locks and elections', async () => {
+  it('attaches keys to leases, and uses locks and elections', async () => {
     const lease = etcd.lease(60);
     await lease.put('held').value('x');
     const id = await lease.grant();
@@ -106,7 +107,7 @@ describe('the etcd3 client for Node', () => {
     expect(await election.leader()).toBeUndefined();
   });
 
-  it('manages users and roles, which hold for all clients', async () => {
+  it('manages users and roles, which apply to the clients of every API', async () => {
     const root = await etcd.user('root').create('short');
     await root.addRole('root');
     const role = await etcd.role('reader').create();
@@ -132,7 +133,7 @@ describe('the etcd3 client for Node', () => {
     await Promise.all([user.delete(), root.delete(), role.delete()]);
   });
 
-  it('loses none of the grants and revocations that come at the same time', async () => {
+  it('loses no grant or revocation when several run concurrently', async () => {
     const names = ['a', 'b', 'c', 'd'];
     const roles = await Promise.all(names.map((name) => etcd.role(name).create()));
     const user = await etcd.user('bob').create('x');
@@ -146,7 +147,7 @@ describe('the etcd3 client for Node', () => {
     await Promise.all([user, ...roles].map((each) => each.delete()));
   });
 
-  it('receives all that a transaction read and deleted, even beyond what the history retains', async () => {
+  it('receives every key that a transaction read and deleted, even if that is more than the history retains', async () => {
     const value = (number: number): Buffer => Buffer.alloc(500_000, number);
     for (let number = 10; number < 60; number++) await etcd.put(`big/${number}`).value(value(number));
     const grpcOptions = { 'grpc.max_receive_message_length': -1 };
@@ -156,7 +157,7 @@ describe('the etcd3 client for Node', () => {
     const taking = large.kv
       .txn({ success: [{ request_range: range }, { request_delete_range: range }] })
       .finally(() => (isDone = true));
-    // Writes give back the memory of what is compacted.
+    // Keep writing, because writes free the memory of the compacted history.
     const write = async (): Promise<boolean> => {
       await etcd.put('other').value('x');
       return isDone;
@@ -167,7 +168,7 @@ describe('the etcd3 client for Node', () => {
     expect(kvs.filter((kv, at) => kv.value.equals(value(10 + at))).length).toBe(50);
   });
 
-  it('sorts more keys than fit into a tick', async () => {
+  it('sorts more keys than the server handles in one tick', async () => {
     const keyOf = (number: number): string => `many/${(number * 7_919) % 4_200}`;
     for (let first = 0; first < 4_200; first += 120) {
       const success = Array.from({ length: 120 }, (_, at) => ({

@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startAlone } from '../../testing/server-cluster.ts';
 
 const run = promisify(execFile);
-/** Debian: `etcd-client`. */
+/** On Debian, `etcdctl` is in the package `etcd-client`. */
 const isInstalled = spawnSync('etcdctl', ['version']).status === 0;
 
 describe.skipIf(!isInstalled)('etcdctl', () => {
@@ -29,7 +29,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     await server.end();
   });
 
-  /** What it prints, or why it fails. */
+  /** Runs etcdctl, and returns its output or its error message. */
   const ctl = async (...args: readonly string[]): Promise<string> => {
     const done = await run('etcdctl', [...args], { env }).catch((error: { readonly stderr: string }) => ({
       stdout: '',
@@ -117,7 +117,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     expect(await ctl('move-leader', 'abc')).toBe('Error: etcdserver: bad leader transferee');
   });
 
-  it('adds members before they are started, moves and removes them', async () => {
+  it('adds members before they are started, changes their URLs, and removes them', async () => {
     const [first, second] = await freePorts(2);
     const url = (port: number | undefined): string => `--peer-urls=http://127.0.0.1:${port}`;
     const added = await ctl('member', 'add', 'n2', url(first));
@@ -132,7 +132,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     expect(await ctl('member', 'list')).not.toContain('unstarted');
   });
 
-  it('saves a snapshot, which is a backup', async () => {
+  it('saves a snapshot, which is a valid Seaworthy backup', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'seaworthy-snapshot-'));
     const file = join(directory, 'snapshot');
     expect(await ctl('snapshot', 'save', file)).toContain('saved at');

@@ -25,7 +25,7 @@ import { deadlineExceeded } from '../grpc/status.ts';
 import { codeOf, errorOf } from './errors.ts';
 import type { IdempotentWrite, WriteDeduplicator } from './write-deduplicator.ts';
 
-/** How long a request waits for a leader; enough for an election. */
+/** How long a request waits for a leader. This is long enough for an election. */
 export const TIMEOUT_MS = 7_000;
 export const RETRY_MS = 25;
 /**
@@ -54,9 +54,9 @@ export interface ExecutionHost {
 }
 
 /**
- * One operation of an etcd call, retried across leader changes and overload. The first attempt creates no promise.
- * With a thousand calls in flight, copying their suspended functions would cost the garbage collector more time
- * than the server spends on the calls.
+ * One operation of an etcd call, retried across leader changes and overload. The first attempt creates no promise. With
+ * a thousand calls in flight, the garbage collector would spend more time copying their suspended async functions than
+ * the server spends on the calls.
  */
 export class Execution implements RetriedRequest {
   report: RetriedRequest['report'];
@@ -120,8 +120,8 @@ export class Execution implements RetriedRequest {
   }
 
   #submit(): void {
-    // A write with an unknown outcome is retried past the client's deadline: a lock must know whether it
-    // has a key to delete.
+    // A write with an unknown outcome is retried even after the client's deadline, because a lock call must learn
+    // whether it has created a key that it needs to delete.
     const call = this.#unknown === null ? this.#call : pastDeadline(this.#call);
     const { caller, whenWritable, gate, isCancelled, isDivisible = false, isIntercepted } = call;
     // The retry queue calls this from a timer, where an exception would end the process.
@@ -168,7 +168,7 @@ export class Execution implements RetriedRequest {
    */
   async #retry(refusal: ErrorReply, isFull: boolean): Promise<void> {
     this.#lastRefusal = refusal;
-    // The service and the retry queue are in the middle of a call, and must not be entered again.
+    // Wait for a microtask, because the service and the retry queue are in the middle of a call and are not re-entrant.
     await Promise.resolve();
     try {
       if (this.#whenToRetry(refusal, isFull) === 'soon') await pause(this.#host.clock, RETRY_MS);
@@ -178,7 +178,7 @@ export class Execution implements RetriedRequest {
     this.#attempt();
   }
 
-  /** Throws the error of the call if the refusal is final. */
+  /** Decides when to retry. If the refusal is final, throws the call's error instead. */
   #whenToRetry(refusal: ErrorReply, isFull: boolean): 'now' | 'soon' {
     const { clock, retryQueue, isTransient } = this.#host;
     const call = this.#call;
@@ -190,14 +190,15 @@ export class Execution implements RetriedRequest {
     const hasSession = this.#idempotencyKey.session !== 0;
     if (code === 'outcome_unknown' && hasSession) this.#unknown = refusal;
     if (this.#unknown !== null) {
-      // If the first attempt took effect, the session returns its result again, so any conclusive error is
-      // final.
+      // If the first attempt had taken effect, the session would have returned its result again. A conclusive error is
+      // therefore final.
       if (!INCONCLUSIVE.has(code)) fail(refusal);
       if (isLate || call.needsLeader || code === 'session_expired') fail(this.#unknown);
       return 'soon';
     }
     if (refusal === TOO_MANY_WRITES && !isFull) {
-      // Wide transactions have their own queue, so other writes need not wait for them.
+      // Only the separate queue for wide transactions is full. The retry queue stays open, so that other writes do not
+      // have to wait.
       if (isLate || !retryQueue.hasCapacityFor(this.#bytes)) fail(refusal);
       return 'soon';
     }

@@ -7,7 +7,7 @@ import { GrpcError } from '../grpc/status.ts';
 import { addEtcdRoutes, type GatewayOptions } from './gateway.ts';
 import { leaseKeepAliveResponse, leaseRequest } from './messages.ts';
 
-it('drops the messages of a stream after its client has disconnected', async ({ onTestFinished }) => {
+it('the gateway drops the messages of a stream after its client has disconnected', async ({ onTestFinished }) => {
   const server = await startAlone();
   onTestFinished(() => server.end());
   const onGone = vi.fn();
@@ -31,7 +31,7 @@ it('drops the messages of a stream after its client has disconnected', async ({ 
 it.each([
   [{ 'grpc-metadata-hasleader': 'true' }, true],
   [{}, false],
-])('tells a method by the headers %j whether its client requires a leader', async (headers, needsLeader) => {
+])('given the headers %j, the gateway tells the method whether the client requires a leader', async (headers, needsLeader) => {
   const server = await startAlone();
   const wishes: boolean[] = [];
   const method = stream(leaseRequest, leaseKeepAliveResponse, (outgoing, call) => {

@@ -7,7 +7,7 @@ import { startAlone } from '../../testing/server-cluster.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-describe('etcd as JSON', () => {
+describe("etcd's JSON gateway", () => {
   let server: Awaited<ReturnType<typeof startAlone>>;
 
   beforeAll(async () => {
@@ -23,7 +23,7 @@ describe('etcd as JSON', () => {
     return { status: response.status, body: await response.json() };
   };
 
-  it('reads what clients send, in either form, with all digits', async () => {
+  it('accepts field names in camelCase and snake_case, and reads 64-bit numbers without rounding', async () => {
     const put = { key: base64('k'), value: base64('x'.repeat(300_000)), prevKv: true };
     expect(await post('kv/put', JSON.stringify(put))).toMatchObject({
       status: 200,
@@ -58,11 +58,11 @@ describe('etcd as JSON', () => {
     ['lease/grant', '{"ID": 9223372036854775808, "TTL": 5}', 400],
     ['lease/revoke', '{"ID": 9007199254740993}', 404],
     ['election/leader', `{"name": "${base64('e')}"}`, 500],
-  ])('refuses %s with %s', async (path, body, status) => {
+  ])('refuses a request to %s with the body %s', async (path, body, status) => {
     expect(await post(path, body)).toMatchObject({ status, body: { error: expect.any(String) as string } });
   });
 
-  it('knows leases by the 63 bits that clients choose, as numbers and as text', async () => {
+  it('accepts 63-bit lease ids that clients choose, both as numbers and as strings', async () => {
     const ID = '8934567890123456789';
     const put = { key: base64('leased'), value: base64('v'), lease: ID };
     expect(await post('lease/grant', `{"ID": ${ID}, "TTL": 50}`)).toMatchObject({ body: { ID, TTL: '50' } });
@@ -114,7 +114,7 @@ describe('etcd as JSON', () => {
     ]);
   });
 
-  it('serves health and version by GET, and nothing else', async () => {
+  it('serves GET only for the health and version paths', async () => {
     expect(await (await fetch(`${server.clientUrl}/health`)).json()).toEqual({ health: 'true' });
     expect(await (await fetch(`${server.clientUrl}/version`)).json()).toMatchObject({ etcdcluster: '3.6.0' });
     expect((await fetch(`${server.clientUrl}/v3/kv/put`)).status).toBe(405);
@@ -125,7 +125,7 @@ describe('etcd as JSON', () => {
       get(`${server.clientUrl}/version`, resolve),
     );
     response.resume();
-    // Node names its timeout in this header.
+    // If Node.js had a keep-alive timeout, it would announce the timeout in this header.
     expect([response.headers.connection, response.headers['keep-alive']]).toEqual(['keep-alive', undefined]);
   });
 
@@ -141,7 +141,7 @@ describe('etcd as JSON', () => {
     expect((await renewals.text()).match(/"ID":"\d"/g)).toEqual(['"ID":"1"', '"ID":"2"']);
   });
 
-  it('has the fields of etcd 3.6', async () => {
+  it('returns the fields of etcd 3.6', async () => {
     expect(await post('maintenance/status', '')).toMatchObject({
       body: { version: '3.6.6', storageVersion: '3.6.0', downgradeInfo: {} },
     });
@@ -154,7 +154,7 @@ describe('etcd as JSON', () => {
     );
   });
 
-  it('shows an alarm at every API and health path until it is disarmed', async () => {
+  it('reports an alarm through every API and the relevant health paths until the alarm is disarmed', async () => {
     const alarm = { memberID: '18446744073709551615', alarm: 'CORRUPT' };
     const paths = [
       '/health',
@@ -180,7 +180,7 @@ describe('etcd as JSON', () => {
     expect(await statuses()).toEqual(paths.map(() => 200));
   });
 
-  it('shows a range of several pages as it is at its position in a transaction', async () => {
+  it('returns a multi-page range in a transaction with the effects of only the operations before it', async () => {
     const value = base64('x'.repeat(600_000));
     for (const key of ['q1', 'q2', 'q3', 'q5'])
       await post('kv/put', JSON.stringify({ key: base64(key), value }));
@@ -209,7 +209,7 @@ describe('etcd as JSON', () => {
     ['role/delete', { role: '' }],
     ['user/delete', { name: '' }],
     ['role/add', { name: 'x'.repeat(129) }],
-  ])('refuses an impossible name for %s before it is in the log', async (path, request) => {
+  ])('refuses an invalid name for %s without proposing it to the log', async (path, request) => {
     const propose = vi.spyOn(server.node as NonNullable<typeof server.node>, 'propose');
     const { status, body } = await post(`auth/${path}`, JSON.stringify(request));
     expect([status, JSON.stringify(body)]).toEqual([400, expect.stringContaining('name: Too')]);

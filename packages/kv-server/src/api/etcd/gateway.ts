@@ -99,7 +99,7 @@ const STATUS: Readonly<Record<GrpcCode, number>> = {
   unauthenticated: 401,
 };
 
-/** The most messages in the body of a stream. They are all handled in one tick. */
+/** The maximum number of messages in the request body of a stream. They are all handled in one tick. */
 const MAX_STREAM_MESSAGES = 1_000;
 
 /** The approximate maximum size of each piece in which a long answer is sent. */
@@ -157,7 +157,7 @@ async function answer(
       caller: etcdCallerIn(context),
       needsLeader,
       whenWritable: alwaysWritable,
-      // The signal misses a connection that closed while the request was queued.
+      // The signal alone would miss a connection that closed while the request was queued.
       isCancelled: () => signal.aborted || isClosed(context),
     };
     if (method.kind === 'stream') return answerInLines(method, requests, call, context, options.onInternal);
@@ -262,7 +262,7 @@ async function jsonIn({ bytes }: Body, { kind }: Method, service: KvService): Pr
   }
 }
 
-/** Answers with one line of JSON for each message, as they come. */
+/** Responds with one line of JSON for each message, as soon as the message is produced. */
 function answerInLines(
   method: StreamMethod,
   requests: readonly unknown[],

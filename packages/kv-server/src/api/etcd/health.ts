@@ -20,7 +20,7 @@ export interface EtcdHealthOptions {
   readonly readiness: () => readonly Check[];
 }
 
-/** etcd's plain HTTP paths: `/version`, `/health`, and the single checks under `/livez` and `/readyz`. */
+/** etcd's plain HTTP paths: `/version`, `/health`, and the individual checks under `/livez` and `/readyz`. */
 export class EtcdHealth {
   readonly #options: EtcdHealthOptions;
 
@@ -70,7 +70,7 @@ export class EtcdHealth {
   async #whyUnhealthy(excluded: readonly string[], serializable: boolean): Promise<string | null> {
     const { store, alarms, readiness } = this.#options;
     if (!serializable && store.service.leader === null) return 'RAFT NO LEADER';
-    // The read comes first, so that this member has applied the alarms that were acknowledged.
+    // Read first, so that this member has applied all acknowledged alarms before they are checked.
     const why = await (serializable ? this.#whyNotLive() : this.#whyNoRead(false));
     const alarm = alarms.all.find(({ kind }) => !excluded.includes(kind));
     if (alarm !== undefined) return `ALARM ${alarm.kind}`;
@@ -81,7 +81,7 @@ export class EtcdHealth {
     return failed === undefined ? null : `${failed.name}: ${failed.detail}`;
   }
 
-  /** A server that waits for a majority is alive: a restart would not help it. */
+  /** A server that is waiting for a majority counts as alive, because a restart would not help it. */
   async #whyNotLive(): Promise<string | null> {
     const why = await this.#whyNoRead(true);
     return why === NOT_CURRENT.message ? null : why;

@@ -1,8 +1,8 @@
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 
 /**
- * Pins the MVCC history. An etcd range is one response but is read here in many pages, and a compaction
- * between two pages would otherwise discard its revision.
+ * Pins the MVCC history, which protects it from compaction. An etcd range is one response, but the server reads it in
+ * many pages. A compaction between two pages would otherwise discard the revision that is being read.
  */
 export class HistoryPins {
   readonly #machine: KvStateMachine;

@@ -1,12 +1,12 @@
 import type { KeyRange } from '@seaworthy/client/wire';
 
-/** A part of a range, and whether it lies within one of some other ranges. */
+/** A part of a range, with a flag that tells whether any of a list of other ranges covers it. */
 export interface Segment {
   readonly range: KeyRange;
   readonly isCovered: boolean;
 }
 
-/** Cuts `whole` at the bounds of `others`, in ascending order. */
+/** Splits `whole` at the bounds of `others`, and returns the segments in ascending order. */
 export function segmentsOf(whole: KeyRange, others: readonly KeyRange[]): Segment[] {
   const isCovered = sweepOf(others);
   const { key: from, end: to } = whole;
@@ -22,8 +22,8 @@ export function segmentsOf(whole: KeyRange, others: readonly KeyRange[]): Segmen
 }
 
 /**
- * Returns a test of whether a key is in any of the ranges. Keys must be tested in ascending order: the ranges
- * are swept once.
+ * Returns a function that tests whether a key is in any of the ranges. Keys must be tested in ascending order, because
+ * the function makes a single pass over the ranges.
  */
 export function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
   const sorted = ranges.toSorted((a, b) => Buffer.compare(a.key, b.key));

@@ -85,7 +85,10 @@ class Converter<Response> implements Responder<Answer> {
   }
 }
 
-/** The current value of one key is read with a `get`, which needs no transaction to be encoded and decoded. */
+/**
+ * Starts a Range call. The current value of a single key is read with a `get`, which saves encoding and decoding a
+ * transaction.
+ */
 function startRange(
   store: EtcdStore,
   request: messages.RangeRequest,
@@ -130,8 +133,8 @@ export async function range(
 
 /**
  * Makes a list wait for its turn among the lists of its connection. A list is a query whose first page is long, or
- * whose answer is too large for one page. A waiting list must keep nothing in memory, so the result is then null,
- * and the caller reads again.
+ * whose answer is too large for one page. A waiting list must keep nothing in memory. So if the list has to wait, the
+ * result is null and the caller must read again.
  */
 function nullIfQueued(done: Done | null, { gate }: CallContext): Done | null | Promise<null> {
   if (gate === undefined || (done !== null && !isLong(done.outcomes))) return done;
@@ -206,7 +209,7 @@ export async function deleteRange(
   }
 }
 
-/** Deletes a range that is too large for one transaction in batches, each at its own revision. */
+/** Deletes a range that is too large for one transaction. The range is deleted in batches, each at its own revision. */
 async function deleteInPieces(
   store: EtcdStore,
   all: ReturnType<typeof deleteAction>['range'],
@@ -252,8 +255,8 @@ export async function txn(
   const { transaction: planned } = plan;
   const waiting = mayChange ? store.expectAnswer(planned, call) : null;
   if (waiting !== null) await waiting;
-  // Pin the history first: the transaction may delete more than the history retains, and must still return
-  // what it read before.
+  // Pin the history first. The transaction may delete more than the history retains, and it must still return the keys
+  // that it read before the deletion.
   let pin = mayChange ? store.history.pin() : null;
   const run = (transaction: Transaction): Promise<Answer> => {
     const body = encodeTransaction(transaction);

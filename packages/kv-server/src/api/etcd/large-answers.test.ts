@@ -27,7 +27,7 @@ async function setUp() {
 }
 
 it.each(WRITES)(
-  'many copies of %s enter the log only a few at a time, since each replica copies the value',
+  'many concurrent instances of %s enter the log only a few at a time, because each replica copies the value',
   async (_, name, draft) => {
     const { node, service, call, respond } = await setUp();
     const propose = vi.spyOn(node, 'propose').mockImplementation(() => undefined);
@@ -41,7 +41,7 @@ it.each(WRITES)(
   },
 );
 
-it.each(WRITES)('%s waits for its connection, and pins no history meanwhile', async (_, name, draft) => {
+it.each(WRITES)('%s waits until its connection has capacity, and pins no history meanwhile', async (_, name, draft) => {
   const { store, call, respond, done } = await setUp();
   let unsentBytes = Infinity;
   const queues = new CallQueues(undefined, () => unsentBytes);
@@ -57,7 +57,7 @@ it.each(WRITES)('%s waits for its connection, and pins no history meanwhile', as
   expect([store.machine.revision, queues.writes.taken, gate.isWaiting]).toEqual([2, 0, false]);
 });
 
-it('refuses a write that copies a value while memory is short, without carrying it out', async () => {
+it('while memory is short, the server refuses a write that returns a stored value, and does not carry it out', async () => {
   const { clock, store, service, call, respond, done } = await setUp();
   vi.spyOn(service.memoryGuard, 'admitsCopies').mockImplementation((bytes) => bytes === 0);
   const refused = call('Put', { key, prev_kv: true }).catch((error: unknown) => error);

@@ -11,7 +11,7 @@ const times = <Item>(length: number, make: (at: number) => Item): Item[] =>
   Array.from({ length }, (_, at) => make(at));
 const range = (from: string, to: string): object => ({ key: base64(from), range_end: base64(to) });
 const put = (key: string, more: object = {}): object => ({ request_put: { key: base64(key), ...more } });
-/** A transaction that puts keys in nested ones of 50 each. */
+/** A transaction that puts `count` keys, in nested transactions of 50 keys each. */
 const puts = (prefix: string, count: number, more: object = {}): object => ({
   success: times(count / 50, (group) => ({
     request_txn: { success: times(50, (at) => put(`${prefix}${group}/${at}`, more)) },
@@ -21,7 +21,8 @@ const puts = (prefix: string, count: number, more: object = {}): object => ({
 let server: Awaited<ReturnType<typeof startAlone>>;
 
 beforeAll(async () => {
-  // Without a history, what is read after a transaction can only come from its pin.
+  // With no history retained, the reads that follow a transaction can succeed only because the transaction pins its
+  // revision.
   server = await startAlone({
     settings: { ...DEFAULT_SETTINGS, historyBytes: 0, maxTransactionKeys: MAX_KEYS },
   });
@@ -37,13 +38,13 @@ async function post(path: string, body: object): Promise<Record<string, unknown>
     method: 'POST',
     body: JSON.stringify(body),
   });
-  // Long values become their lengths, so that a failure can be read.
+  // Replace long values with their lengths, to keep failure messages readable.
   return JSON.parse(await response.text(), (_, value: unknown) =>
     typeof value === 'string' && value.length > 1_000 ? Buffer.byteLength(value, 'base64') : value,
   ) as Record<string, unknown>;
 }
 
-it('returns answers of any size, each as of its place in the transaction', async () => {
+it('a transaction returns answers of any size, and each answer reflects the operations before it', async () => {
   const BYTES = 1_500_000;
   const value = base64('v'.repeat(BYTES));
   for (const key of ['a1', 'a2', 'a3', 'a4', 'a5']) await post('kv/put', { key: base64(key), value });
@@ -68,7 +69,7 @@ it('returns answers of any size, each as of its place in the transaction', async
   });
 });
 
-it('takes wide and deep transactions', async () => {
+it('the server accepts transactions with many operations or deep nesting', async () => {
   expect(await post('kv/txn', puts('w', 1_100))).toMatchObject({ succeeded: true });
   const deep = times(127, () => 0).reduce((inner: object) => ({ success: [{ request_txn: inner }] }), {
     success: [put('deep')],
@@ -76,7 +77,7 @@ it('takes wide and deep transactions', async () => {
   expect(await post('kv/txn', deep)).toMatchObject({ succeeded: true });
 });
 
-it('names the option of a limit that etcd does not have', async () => {
+it('the error for a limit that etcd does not have names the option that sets the limit', async () => {
   const naming = (option: string): object => ({
     code: 3,
     message: expect.stringContaining(option) as string,
@@ -98,7 +99,7 @@ it('names the option of a limit that etcd does not have', async () => {
   });
 });
 
-it('reads one key of the greatest length in descending order, in an answer of any size', async () => {
+it('a descending range returns a single key of the maximum length, even in a very large answer', async () => {
   const key = base64('z'.repeat(65_536));
   await post('kv/put', { key, value: base64('v'.repeat(1_500_000)) });
   const success = times(4, () => ({ request_range: { key, sort_order: 'DESCEND' } }));
@@ -107,7 +108,7 @@ it('reads one key of the greatest length in descending order, in an answer of an
   });
 });
 
-it('takes more operations and fields where --max-transaction-keys is raised', async () => {
+it('the server accepts more operations and fields if --max-transaction-keys is raised', async () => {
   const compare = times(100, () => ({
     key: 'AQ',
     range_end: 'Ag',
@@ -126,7 +127,7 @@ it('takes more operations and fields where --max-transaction-keys is raised', as
   expect(await send()).toContain('"succeeded":true');
 });
 
-it('names the options for the size of keys and values at the native API', async () => {
+it('the native API names the relevant option when it refuses an oversized key or value', async () => {
   const refusalOf = async (put: string, value: string): Promise<string> => {
     const body = JSON.stringify({ then: [{ put, value }] });
     return await (
@@ -141,7 +142,7 @@ it('names the options for the size of keys and values at the native API', async 
   expect(await refusalOf('k', 'v'.repeat(1_600_000))).toContain('--max-value-bytes');
 });
 
-it('accepts unknown sort options, and permissions that cover no key, as release 0.1.0 does', async () => {
+it('the server accepts unknown sort options and permissions that cover no key, as release 0.1.0 does', async () => {
   expect(await post('kv/range', { key: base64('c0/0'), sort_order: 7, sort_target: 9 })).toMatchObject({
     count: '1',
   });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 
 import { decodeLeaseId, encodeLeaseId, isLeaseId, mayBeLong, numberOfLease } from './lease-ids.ts';
 
-describe('ids of leases', () => {
+describe('etcd lease ids', () => {
   it('are used unchanged if they are valid lease numbers of the store', () => {
     for (const id of [1, 7_587_862_094, Number.MAX_SAFE_INTEGER]) expect(numberOfLease(id)).toBe(id);
   });
@@ -24,7 +24,7 @@ describe('ids of leases', () => {
     expect(numbers.every((number) => Number.isSafeInteger(number) && mayBeLong(number))).toBe(true);
   });
 
-  it.each([0, -(2n ** 63n) - 1n, 2n ** 63n])('are never %s', (id) => {
+  it.each([0, -(2n ** 63n) - 1n, 2n ** 63n])('may not be %s', (id) => {
     expect(isLeaseId(id)).toBe(false);
   });
 

@@ -15,8 +15,8 @@ export function isLeaseId(id: Int): boolean {
 }
 
 /**
- * Whether a lease number may be the hash of a long id, which is an etcd id that is too large for a lease number, or
- * negative.
+ * Whether a lease number may be the hash of a long id. A long id is an etcd lease id that is negative or too large to
+ * be a lease number.
  */
 export function mayBeLong(lease: number): boolean {
   return lease >= FIRST_LONG_LEASE;

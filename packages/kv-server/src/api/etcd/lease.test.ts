@@ -4,7 +4,7 @@ import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import { notLeader } from '../../testing/fake-node.ts';
 import { grant, leaseMethods } from './lease.ts';
 
-/** A keepalive stream, and the leases 7 and 8 with as many seconds. */
+/** Sets up a keepalive stream and the leases 7 and 8, whose TTLs are 7 and 8 seconds. */
 async function setUp() {
   const etcd = virtualEtcd();
   for (const id of [7, 8]) await etcd.done(grant(etcd.store, id, id, ANONYMOUS));
@@ -14,7 +14,7 @@ async function setUp() {
   return { ...etcd, outgoing, incoming: method.open(outgoing, ANONYMOUS) };
 }
 
-it('renews leases that arrive together in few transactions, and answers each in order before it ends', async () => {
+it('a keepalive stream batches renewals that arrive together, and answers them all in order before it ends', async () => {
   const { node, outgoing, incoming, respond } = await setUp();
   const ids = Array.from({ length: 100 }, (_, at) => 7 + (at % 3));
   const before = node.proposals;
@@ -27,7 +27,7 @@ it('renews leases that arrive together in few transactions, and answers each in 
   expect(outgoing.end).toHaveReturnedWith(ids.length);
 });
 
-it('acknowledges no renewal that is not committed', async () => {
+it('a keepalive stream acknowledges no renewal that is not committed', async () => {
   const { clock, node, outgoing, incoming, respond } = await setUp();
   node.held = true;
   for (const ID of [7, 8]) incoming.onMessage({ ID });
@@ -41,7 +41,7 @@ it('acknowledges no renewal that is not committed', async () => {
   expect(outgoing.fail.mock.calls).toMatchObject([[{ code: 'unavailable' }]]);
 });
 
-it('keeps its stream through an election, and then answers every renewal in order', async () => {
+it('a keepalive stream stays open during an election, and then answers every renewal in order', async () => {
   const { clock, node, outgoing, incoming, respond } = await setUp();
   node.error = notLeader('n2');
   for (const ID of [7, 8]) {

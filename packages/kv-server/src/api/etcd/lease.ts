@@ -28,7 +28,7 @@ const MAX_SECONDS = 9_000_000_000;
 const MAX_RENEWALS = 64;
 /** As in etcd, a client that requires a leader waits only this long for a leader, and then tries another member. */
 const REQUIRED_LEADER_MS = 3_000;
-/** A stream fails when more of its transactions than this wait for a leader. */
+/** A keepalive stream fails when more than this many of its transactions are waiting for a leader. */
 const MAX_WAITING = 4_096;
 
 type Lease = Extract<Outcome, { did: 'lease' }>;
@@ -81,7 +81,7 @@ export function leaseMethods(store: EtcdStore): Readonly<Record<string, Method>>
   };
 }
 
-/** `id` 0 lets the store choose. */
+/** Grants a lease. If `id` is 0, the store chooses the id. */
 export async function grant(
   store: EtcdStore,
   id: Int,
@@ -97,7 +97,7 @@ export async function grant(
   return { revision, lease: outcomes[0] as Lease };
 }
 
-/** Renews leases. One that does not exist or has expired is returned with a `ttlMs` of 0. */
+/** Renews leases. A lease that does not exist or has expired is returned with a `ttlMs` of 0. */
 export async function renew(
   store: EtcdStore,
   ids: readonly Int[],

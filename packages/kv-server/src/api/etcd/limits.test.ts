@@ -38,7 +38,7 @@ async function post(path: string, body: string | object): Promise<Record<string,
   return (await response.json()) as Record<string, unknown>;
 }
 
-/** Sends one zipped message. `status` resolves to the code and the text. */
+/** Sends one gzipped message. `status` resolves to the status code and its message. */
 function call(method: string, message: Buffer, headers: Readonly<Record<string, string>> = {}) {
   const stream = client.request({
     ':method': 'POST',
@@ -60,7 +60,7 @@ function call(method: string, message: Buffer, headers: Readonly<Record<string, 
   return { stream, status };
 }
 
-describe('protobuf', () => {
+describe('a protobuf request', () => {
   it.each([
     ['conditions', 'KV/Txn', Buffer.alloc(2_000_000, Buffer.of(0x0a, 0)), TOO_MANY],
     ['unknown fields', 'KV/Put', Buffer.alloc(2_000_000, Buffer.of(0x78, 0)), 'more than 65536 fields'],
@@ -70,13 +70,13 @@ describe('protobuf', () => {
       Buffer.concat([Buffer.of(0x0a, 0x84, 0x80, 0x40, 0x2a, 0x80, 0x80, 0x40), Buffer.alloc(2 ** 20)]),
       'more than 65536 fields',
     ],
-  ])('with a million %s is refused before they are read', async (_, method, message, text) => {
+  ])('with a million %s is refused before they are all decoded', async (_, method, message, text) => {
     const read = vi.spyOn(ProtoReader.prototype, 'varint');
     expect(await call(method, message).status).toMatch(new RegExp(`^3 .*${text}`));
     expect(read.mock.calls.length).toBeLessThanOrEqual(2 * MAX_REQUEST_FIELDS + 2);
   });
 
-  it('counts as request memory at its unzipped size until it is answered', async () => {
+  it('counts towards request memory at its decompressed size until it is answered', async () => {
     const { service } = server;
     const handle = service.execute.bind(service);
     let taken = 0;
@@ -91,14 +91,14 @@ describe('protobuf', () => {
   });
 });
 
-describe('JSON', () => {
-  it('is read once by the reader of the other APIs', async () => {
+describe('a JSON request', () => {
+  it('is parsed in a single pass, by the same reader as in the other APIs', async () => {
     const strings = vi.spyOn(JsonReader.prototype, 'string');
     const { error } = await post('kv/range', `{"limit":1234567890123456,"key":"${'\\"'.repeat(500_000)}`);
     expect([error, strings.mock.calls.length]).toEqual([expect.stringContaining('unterminated string'), 3]);
   });
 
-  it('may begin with a byte order mark, and have limits of 63 bits', async () => {
+  it('may begin with a byte order mark, and may have a 63-bit limit', async () => {
     await post('kv/put', { key: base64('a') });
     const body = `\ufeff{"key":"${base64('a')}","limit":9223372036854775807}`;
     expect(await post('kv/range', body)).toMatchObject({ count: '1' });
@@ -118,14 +118,14 @@ describe('a transaction', () => {
     return txnRequest.complete({ success } as object);
   };
 
-  it('that is too large in all is refused before its keys are compared', () => {
+  it('that has too many operations in total is refused before its keys are compared', () => {
     const request = nested(100, 8);
     const compare = vi.spyOn(Buffer, 'compare');
     expect(() => checkTxn(request)).toThrow(TOO_MANY);
     expect(compare).not.toHaveBeenCalled();
   });
 
-  it('of ten times the size takes less than twenty times the comparisons of keys', () => {
+  it('that is ten times as large needs less than twenty times as many key comparisons', () => {
     const [small, large] = [nested(1, 1_000), nested(10, 1_000)].map((request) => {
       const compare = vi.spyOn(Buffer, 'compare').mockClear();
       checkTxn(request);
@@ -135,7 +135,7 @@ describe('a transaction', () => {
     expect(large / small).toBeLessThan(20);
   });
 
-  it('may put a key in both branches of another, and nowhere else twice', () => {
+  it('may put the same key twice only in the two branches of one nested transaction', () => {
     const put = { request_put: { key: Buffer.from('b') } };
     const both = { request_txn: { success: [put], failure: [put] } };
     const deleted = (end: string) => ({
@@ -151,7 +151,7 @@ describe('a transaction', () => {
       expect(wrong).toThrow('duplicate key');
   });
 
-  it('cannot return the same keys without limit', async () => {
+  it('is refused if its ranges return the same keys too many times', async () => {
     const value = base64('x'.repeat(10_000));
     await post('kv/txn', {
       success: times(100, (at) => ({ request_put: { key: base64(`r${at}`), value } })),
@@ -161,13 +161,13 @@ describe('a transaction', () => {
   });
 });
 
-it('does not carry out a call whose deadline has passed', async () => {
+it('the server does not carry out a call whose deadline has passed', async () => {
   const put = putRequest.encode({ key: Buffer.from('late') });
   expect(await call('KV/Put', put, { 'grpc-timeout': '1n' }).status).toBe('4 context deadline exceeded');
   expect(await post('kv/range', { key: base64('late') })).not.toHaveProperty('kvs');
 });
 
-it('ends only the watch whose changes cannot be encoded, over gRPC and as JSON', async () => {
+it('if the changes of a watch cannot be encoded, only that watch fails, both over gRPC and over JSON', async () => {
   const key = Buffer.from('watched');
   const { stream, status } = call('Watch/Watch', watchRequest.encode({ create_request: { key } }));
   await new Promise((resolve) => stream.once('data', resolve));

@@ -122,7 +122,7 @@ async function leaderOf(
   return kvs?.at(0);
 }
 
-/** Updates the leader's value or, with null, resigns. Returns whether the caller was still the leader. */
+/** Updates the leader's value, or resigns if `value` is null. Returns whether the caller was still the leader. */
 async function asLeader(
   store: EtcdStore,
   leader: messages.LeaderKey | undefined,

@@ -72,7 +72,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
         })),
       };
     }),
-    // No version is a valid target, so there is never a downgrade to cancel.
+    // No version is a valid downgrade target, so there is never a downgrade to cancel.
     Downgrade: unary(
       messages.downgradeRequest,
       messages.downgradeResponse,

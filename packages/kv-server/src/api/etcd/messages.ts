@@ -1,6 +1,4 @@
-/*
- * The messages of etcd's v3 API, with the names and numbers that its clients know.
- */
+/* The messages of etcd's v3 API, with the field names and field numbers that etcd's clients expect. */
 import {
   bool,
   bytes,

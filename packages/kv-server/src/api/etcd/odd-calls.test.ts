@@ -36,7 +36,7 @@ function draw({ fields }: MessageType, depth = 0): object {
   );
 }
 
-it('answers odd messages to every method without an internal error, and keeps no watch of a disconnected client', async () => {
+it('every method answers unusual messages without an internal error, and no watch outlives its client', async () => {
   const server = await startAlone();
   const client: ClientHttp2Session = connect(server.clientUrl);
   onTestFinished(server.end);

@@ -37,7 +37,7 @@ it.each([
   ['Range', all],
   ['Range', { ...all, limit: 11, sort_order: 2 }],
   ['Txn', { success: [{ request_range: all }, { request_range: { key: Buffer.from('missing') } }] }],
-])('a long %s waits for a place among the lists, and a range of one page does not', async (name, draft) => {
+])('a long %s waits for its turn among the lists of its connection, but a single-page range does not wait', async (name, draft) => {
   const { queues, call, sendLists, done } = await setUp();
   const expected = await done(call(name, draft));
   const [first] = sendLists(MAX_LISTS);
@@ -55,7 +55,7 @@ it.each([
   ['Range', all],
   ['Txn', { success: [{ request_range: all }] }],
 ])(
-  'a queued %s asks the leader once, before it waits, and sees what was written meanwhile',
+  'a queued %s contacts the leader only before it waits, and still sees the writes made during the wait',
   async (name, draft) => {
     const { node, queues, call, sendLists, done, respond } = await setUp();
     const [first] = sendLists(MAX_LISTS);
@@ -68,14 +68,14 @@ it.each([
   },
 );
 
-it('a list that is being sent delays no other while there are free places', async () => {
+it('a list that is being sent delays no other list while the connection is below its limit of lists', async () => {
   const { queues, sendLists } = await setUp();
   const [sent] = sendLists(1);
   for (let count = 0; count < 2; count++) void new CallGate(queues).beginList();
   expect([queues.lists.waiting, sent?.delaysOthers]).toEqual([1, false]);
 });
 
-it('a write does not wait for the end of the long answer of another', () => {
+it('a write does not wait until the long answer of another write has been sent', () => {
   const queues = new CallQueues(undefined, () => 0);
   const long = new CallGate(queues);
   void long.expect(5_000_000);

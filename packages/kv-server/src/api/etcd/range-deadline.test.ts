@@ -8,7 +8,7 @@ import { rangeRequest } from './messages.ts';
 
 const REQUEST = rangeRequest.complete({ key: Buffer.from('a'), range_end: Buffer.from('z') });
 
-it('runs only those waiting ranges of a connection whose deadline has not passed', async () => {
+it('the server runs a waiting range only if its deadline has not passed', async () => {
   const { store, respond, done } = virtualEtcd();
   const query = vi.spyOn(store.machine, 'query');
   let hasWaited = false;
@@ -27,7 +27,7 @@ it('runs only those waiting ranges of a connection whose deadline has not passed
   ]);
 });
 
-it('runs the reads of work that must finish, such as a deletion in parts, after the connection has closed', async () => {
+it('the server runs the reads of work that must finish, such as a batched deletion, even after the connection has closed', async () => {
   const { store, done } = virtualEtcd();
   const backpressure = new Semaphore(() => true);
   backpressure.close();

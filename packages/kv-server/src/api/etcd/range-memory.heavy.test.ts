@@ -4,9 +4,9 @@ import { expect, it, onTestFinished } from 'vitest';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
 
-it('a node without free memory answers a range of long values, and refuses one of many keys unless it has a limit', async () => {
+it('a node without free memory answers a range of long values, but refuses a range of many keys that has no limit', async () => {
   const settings = { ...INITIAL_SETTINGS, quotaBytes: 20 * 2 ** 20 };
-  // The process alone takes all of this memory.
+  // The process alone already uses more memory than this.
   const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
   onTestFinished(() => server.end());
   const post = (path: string, body: object): Promise<Response> =>
@@ -30,7 +30,7 @@ it('a node without free memory answers a range of long values, and refuses one o
   expect(await (await post('txn', { success })).text()).toContain('the transaction was carried out, but');
 });
 
-it('a node without free memory stops returning long pages, and continues with short pages', async () => {
+it('a node without free memory refuses further long pages, but still returns short pages', async () => {
   const settings = { ...INITIAL_SETTINGS, quotaBytes: 12 * 2 ** 20 };
   const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
   onTestFinished(() => server.end());
@@ -45,7 +45,7 @@ it('a node without free memory stops returning long pages, and continues with sh
   expect([statuses.filter((it) => it === 503).length, await list('&keysOnly=true')]).toEqual([4, 200]);
 });
 
-it('frees the memory of deleted keys after a compaction at the revision of the deletion, without a further write', async () => {
+it('a compaction at the revision of a deletion frees the memory of the deleted keys, without a further write', async () => {
   const server = await startAlone({ memoryBytes: 8 * 2 ** 30 });
   onTestFinished(() => server.end());
   const post = async (path: string, body: object = {}) => {

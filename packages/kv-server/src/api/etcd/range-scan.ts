@@ -17,8 +17,8 @@ const STEP: Budget = { keys: 4_000, bytes: Infinity, versions: 100_000 };
 const clients = new WeakMap<object, WhenWritable>();
 
 /**
- * The scheduler identifies a client by this function, so all scans of a connection share one function. It runs the
- * scan at once, because scans never wait for the connection to be writable.
+ * Returns the function by which the scheduler identifies a client, so all scans of a connection must share it. The
+ * function runs the scan at once, because scans never wait for the connection to be writable.
  */
 function clientOf(connection: object): WhenWritable {
   const client = clients.get(connection) ?? ((run) => run(true));

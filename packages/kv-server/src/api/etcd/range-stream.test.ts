@@ -7,7 +7,7 @@ import { rangeRequest, type RangeRequest, type RangeResponse } from './messages.
 import { rangeStream } from './range-stream.ts';
 
 describe('RangeStream', () => {
-  /** Streams five keys of 600 KB. Each page waits in `waiting` for the client to read. */
+  /** Streams five keys with values of 600 KB each. Each page stays in `waiting` until the client reads it. */
   async function setUpStream(more: Partial<RangeRequest> = {}) {
     const { store, done, respond } = virtualEtcd();
     const put = (key: string, value = Buffer.alloc(600_000)) =>
@@ -47,7 +47,7 @@ describe('RangeStream', () => {
     return { store, done, put, heard, read };
   }
 
-  it('reads a page when the client has taken the last, all at one revision', async () => {
+  it('reads each page only when the client has received the previous page, and reads all pages at one revision', async () => {
     const { put, heard, read } = await setUpStream();
     expect(await read(1)).toEqual([{ keys: 'ab' }]);
     await put('dd');
@@ -59,7 +59,7 @@ describe('RangeStream', () => {
     expect(heard.end).toHaveBeenCalledOnce();
   });
 
-  it('counts the keys beyond the limit at that revision', async () => {
+  it('counts the keys beyond the limit at the revision of the stream', async () => {
     const { put, read } = await setUpStream({ limit: 3 });
     await read(1);
     await put('f');
@@ -76,7 +76,7 @@ describe('RangeStream', () => {
   });
 
   it.each([{ sort_order: 2 }, { min_mod_revision: 3 }])(
-    'refuses %o, so that the client uses Range',
+    'refuses %o as unimplemented, so that the client falls back to Range',
     async (more) => {
       await expect(setUpStream(more)).rejects.toMatchObject({ code: 'unimplemented' });
     },

@@ -16,7 +16,7 @@ import { nearestWhole } from './whole-number.ts';
 type Get = Extract<Action, { do: 'get' }>;
 type Got = Extract<Outcome, { did: 'get' }>;
 
-/** The longest message that etcd sends and gRPC's clients read. */
+/** The longest message that etcd sends and that gRPC clients accept. */
 export const MAX_ANSWER_BYTES: number = 2 ** 31;
 /**
  * The memory that each key takes while a range is sorted or filtered. The bytes of the key and value stay in the
@@ -34,15 +34,15 @@ export function checkRange({ key }: RangeRequest): void {
 }
 
 /**
- * The query plan of an etcd range. What the store cannot do itself, such as sorting by value, is done in
- * memory over all keys of the range, as in etcd.
+ * The query plan of an etcd range. Some work, such as sorting by value, is beyond the store itself. As in etcd, that
+ * work is done in memory over all keys of the range.
  */
 export class RangePlan {
   readonly #request: RangeRequest;
   readonly #limit: number;
   readonly #isSorted: boolean;
   readonly #isWhole: boolean;
-  /** The average bytes of the keys and values after the first page. */
+  /** The average size in bytes of a key with its value, on the pages after the first. */
   bytesPerKey = 0;
   /** Whether the transaction of this range has changed keys. */
   #hasChanged = false;
@@ -71,7 +71,7 @@ export class RangePlan {
     };
   }
 
-  /** {@link finish} without a promise for a plain read of one key; null for any other range. */
+  /** A synchronous version of {@link finish} for a plain read of one key. Returns null for any other range. */
   finishSingle(store: EtcdStore, outcome: Outcome): RangeResponse | null {
     const { items, count, next } = outcome as Got;
     return next === null && isPlainGet(this.#request)
@@ -80,8 +80,9 @@ export class RangePlan {
   }
 
   /**
-   * Builds the response from the first page, read at `revision`, and reads the remaining pages. If the
-   * range's transaction created that revision, `written` has the ranges that it changed before this action.
+   * Builds the response from the first page, which was read at `revision`, and reads the remaining pages. If the
+   * transaction that contains this range created that revision, `written` lists the key ranges that the transaction
+   * changed before this action.
    */
   async finish(
     store: EtcdStore,
@@ -104,8 +105,8 @@ export class RangePlan {
   }
 
   /**
-   * The error for a response that is too large. It says so if the transaction's writes took effect, so that
-   * the client does not assume that they failed.
+   * The error for a response that is too large. If the transaction's writes took effect, the error says so, so that the
+   * client does not assume that they failed.
    */
   #refusal(why: string): GrpcError {
     const done = this.#hasChanged ? 'the transaction was carried out, but ' : '';
@@ -135,8 +136,8 @@ export class RangePlan {
   }
 
   /**
-   * Reads the remaining pages. A transaction changes each key at most once, so midway through it every key
-   * has either its state from before or from after the transaction.
+   * Reads the remaining pages. A transaction changes each key at most once. At any point within the transaction, each
+   * key therefore has either its state from before the transaction or its state from after it.
    */
   async #complete(
     store: EtcdStore,
@@ -181,14 +182,15 @@ export class RangePlan {
   }
 }
 
-/** The first `length` items as etcd's clients know them. */
+/** Converts the first `length` items to etcd's format. */
 function keyValuesOf(
   store: EtcdStore,
   items: List<KeyItem>,
   length: number,
   isKeysOnly: boolean,
 ): List<KeyValue> {
-  // A lazy list is read twice, and a lease may end in between. Remember its id, so that both readings agree.
+  // A lazy list is read twice, and a lease may end between the two passes. Remember the lease's id, so that both passes
+  // agree.
   const leaseIds = new Map<number, Int>();
   const kvs = new LazyList(length, (at): KeyValue => {
     const item = items.at(at) as KeyItem;

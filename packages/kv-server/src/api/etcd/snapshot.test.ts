@@ -4,7 +4,7 @@ import { expect, it, vi } from 'vitest';
 import type { Backups } from '../../service/backups.ts';
 import { snapshotOf } from './snapshot.ts';
 
-it('reads one piece of a backup in each tick, however fast its client is', async () => {
+it('a snapshot stream reads one piece of the backup per tick, however fast the client is', async () => {
   const clock = new VirtualClock();
   const defer = vi.spyOn(clock, 'defer').mockImplementation((run) => queueMicrotask(run));
   const ticks: number[] = [];

@@ -12,16 +12,15 @@ import { etcdError } from './errors.ts';
 import type { EtcdStore } from './store.ts';
 
 /**
- * etcd's clients accept a snapshot as complete if it is a multiple of this size, followed by its SHA-256
- * digest.
+ * etcd's clients accept a snapshot as complete if its length is a multiple of this size and its SHA-256 digest follows.
  */
 const BLOCK_BYTES = 512;
 /** The chunk size that etcd's clients expect. */
 const PIECE_BYTES = 32_768;
 
 /**
- * Begins a linearizable backup if a leader is found in time. Otherwise begins one of this replica's state, as
- * etcd does, marked as possibly stale.
+ * Begins a linearizable backup if a leader is found in time. Otherwise it begins a backup of this replica's state, as
+ * etcd does, and marks the backup as possibly stale.
  */
 export async function beginSnapshot(
   store: EtcdStore,

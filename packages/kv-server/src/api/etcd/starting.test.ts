@@ -15,7 +15,7 @@ import { EtcdStore } from './store.ts';
 
 const PUT = { op: 'put', key: Buffer.from('a'), value: Buffer.from('1') } as const;
 
-/** A server that is still reading its data. */
+/** Sets up a server that is still recovering its data. */
 function setUp() {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
@@ -33,17 +33,17 @@ function setUp() {
   return { clock, node, service, put };
 }
 
-it('holds a write until the server has read its data', async () => {
+it('a starting server holds a write until it has recovered its data', async () => {
   const { clock, node, service, put } = setUp();
   clock.schedule(1000, () => service.attach(node));
   expect(await put()).toMatchObject({ revision: 1 });
 });
 
-it('answers UNAVAILABLE, not "too many requests", if that takes long', async () => {
+it('a starting server answers UNAVAILABLE, not "too many requests", if its recovery takes too long', async () => {
   expect(await setUp().put()).toMatchObject({ code: 'unavailable', message: 'etcdserver: no leader' });
 });
 
-it('holds a call that requires a leader until the first election, however long the recovery took', async () => {
+it('a starting server holds a call that requires a leader until the first election, however long the recovery took', async () => {
   const { clock, node, service, put } = setUp();
   clock.advance(60_000);
   Object.assign(node, { role: 'follower', leader: null, error: notLeader(null) });
@@ -57,7 +57,7 @@ it('holds a call that requires a leader until the first election, however long t
   expect(await put(true)).toMatchObject({ message: 'etcdserver: no leader' });
 });
 
-it('does not say "server stopped" of a delete that has removed a part of its range', async () => {
+it('a deletion that has already removed part of its range fails with a timeout rather than "server stopped"', async () => {
   const { store } = virtualEtcd();
   const done = (outcome: object) => ({ succeeded: true, revision: 1, outcomes: [outcome] }) as never;
   vi.spyOn(store, 'query').mockResolvedValue(done({ did: 'get', next: Buffer.from('b') }));

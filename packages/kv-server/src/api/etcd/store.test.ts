@@ -40,14 +40,14 @@ function setUp(...replies: readonly Reply[]) {
 
 const put = { op: 'put', key: Buffer.from('a'), value: Buffer.from('1') } as const;
 
-it('retries a call if the server is busy only briefly', async () => {
+it('the etcd adapter retries a call if the server is busy only briefly', async () => {
   const { store, settle } = setUp(BUSY, BUSY);
   expect(await settle(store.execute(put, call))).toMatchObject({ revision: 5 });
   const longer = setUp(BUSY, BUSY, BUSY);
   expect(await longer.settle(longer.store.execute(put, call))).toMatchObject({ code: 'resourceExhausted' });
 });
 
-it('does not try again when the client has given up', async () => {
+it('the etcd adapter stops retrying when the client has given up', async () => {
   const { clock, store, settle } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );
@@ -57,7 +57,7 @@ it('does not try again when the client has given up', async () => {
   });
 });
 
-it('does not change users or members when a leader is found after the deadline', async () => {
+it('the etcd adapter does not change users or members if a leader is found only after the deadline', async () => {
   const { clock, store, settle } = setUp();
   const isCancelled = (): boolean => clock.monotonicNow() > 100;
   const change = vi.fn<() => Promise<string>>(() => Promise.resolve('done'));
@@ -67,14 +67,14 @@ it('does not change users or members when a leader is found after the deadline',
   });
 });
 
-it('waits while the queue of wide transactions is full', async () => {
+it('the etcd adapter waits while the queue of wide transactions is full', async () => {
   const { store, settle } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );
   expect(await settle(store.execute(put, call))).toMatchObject({ revision: 5 });
 });
 
-it('waits for a leader as long as an election takes, and no longer', async () => {
+it('the etcd adapter waits for a leader long enough for an election, and then gives up', async () => {
   const { clock, store, settle } = setUp();
   let attempts = 0;
   const none = new Error('no leader');
@@ -84,7 +84,7 @@ it('waits for a leader as long as an election takes, and no longer', async () =>
   const begun = clock.monotonicNow();
   expect(await settle(store.retryWithoutLeader(() => Promise.reject(none), lacksLeader))).toBe(none);
   expect(clock.monotonicNow() - begun).toBeGreaterThanOrEqual(7_000);
-  // Another failure is final.
+  // Any other failure is not retried.
   attempts = 0;
   expect([await settle(store.retryWithoutLeader(later, () => false)), attempts]).toEqual([none, 1]);
 });

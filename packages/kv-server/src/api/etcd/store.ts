@@ -54,7 +54,7 @@ export class EtcdStore {
   splitDeletions = 0;
   readonly #location: () => NodeLocation;
   readonly #host: ExecutionHost;
-  /** The ids in the header of every response, with the names that they were made from. */
+  /** The ids in the header of every response, with the names from which they were derived. */
   #ids = { node: '', cluster: '', memberId: memberIdOf(''), clusterId: idOf('cluster ') };
   readonly #startedAt: number;
   #firstLeader: Promise<void> | null = null;
@@ -95,7 +95,7 @@ export class EtcdStore {
     return mayBeLong(lease) ? decodeLeaseId(lease, this.machine.leasedKeys.aliasOf(lease)) : lease;
   }
 
-  /** A key as etcd's clients know it. */
+  /** Converts a key of the store to etcd's format. */
   readonly keyValue = ({ key, value, createRevision, modRevision, version, lease }: KeyItem): KeyValue => ({
     key,
     value,
@@ -199,8 +199,8 @@ export class EtcdStore {
   }
 
   /**
-   * Backpressure: resolves when the connection has room for the stored values that a write returns. Returns null if
-   * there is room already.
+   * Backpressure: resolves when the connection has capacity for the stored values that a write returns. Returns null if
+   * the connection has that capacity already.
    */
   expectAnswer(transaction: Transaction, call: CallContext): Promise<void> | null {
     return call.gate?.expect(copyCostOf(transaction, this.machine.store)) ?? null;
@@ -213,8 +213,8 @@ export class EtcdStore {
 }
 
 /**
- * Whether to retry soon: there is no leader, or the members of a new cluster have not yet reported their
- * feature levels.
+ * Whether a refusal should be retried soon. That is the case if there is no leader, or if the members of a new cluster
+ * have not yet reported their feature levels.
  */
 export function isTransient(code: ErrorCode, { needsLeader }: CallContext): boolean {
   return code === 'upgrade_incomplete' || (code === 'not_leader' && !needsLeader);

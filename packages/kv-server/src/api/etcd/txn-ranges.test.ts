@@ -14,7 +14,7 @@ it('a range with a limit sees the writes before it in its transaction, and reads
   const random = new SeededRandom(1);
   const below = (limit: number): number => random.uint32() % limit;
   const model = new Set<number>();
-  /** Some puts and deletions, among the keys of one parity. */
+  /** Generates a few puts and deletions on either the even or the odd keys. */
   const writes = (parity: number) =>
     [...new Set([0, 1, 2].map(() => 2 * below(15) + parity))].map((number) => {
       if (below(3) === 0 && model.delete(number))

@@ -39,8 +39,8 @@ export const MAX_OPERATIONS = 128;
  */
 export const MAX_NESTED_OPERATIONS = 8_192;
 /**
- * Bytes that the ranges of a transaction may return beyond twice the size of the store. Only ranges that
- * overlap many times reach this.
+ * The ranges of a transaction may return twice the size of the store plus this many bytes. Only ranges that overlap
+ * many times reach this limit.
  */
 const MAX_REPEATED_BYTES = 64 * 1_048_576;
 /** Approximate size of a key's metadata in a response. */
@@ -111,13 +111,16 @@ function checkParts(
   }
 }
 
-/** An etcd operation as an action of this store, with the plan that a range or a nested transaction needs for its response. */
+/**
+ * An etcd operation, translated to an action of this store. A range or a nested transaction also has a plan for
+ * building its response.
+ */
 interface Step {
   readonly action: Action;
   readonly plan: RangePlan | TxnPlan | null;
 }
 
-/** What is known while the responses to the operations of a transaction are built, one after another. */
+/** The state that is carried along while the responses to a transaction's operations are built in order. */
 interface Finishing {
   readonly store: EtcdStore;
   readonly call: CallContext;
@@ -144,7 +147,7 @@ function isWrite({ request_put, request_delete_range, request_txn }: RequestOp):
   return request_txn !== undefined && isWriting(request_txn);
 }
 
-/** Translates an etcd transaction to one of this store, and its outcomes back. */
+/** Translates an etcd transaction to a transaction of this store, and translates the outcomes back. */
 export class TxnPlan {
   readonly #store: EtcdStore;
   readonly #compare: readonly Comparison[];
@@ -314,8 +317,8 @@ function numberAs(relation: Relation, operand: number): Measure {
 }
 
 /**
- * A missing key has revision 0 in both numberings. Other revisions are one higher in etcd's, so no key has
- * revision 1.
+ * Converts a comparison with an etcd revision. A missing key has revision 0 in both numberings. All other revisions are
+ * one higher in etcd's numbering, so no key has etcd revision 1.
  */
 function revisionAs(relation: Relation, revision: number): Measure {
   if (revision !== 1) return numberAs(relation, revision > 1 ? revision - 1 : revision);

@@ -32,7 +32,7 @@ function setUp() {
   return { watch, put };
 }
 
-/** The memory that `watches` open watches add to a store while it takes `revisions` transactions. */
+/** Measures the memory that `watches` open watches add to a store while the store applies `revisions` transactions. */
 async function keptBy(watches: number, revisions: number, changes: number, valueBytes: number) {
   const encodings = new WeakSet<object>();
   let encoded = 0;
@@ -48,7 +48,7 @@ async function keptBy(watches: number, revisions: number, changes: number, value
     const before = await liveBytes();
     for (let made = 0; made < revisions; made++) await put(changes, new Uint8Array(valueBytes));
     const after = await liveBytes();
-    // The store must be in use until here.
+    // This write keeps the store alive until the measurement is done.
     await put(0, KEY);
     return after - before;
   };
@@ -61,7 +61,7 @@ it.each([
   { revisions: 400, changes: 100, valueBytes: 4 },
   { revisions: 400, changes: 1, valueBytes: 40_000 },
 ])(
-  'keeps about the capacity of the cache after $revisions revisions of $changes x $valueBytes bytes',
+  "a watch keeps little more memory than the cache's capacity after $revisions revisions of $changes x $valueBytes bytes",
   async ({ revisions, changes, valueBytes }) => {
     const { bytes, encoded } = await keptBy(1, revisions, changes, valueBytes);
     expect(encoded).toBe(revisions);
@@ -69,13 +69,13 @@ it.each([
   },
 );
 
-it('shares a page that exceeds the cache among its watches, and then releases it', async () => {
+it('watches share a page of changes that is too large for the cache, and the page is released afterwards', async () => {
   const { bytes, encoded } = await keptBy(2, 1, 5, MIB - 1_000);
   expect(encoded).toBe(1);
   expect(bytes).toBeLessThan(2 * MIB);
 });
 
-it('frames shared fragments for watch ids of different lengths', async () => {
+it('shared fragments are framed correctly for watch ids of different lengths', async () => {
   const { watch, put } = setUp();
   const messages: Buffer[][] = [];
   for (const watch_id of [1, 1_000_000])
@@ -98,7 +98,10 @@ it('frames shared fragments for watch ids of different lengths', async () => {
   ]);
 });
 
-/** The number of slabs of Node's buffer pool that stay alive, of which each call of `open` has used another. */
+/**
+ * Calls `open` `count` times, each time on a fresh slab of the Node.js buffer pool. Returns how many of those slabs
+ * stay alive.
+ */
 async function slabsKeptBy(count: number, open: () => unknown): Promise<number> {
   const slabs: WeakRef<object>[] = [];
   for (let opened = 0; opened < count; opened++) {
@@ -110,7 +113,7 @@ async function slabsKeptBy(count: number, open: () => unknown): Promise<number> 
   return slabs.filter((slab) => slab.deref() !== undefined).length;
 }
 
-it('keeps no slab for a client that waits for a lock', async () => {
+it('a client that waits for a lock keeps no slab of the buffer pool alive', async () => {
   const { store, respond } = virtualEtcd();
   const leavers: (() => void)[] = [];
   const request = { name: new Uint8Array([1]), lease: 0, value: new Uint8Array(0) };
@@ -122,7 +125,7 @@ it('keeps no slab for a client that waits for a lock', async () => {
   expect(store.service.watching).toBe(39);
 });
 
-it('keeps no slab for the range of a feed', async () => {
+it('the key range of a watch feed keeps no slab of the buffer pool alive', async () => {
   const feeds: WatchFeed[] = [];
   const execute = () => Promise.reject(new Error('the feed is not read'));
   const kept = await slabsKeptBy(40, () => {

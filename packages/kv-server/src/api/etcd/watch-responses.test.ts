@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import type { EtcdStore } from './store.ts';
 import { WatchResponses } from './watch-responses.ts';
 
-it('cuts changes into fragments by their keys too', () => {
+it('the size of keys, and not only of values, counts when changes are split into fragments', () => {
   const item = {
     key: new Uint8Array(4_096),
     value: new Uint8Array(0),

@@ -6,7 +6,7 @@ import { SharedFields } from '../grpc/message-type.ts';
 import { watchResponse, type Event, type Header, type WatchResponse } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 
-/** For a watch with `fragment`, larger responses are split. */
+/** If a watch has the `fragment` option, responses larger than this are split. */
 const FRAGMENT_BYTES = 1_048_576;
 /** The memory of a response's objects, not counting its encoded bytes. */
 const RESPONSE_BYTES = 768;

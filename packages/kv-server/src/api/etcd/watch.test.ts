@@ -39,10 +39,10 @@ function outgoing<Message>() {
   return { send: vi.fn<Outgoing<Message>['send']>(), sendShared: vi.fn(), end: vi.fn(), fail: vi.fn() };
 }
 
-it('names the compacted revision to a watch from before it, and takes a watch from that revision', async () => {
+it('a watch from before the compacted revision is told that revision, and a watch from that revision is accepted', async () => {
   const { store, done, watch } = setUp();
   for (let count = 0; count < 4; count++) await done(store.transact(PUT, ANONYMOUS));
-  // Revision 4, as etcd counts.
+  // This is revision 4 in etcd's numbering.
   await done(store.transact(only({ do: 'compact', revision: 3 }), ANONYMOUS));
   expect((await watch(3)).send.mock.lastCall).toMatchObject([{ canceled: true, compact_revision: 4 }]);
   const again = await watch(4);
@@ -50,7 +50,7 @@ it('names the compacted revision to a watch from before it, and takes a watch fr
   expect(again.sendShared).toHaveBeenCalledOnce();
 });
 
-it('resumes a thousand watches over several ticks, in order', async () => {
+it('a stream resumes a thousand watches in order, spread over several ticks', async () => {
   const { store, clock, done } = virtualEtcd();
   await done(store.transact(PUT, ANONYMOUS));
   const heard = outgoing<WatchResponse>();
@@ -66,7 +66,7 @@ it('resumes a thousand watches over several ticks, in order', async () => {
   expect(heard.send.mock.calls.map(([{ watch_id }]) => watch_id)).toEqual(ids);
 });
 
-it("keeps no slab of Node's buffer pool alive for a watch", async () => {
+it('a watch keeps no slab of the Node.js buffer pool alive', async () => {
   const { store, respond, done } = virtualEtcd();
   const slabs: WeakRef<object>[] = [];
   const beginSlab = (): void => {
@@ -97,7 +97,7 @@ it("keeps no slab of Node's buffer pool alive for a watch", async () => {
   expect(store.service.watching).toBe(40);
 });
 
-it('fails a stream on a follower that applies nothing, though its client did not ask for a leader', async () => {
+it('a watch stream fails on a follower that applies nothing, even if its client does not require a leader', async () => {
   const { clock, node, watch, respond } = setUp();
   const { fail } = await watch(0);
   node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
@@ -111,7 +111,7 @@ it('fails a stream on a follower that applies nothing, though its client did not
   ]);
 });
 
-it('lets a watch and renewals outlive their login, with which nothing else can begin', async () => {
+it('an open watch and lease renewals still work after the login has expired, but a new watch is refused', async () => {
   const { clock, service, store, done, respond, watch } = setUp();
   const password = `scrypt$32768$8$3$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
   const login = { id: 'id', user: 'root', hash: hashOfSecret('secret'), ttlMs: 1_000, note: '', password };
@@ -136,7 +136,7 @@ it('lets a watch and renewals outlive their login, with which nothing else can b
   expect(renewals.send.mock.calls).toMatchObject([[{ ID: 7, TTL: 60 }]]);
 });
 
-it('begins a watch on a follower that has not yet applied the login', async () => {
+it("a watch can begin on a follower that has not yet applied the client's login", async () => {
   const { store, watch } = setUp();
   const query = store.query.bind(store);
   vi.spyOn(store, 'query').mockImplementation((transaction, serializable, call) =>
@@ -162,7 +162,7 @@ describe('a client that requires a leader', () => {
     return { ...all, elect, pass };
   }
 
-  it('gets its watch from a server that has just started, once that knows a leader', async () => {
+  it('gets its watch from a server that has just started, once the server knows a leader', async () => {
     const { watch, elect, pass } = setUpLeaderless();
     const { send, fail } = await watch(0, call);
     await pass(2_000);
@@ -172,7 +172,7 @@ describe('a client that requires a leader', () => {
     expect(send.mock.calls).toMatchObject([[{ created: true }]]);
   });
 
-  it('gets "no leader" once 7 s have passed since the start', async () => {
+  it('gets "no leader" once 7 s have passed since the server started', async () => {
     const { watch, pass } = setUpLeaderless();
     const { fail } = await watch(0, call);
     await pass(7_000);
@@ -180,7 +180,7 @@ describe('a client that requires a leader', () => {
     await expect(watch(0, call)).rejects.toThrow('etcdserver: no leader');
   });
 
-  it('logs in after an election', async () => {
+  it('can log in even if it has to wait for an election', async () => {
     const { service, store, respond, pass } = setUpLeaderless();
     vi.spyOn(service.privileges, 'catchUp')
       .mockRejectedValueOnce(refusal('not_leader', 'no leader is known'))
@@ -198,7 +198,7 @@ describe('a client that requires a leader', () => {
   });
 });
 
-it('answers a thousand requests for progress that come together once', async () => {
+it('a stream sends one answer to a thousand progress requests that arrive together', async () => {
   const { store, respond } = setUp();
   const heard = outgoing<WatchResponse>();
   const stream = new WatchStream(store, heard, ANONYMOUS);
@@ -208,7 +208,7 @@ it('answers a thousand requests for progress that come together once', async () 
   expect(heard.send).toHaveBeenCalledOnce();
 });
 
-describe('progress', () => {
+describe('watch progress', () => {
   const PROGRESS = watchRequest.complete({ progress_request: {} });
 
   it('is not reported to a watch from a future revision', async () => {
@@ -226,7 +226,7 @@ describe('progress', () => {
     expect(heard.send.mock.calls).toMatchObject([[{ created: true }]]);
   });
 
-  it('is never older than an event that the stream has carried', async () => {
+  it('is never older than an event that the stream has already delivered', async () => {
     const { clock, service, store, done, respond } = setUp();
     const openWatch = vi.spyOn(service, 'openWatch');
     const heard = outgoing<WatchResponse>();
@@ -246,7 +246,7 @@ describe('progress', () => {
   });
 });
 
-it('refuses a watch from a negative revision', async () => {
+it('a stream refuses a watch from a negative revision', async () => {
   expect((await setUp().watch(-1)).send.mock.calls).toMatchObject([
     [
       {
@@ -258,7 +258,7 @@ it('refuses a watch from a negative revision', async () => {
   ]);
 });
 
-it('refuses a watch on a key that is too long before it keeps it', () => {
+it('a stream refuses a watch on an oversized key at once, without keeping the key', () => {
   const heard = outgoing<WatchResponse>();
   const create_request = { key: Buffer.alloc(DEFAULT_LIMITS.keyBytes + 1) };
   new WatchStream(setUp().store, heard, ANONYMOUS).onMessage(watchRequest.complete({ create_request }));
@@ -273,7 +273,7 @@ it('refuses a watch on a key that is too long before it keeps it', () => {
   ]);
 });
 
-it('takes watches on a stream until memory is exhausted', async () => {
+it('a stream accepts watches until memory is exhausted', async () => {
   const { store } = setUp();
   // The watches need not begin.
   vi.spyOn(store, 'query').mockRejectedValue(etcdError('internal', 'not begun'));
@@ -298,7 +298,7 @@ describe('with access control', () => {
     note: '',
   } as const;
 
-  /** The user app may read the keys from k on. */
+  /** Creates the user `app`, who may read all keys from `k` on. */
   async function withUser() {
     const etcd = setUp();
     const { done, service } = etcd;
@@ -309,7 +309,7 @@ describe('with access control', () => {
     return etcd;
   }
 
-  it('answers the requests of a stream in their order', async () => {
+  it('a stream answers its requests in the order in which they arrived', async () => {
     const { store, service, done, respond } = await withUser();
     await done(service.privileges.change(null, token));
     const heard = outgoing<WatchResponse>();
@@ -332,7 +332,7 @@ describe('with access control', () => {
     ]);
   });
 
-  it('lets a follower accept a token that it has not applied yet, also for a serializable read', async () => {
+  it('a follower accepts a token that it has not applied yet, even for a serializable read', async () => {
     const { store, service, node, done, respond } = await withUser();
     node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
     node.held = true;

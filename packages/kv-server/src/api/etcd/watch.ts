@@ -35,13 +35,16 @@ const ENCODING_FACTOR = 6;
 const NO_MEMORY = 'this server has too little memory (--memory-bytes)';
 /** The `watch_id` of a response that belongs to no single watch. */
 const NO_ID = -1;
-/** Below every revision. */
+/** A value that is lower than every revision. */
 const NOT_CAUGHT_UP = -1;
 
 /** Encoded responses by watch result. Identical watches get the same result object, so it is encoded once. */
 const responseCache = new WeakMap<Uint8Array, WatchResponses>();
 
-/** What a watch keeps of its request. The request itself is a view of a message that may have megabytes. */
+/**
+ * The fields that a watch keeps from its request. The request itself is not kept, because it is a view of a message
+ * that may be megabytes long.
+ */
 interface WatchOptions extends Pick<
   WatchCreate,
   'start_revision' | 'progress_notify' | 'prev_kv' | 'fragment'
@@ -68,7 +71,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   readonly #store: EtcdStore;
   readonly #outgoing: Outgoing<WatchResponse>;
   readonly #call: CallContext;
-  /** The call context for watches that were admitted, which outlive the login. */
+  /** The call context for admitted watches, which continue after the login has expired. */
   readonly #admitted: CallContext;
   readonly #watchers = new Map<Int, Watcher>();
   readonly #maxRetries: number;
@@ -100,8 +103,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id);
     else if (progress_request !== undefined && !this.#progressWanted) {
       this.#progressWanted = true;
-      // Coalesce the progress requests of a tick: each costs a pass over the watchers, and one frame can hold
-      // thousands.
+      // Coalesce the progress requests of a tick. Each request costs a pass over the watchers, and one frame can hold
+      // thousands of requests.
       this.#store.clock.defer(() => this.#sendProgress());
     }
   }
@@ -213,7 +216,10 @@ export class WatchStream implements Incoming<WatchRequest> {
     }
   }
 
-  /** The watch gets its revision first, so that it misses no write that is made while the interceptors decide. */
+  /**
+   * Runs the interceptors for a watch. The watch gets its revision first, so that it misses no write that is made while
+   * the interceptors decide.
+   */
   async #intercept(watcher: Watcher, interception: Interception): Promise<Done> {
     const done = await this.#admit(watcher, { ...this.#call, isIntercepted: true });
     const operations = [onRange('watch', watcher.range)];
@@ -247,7 +253,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     } as const;
     const encoded = encodeCommand({ op: 'watch', body: encodeWatch(wanted) });
     const onChanges = (reply: Reply, hasMore: boolean): void => {
-      // The store calls this for all its watchers in a row: an exception would end the process.
+      // The store calls this for all its watchers in a loop, where an exception would end the process.
       try {
         this.#onChanges(watcher, reply, hasMore);
       } catch (error) {
@@ -311,8 +317,8 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 
   /**
-   * Cancels a watcher whose next revision is compacted, or has too many bytes to send. `since` is the oldest
-   * available revision, in this store's numbering.
+   * Cancels a watcher whose next revision is compacted or too large to send. `since` is the oldest available revision,
+   * in this store's numbering.
    */
   #cancelCompacted(watcher: Watcher, { since = 0, message, limit }: LimitRefusal): void {
     this.#watchers.delete(watcher.id);
@@ -338,8 +344,8 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   /**
    * Waits until all watchers have caught up, and then sends the revision up to which they have all received every
-   * change. Clients resume every watch of the stream after that revision. So no watcher may have received a later
-   * revision, or have asked to start at a later one.
+   * change. Clients resume every watch of the stream after that revision. It is therefore sent only if no watcher has
+   * received a later revision or has asked to start at a later revision.
    */
   #sendProgress(): void {
     if (this.#isOver) return;
@@ -359,7 +365,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   }
 }
 
-/** The first revision of a watch in this store's numbering; null for a watch from now on. */
+/** The first revision of a watch in this store's numbering, or null for a watch that starts now. */
 function startOf({ start_revision }: WatchOptions): number | null {
   const start = Math.min(Number(start_revision), Number.MAX_SAFE_INTEGER);
   return start === 0 ? null : Math.max(1, start - 1);

@@ -20,9 +20,9 @@ const call: CallContext = {
   whenWritable: alwaysWritable,
 };
 
-/** A leader that dies each time, before or after a write is done, and is there again at once. */
+/** A leader that crashes on a write, before or after applying it, and is available again at once. */
 class DyingNode extends FakeNode {
-  /** What happens to the next writes, one after the other. */
+  /** The fates of the next writes, in order. */
   fates: ('done' | 'lost')[] = [];
 
   override propose(command: Uint8Array, respond: (outcome: ProposalOutcome<Replies>) => void): void {

@@ -11,15 +11,18 @@ export interface IdempotentWrite {
 }
 
 /**
- * Gives the writes of etcd's clients idempotency keys, as native clients do themselves, so that the server
- * can retry a write whose outcome a leader failure left unknown. Each user has a separate session, because
- * the store does not reveal one user's results to another.
+ * Gives idempotency keys to the writes of etcd's clients, whereas native clients create such keys themselves. The
+ * server can then retry a write whose outcome is unknown after a leader failure. Each user has a separate session,
+ * because the store does not reveal one user's results to another.
  */
 export class WriteDeduplicator {
   /** Sessions by user. Null while the session is being opened; writes do not wait for it. */
   readonly #sessions = new Map<string | null, Session | null>();
 
-  /** Returns null if the user has no session yet. `open` opens one, and resolves with null if that fails. */
+  /**
+   * Begins an idempotent write. Returns null if the user has no session yet. `open` opens a session, and resolves with
+   * null if that fails.
+   */
   begin(user: string | null, open: () => Promise<number | null>): IdempotentWrite | null {
     const session = this.#sessions.get(user);
     if (session === undefined) this.#open(user, open);

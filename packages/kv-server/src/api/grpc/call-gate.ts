@@ -8,24 +8,28 @@ import { Semaphore, type Waiter } from '../../admission/semaphore.ts';
 
 /** How many lists a connection sends at once. */
 export const MAX_LISTS = 16;
-/** Writes wait while this much is unsent or expected. They need several in flight to share a sync. */
+/**
+ * Writes wait while this many bytes of answers are unsent or expected. The limit must allow several writes in flight,
+ * so that they can share a sync.
+ */
 const FULL_FOR_WRITES_BYTES = 4 * 1_048_576;
 
 /** The queues of one connection for calls whose answers take memory before they are encoded. */
 export class CallQueues {
   readonly output: OutputAccount | undefined;
   /**
-   * No account includes the memory of a list that is still selecting its keys. The next list therefore begins only
-   * when the others have selected their keys, and only if the node still has memory to spare.
+   * Admits lists, which are reads with long answers. While a list is still selecting its keys, no output account
+   * includes its memory. The next list therefore begins only when the others have selected their keys, and only if the
+   * node still has memory to spare.
    */
   readonly lists: Semaphore;
   /** Writes that return stored values. */
   readonly writes: Semaphore;
-  /** The lists that have selected their keys. */
+  /** The number of lists that have selected their keys. */
   sending = 0;
   /** The writes that have left their queue, and have no answer from the cluster yet. */
   readonly unansweredWrites = new Set<CallGate>();
-  /** Whether the cluster has answered one of them since the last {@link checkWrites}. */
+  /** Whether the cluster has answered any of `unansweredWrites` since the last {@link checkWrites}. */
   hasAnsweredWrite = false;
   /** Whether the queue of writes is stalled by the cluster, and not by the client. */
   areWritesStuck = false;
@@ -36,12 +40,12 @@ export class CallQueues {
     this.writes = new Semaphore((expected) => expected + unsentBytes() < FULL_FOR_WRITES_BYTES);
   }
 
-  /** Whether the next list must wait for the end of one that is being sent. */
+  /** Whether the next list must wait until one of the current lists has been sent. */
   get isFull(): boolean {
     return this.sending >= MAX_LISTS || (this.sending > 0 && this.output?.budget.hasSpareMemory === false);
   }
 
-  /** Call it before each check of the calls' timeouts. */
+  /** Updates `areWritesStuck`. Call it before each check of the calls' timeouts. */
   checkWrites(): void {
     this.areWritesStuck =
       !this.hasAnsweredWrite && [...this.unansweredWrites].some((gate) => !gate.isWaiting);
@@ -49,7 +53,7 @@ export class CallQueues {
   }
 }
 
-/** The place of one unary call in the queues of its connection. */
+/** Tracks the position of one unary call in the queues of its connection. */
 export class CallGate implements OutputGate {
   delayedReads = 0;
   readonly #queues: CallQueues;
@@ -63,15 +67,16 @@ export class CallGate implements OutputGate {
   }
 
   /**
-   * Whether the call waits for its turn or for room for its answer, which does not count towards the server's timeout. A
-   * wait behind writes that get no answer does count, or a queue of them would time out one after another.
+   * Whether the call is waiting for its turn or for capacity for its answer. Such a wait does not count towards the
+   * server's timeout. A wait behind writes that the cluster does not answer does count, because the queued writes would
+   * otherwise time out only one after another.
    */
   get isWaiting(): boolean {
     if (this.#waitsFor === 'writes') return !this.#queues.areWritesStuck;
     return this.#waitsFor !== null || this.delayedReads > 0;
   }
 
-  /** Whether other calls wait for the end of this one. */
+  /** Whether other calls are waiting for this call to end. */
   get delaysOthers(): boolean {
     const { lists, writes } = this.#queues;
     if (this.#list === 'sending') return lists.waiting > 0 && this.#queues.isFull;
@@ -91,12 +96,15 @@ export class CallGate implements OutputGate {
     this.#queues.output?.wait(bytes, resume, kind);
   }
 
-  /** Takes a place among the lists until the call's end. Null if there is no need to wait. */
+  /** Takes one of the connection's slots for lists, until the call ends. Returns null if there is no need to wait. */
   beginList(): Promise<void> | null {
     return this.#list === 'none' ? this.#acquire('lists', 1, () => (this.#list = 'selecting')) : null;
   }
 
-  /** Counts the expected answer of a write until the call's end or its next write. Null if there is no need to wait. */
+  /**
+   * Reserves capacity for the expected answer of a write, until the call ends or makes its next write. Returns null if
+   * there is no need to wait.
+   */
   expect(bytes: number): Promise<void> | null {
     this.noteAnswer();
     this.#releaseExpected();
@@ -107,7 +115,7 @@ export class CallGate implements OutputGate {
     });
   }
 
-  /** The cluster has answered the call's write, if there was one. */
+  /** Records that the cluster has answered the call's write, if the call made one. */
   noteAnswer(): void {
     if (this.#expectedBytes > 0 && this.#queues.unansweredWrites.delete(this))
       this.#queues.hasAnsweredWrite = true;
@@ -124,7 +132,7 @@ export class CallGate implements OutputGate {
     this.#queues.lists.release();
   }
 
-  /** `wasAnswered`: whether the call ends with an answer of the cluster. */
+  /** Ends the call. `wasAnswered` tells whether the call ends with an answer from the cluster. */
   close(wasAnswered = false): void {
     if (wasAnswered) this.noteAnswer();
     else if (this.#expectedBytes > 0) this.#queues.unansweredWrites.delete(this);

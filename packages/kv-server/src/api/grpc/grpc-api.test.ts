@@ -31,7 +31,7 @@ import { systemClock, type Clock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
 
 const text = new MessageType({ text: bytes(1) });
-/** A copy, so that a test can stop the time of the API alone. */
+/** A copy of the clock, so that a test can stop time for the API only. */
 let clock: Clock;
 const violations: Http2Code[] = [];
 const internal: unknown[] = [];
@@ -52,7 +52,7 @@ const methods = new Map<string, Method>([
   [
     '/test/Unwritables',
     stream(text, text, (outgoing) => ({
-      // Like the changes of a watch, it does not come within the call that brought the request.
+      // As with the changes of a watch, the response is sent after the handler of the request has returned.
       onMessage: () => void setImmediate(() => outgoing.send(UNWRITABLE)),
       onEnd: () => undefined,
       onGone: () => undefined,
@@ -154,7 +154,7 @@ const framed = (message: Uint8Array, flag = 0): Buffer => {
   return Buffer.concat([prefix, message]);
 };
 
-/** What Node's own HTTP/2 gets for a call: its messages in one piece, and its status. */
+/** Makes a call with the HTTP/2 client of Node.js, and returns the concatenated messages and the status. */
 async function call(
   client: ClientHttp2Session,
   path: string,
@@ -184,7 +184,7 @@ async function call(
   };
 }
 
-describe('calls', () => {
+describe('gRPC calls', () => {
   let client: ClientHttp2Session;
 
   beforeEach(() => {
@@ -202,7 +202,7 @@ describe('calls', () => {
     }
   });
 
-  it('are answered on a connection on which a long answer is not read', async () => {
+  it('are answered even if the client does not read a long answer on the same connection', async () => {
     const headers = { ':method': 'POST', ':path': '/test/Large', 'content-type': 'application/grpc' };
     const body = framed(text.encode({}));
     await once(
@@ -270,7 +270,7 @@ describe('calls', () => {
     ['with half a message', '/test/Echo', framed(Buffer.alloc(9)).subarray(0, 8), '13'],
     ['with a malformed message', '/test/Echo', framed(Buffer.from([255])), '13'],
     ['with a message that is too long', '/test/Echo', Buffer.from([0, 0, 33, 0, 0, 1]), '8'],
-  ])('%s end with a status', async (_, path, body, expected) => {
+  ])('end with the expected status, for a call %s', async (_, path, body, expected) => {
     expect((await call(client, path, body)).status).toBe(expected);
   });
 
@@ -303,13 +303,13 @@ describe('calls', () => {
     expect(await once(asked.resume(), 'response')).toMatchObject({ 0: expected });
   });
 
-  it('have trailers that every client accepts, however long the quoted path is', async () => {
+  it('get trailers short enough for every client, however long the path that the error quotes', async () => {
     const { status, message } = await call(client, `/test/${'%'.repeat(20_000)}`, framed(Buffer.alloc(0)));
     expect([status, message.length]).toEqual(['12', 515]);
   });
 
   it.each([0, 1_024, 65_536])(
-    'are answered to a client with a header table of %i bytes',
+    'are answered if the client has a header table of %i bytes',
     async (headerTableSize) => {
       const other = connectHttp2(`http://127.0.0.1:${port}`, { settings: { headerTableSize } });
       for (const size of [4_096, 100, 0]) {
@@ -343,7 +343,7 @@ describe('calls', () => {
     expect(status).toBe('4');
   });
 
-  it('hold back unread messages without disturbing other calls', async () => {
+  it('are reset if too many of their messages stay unread, without disturbing other calls', async () => {
     const request = client.request({
       ':method': 'POST',
       ':path': '/test/Flood',
@@ -353,7 +353,7 @@ describe('calls', () => {
     const other = connectHttp2(`http://127.0.0.1:${port}`);
     const { status } = await call(other, '/test/Echo', framed(Buffer.alloc(0)));
     expect(status).toBe('0');
-    // Nothing is read, so the stream is given up when too much waits.
+    // The client reads nothing, so the server resets the stream when too much is waiting.
     await once(request, 'close').catch(() => undefined);
     expect(request.rstCode).toBe(constants.NGHTTP2_INTERNAL_ERROR);
     other.destroy();
@@ -377,7 +377,7 @@ describe('calls', () => {
   });
 });
 
-/** A client that sends whatever it likes. */
+/** A raw client that can send arbitrary bytes. */
 class Rude {
   readonly socket = connect(port, '127.0.0.1');
   readonly frames: Frame[] = [];
@@ -451,7 +451,8 @@ describe('a client that violates the protocol', () => {
       ),
     ],
   ])('with %s gets an error and is disconnected', async (_, code, sent) => {
-    // The limit counts frames per second, and a busy machine takes longer than that to read them.
+    // Stop the clock. The limit is on frames per second, and a busy machine takes longer than a second to read them
+    // all.
     const stopped = vi.spyOn(clock, 'monotonicNow').mockReturnValue(systemClock.monotonicNow());
     onTestFinished(() => stopped.mockRestore());
     const rude = new Rude();

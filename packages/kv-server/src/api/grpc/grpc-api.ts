@@ -17,12 +17,12 @@ import type { Method } from './method.ts';
 export interface GrpcApiOptions {
   readonly service: KvService;
   readonly clock: Clock;
-  /** By their paths, such as `/etcdserverpb.KV/Put`. */
+  /** The methods by their paths, such as `/etcdserverpb.KV/Put`. */
   readonly methods: ReadonlyMap<string, Method>;
   readonly meter: GrpcMeter;
-  /** Whether the methods do work that outlasts their calls. Default: never. */
+  /** Whether any method is still working for a call that has ended. Default: never. */
   readonly hasUnfinishedWork?: () => boolean;
-  /** A client broke the protocol. */
+  /** Called when a client violates the protocol. */
   readonly onViolation: (remote: string, error: Http2Error) => void;
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
@@ -44,9 +44,9 @@ export class GrpcApi {
   }
 
   /**
-   * Takes over a connection from which nothing was consumed, and returns it for the connection limiter. While
-   * the server recovers, closes it and returns null: gRPC clients then try another server, whereas most give
-   * up if only their calls are refused.
+   * Takes over a connection from which no bytes have been consumed, and returns it for the connection limiter. While
+   * the server is recovering, it closes the connection instead and returns null. That makes gRPC clients try another
+   * server, whereas most of them give up if only their calls are refused.
    */
   take(
     socket: Socket,
@@ -88,7 +88,7 @@ export class GrpcApi {
     return connection;
   }
 
-  /** Sends GOAWAY, and keeps serving the calls that clients make before they see it. */
+  /** Sends GOAWAY, and keeps serving the calls that clients make before they receive it. */
   drain(): void {
     this.#isDraining = true;
     for (const connection of this.#connections) connection.drain();

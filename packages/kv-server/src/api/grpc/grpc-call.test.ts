@@ -12,7 +12,7 @@ it.each([
   { timeoutMs: Infinity, progressMs: 20_000, endsAt: 27_000, message: 'request timed out' },
   { timeoutMs: 10_000, progressMs: 20_000, endsAt: 10_000, message: 'deadline exceeded' },
 ])(
-  'ends at its deadline, or after 7 s without progress: %j',
+  'a call ends at its deadline, or after 7 s without progress: %j',
   ({ timeoutMs, progressMs, endsAt, message }) => {
     const clock = new VirtualClock();
     let trailers = '';
@@ -35,7 +35,7 @@ it.each([
   },
 );
 
-it('sends its status only after the frame in which the client ends its side', () => {
+it('a call sends its status only after the frame in which the client half-closes the stream', () => {
   const clock = new VirtualClock();
   const empty = new MessageType({});
   const stream = { isHalfClosed: false, begin: vi.fn(), write: vi.fn(), end: vi.fn(), answer: vi.fn() };

@@ -27,7 +27,9 @@ export interface GrpcCallOptions {
   readonly meter: MethodMeter;
   readonly headers: CallHeaders;
   readonly context: CallContext;
-  /** Resolves once the client has read most of what the stream has written; null if it has already. */
+  /**
+   * Resolves once the client has read most of what the stream has written. Returns null if that is already the case.
+   */
   readonly untilDrained: (stream: Http2Stream) => Promise<void> | null;
   /** Called with the decompressed size of each message from the client. */
   readonly onMessage: (bytes: number) => void;
@@ -41,7 +43,7 @@ const MAX_UNREAD_BYTES = 64 * 1_048_576;
 /** The pieces of a long answer are written in one tick until this many bytes are unsent. */
 const SHORT_PIECES_BYTES = 4_096;
 
-/** A call that ends with one of these may have had no answer from the cluster. */
+/** A call that ends with one of these codes may have had no answer from the cluster. */
 const UNANSWERED: ReadonlySet<GrpcCode> = new Set(['unavailable', 'deadlineExceeded', 'canceled']);
 
 const TYPE = { name: 'content-type', value: 'application/grpc' } as const;
@@ -78,7 +80,7 @@ export function refuse(stream: Http2Stream, error: GrpcError): StreamListener {
 /** One call, from its first message to its status. */
 export class GrpcCall implements StreamListener, Outgoing, Responder {
   readonly #options: GrpcCallOptions;
-  /** Null until a message is compressed or does not come in one piece. */
+  /** Created only when a message is compressed or arrives in several pieces. Null until then. */
   #reader: MessageReader | null = null;
   readonly #begunAt: number;
   /** The client's deadline. */
@@ -89,11 +91,11 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
   #hasBegun = false;
   #hasHead = false;
   #isOver = false;
-  /** Whether a part of a message was written, after which only a reset can end the call. */
+  /** Whether a message has been partly written. In that state, only a reset can end the call. */
   #isMidMessage = false;
   /**
-   * The unsent bytes after the latest shared message. Shared messages obey backpressure, but a single revision may
-   * be of any size.
+   * The number of unsent bytes right after the latest shared message was written. Shared messages obey backpressure,
+   * but the message for a single revision may be of any size.
    */
   #sharedBytes = 0;
 
@@ -106,7 +108,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     this.#endsAt = this.isLongRunning ? this.#deadline : Math.min(this.#deadline, now + MAX_CALL_MS);
   }
 
-  /** Whether the call is over, or its deadline has passed and {@link check} has not seen that yet. */
+  /** Whether the call is over, or its deadline has passed even though {@link check} has not noticed that yet. */
   get isCancelled(): boolean {
     if (this.#isOver) return true;
     return this.#deadline < Infinity && this.#options.api.clock.monotonicNow() >= this.#deadline;
@@ -230,7 +232,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     );
   }
 
-  /** The call's stream, if other calls wait until the client has read it. */
+  /** The call's stream if other calls are waiting for the client to read it, or else null. */
   get blockingStream(): Http2Stream | null {
     return this.#options.context.gate?.delaysOthers === true ? this.#options.stream : null;
   }
@@ -303,13 +305,15 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     try {
       if (isLong(response)) return this.#respondInSteps(response as Record<string, unknown>);
       const message = method.response.encodeFramed(response as object);
-      // Write before the next query runs, whose backpressure check must count this response.
+      // Write the response before the next query runs, because the backpressure check of that query must count this
+      // response.
       if (stream.isHalfClosed) {
         stream.answer(HEAD, message, DONE);
         meter.sentBytes += message.length;
         return this.#finish('ok');
       }
-      // Some clients end their side in a frame of its own. A status before that frame would reset their stream.
+      // Defer the status. Some clients half-close the stream in a separate frame, and a status sent before that frame
+      // arrives would reset their stream.
       this.#begin();
       this.#write(message);
       api.clock.defer(() => this.end());
@@ -323,8 +327,8 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
   }
 
   /**
-   * Accounts for the message's memory until the method is done: the request is a view of it, even after the
-   * client has gone.
+   * Accounts for the message's memory until the method is done. The request is a view of the message, so it keeps the
+   * message alive even after the client has gone.
    */
   #withMemory(bytes: number, answer: () => Promise<unknown>): Promise<unknown> {
     const { memory } = this.#options.api.service;
@@ -332,7 +336,8 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     const release = (): void => memory.release(bytes);
     try {
       const answered = answer();
-      // Not chained, which would add a microtask: the response must be written before the next query runs.
+      // The release is not chained to the returned promise, because that would add a microtask. The response must be
+      // written before the next query runs.
       answered.then(release, release);
       return answered;
     } catch (error) {
@@ -341,7 +346,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     }
   }
 
-  /** Encodes each piece of a long answer when the link has taken most of the one before. */
+  /** Encodes each piece of a long answer once most of the previous piece has been sent. */
   async #answerInSteps(response: Record<string, unknown>): Promise<void> {
     const { api, context, method, stream, untilDrained } = this.#options;
     const nextTick = (): Promise<void> => new Promise((resolve) => api.clock.defer(resolve));
@@ -359,7 +364,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
       }
       this.#begin();
       this.#isMidMessage = true;
-      // The client decides how fast it reads.
+      // From here on only the client's deadline applies, because the client decides how fast it reads.
       this.#endsAt = this.#deadline;
       context.gate?.beginSending();
       for (const piece of step.value) {
@@ -388,7 +393,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
 
   #finish(code: GrpcCode): void {
     const { api, meter } = this.#options;
-    // Writing the status can close the connection, which ends the call first.
+    // The call may already be over, because writing the status can close the connection.
     if (!this.#isOver) meter.end(code, api.clock.monotonicNow() - this.#begunAt);
     this.#isOver = true;
     this.#reader?.close();

@@ -17,7 +17,9 @@ import type { GrpcApiOptions } from './grpc-api.ts';
 import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
 import { GrpcError, noMemoryForStream } from './status.ts';
 
-/** High-water mark: all reads wait while this many bytes are queued. Long answers stop far below it. */
+/**
+ * High-water mark: all reads wait while this many bytes are queued. Long answers are held back at a much lower mark.
+ */
 const FULL_BYTES = 4 * 1_048_576;
 /** The high-water mark for the messages of one stream. */
 const FULL_STREAM_BYTES = 1_048_576;
@@ -28,7 +30,7 @@ const NO_POST = encodeHeaders([
   { name: ':status', value: '405' },
   { name: 'allow', value: 'POST' },
 ]);
-/** Not `application/grpc-web`, which is another protocol. */
+/** This does not match `application/grpc-web`, which is a different protocol. */
 const GRPC_TYPE = /^application\/grpc(?:$|[+;])/;
 
 /** The parsed headers of a call. */
@@ -51,13 +53,16 @@ export class GrpcConnection implements TrackedConnection {
   readonly #calls = new Set<GrpcCall>();
   readonly #backpressure: Semaphore;
   readonly #queues: CallQueues;
-  /** Work that is postponed until its stream has fewer than `fullBytes` unsent. */
+  /** Work that is postponed until its stream has fewer than `fullBytes` unsent bytes. */
   readonly #postponed = new Map<Http2Stream, { readonly fullBytes: number; readonly runs: (() => void)[] }>();
   readonly #readOnce = rememberLast((headers: readonly Header[]) => this.#read(headers));
   #session: Http2Session | null = null;
   #lastRequestAt: number | null = null;
   #cancelCheck: Cancel | null = null;
-  /** The caller with the most recent credentials; a client sends the same ones with each call. */
+  /**
+   * The caller with the most recent credentials. It is cached because a client sends the same credentials with each
+   * call.
+   */
   #lastCaller: Caller;
 
   /** `streams` counts the streaming and long-running calls of all connections. */
@@ -127,7 +132,7 @@ export class GrpcConnection implements TrackedConnection {
         ? (run: Waiter) => this.#whenStreamWritable(stream, run)
         : this.#backpressure.take;
     const isCancelled = (): boolean => begun.isCancelled;
-    // A call that waits for a lock must not keep a place in the queues.
+    // A call that waits for a lock must not occupy a slot in the queues.
     const gate = isLongRunning ? undefined : new CallGate(this.#queues);
     const context = { caller, needsLeader, whenWritable, gate, onProgress, isCancelled };
     const begun: GrpcCall = new GrpcCall({
@@ -188,7 +193,7 @@ export class GrpcConnection implements TrackedConnection {
     this.#session?.drain();
   }
 
-  /** Whether the client will make no further call, and only streaming and long-running ones are open. */
+  /** Whether the client will make no further call, and only streaming and long-running calls are still open. */
   get isDrained(): boolean {
     return this.#session?.takesRequests !== true && [...this.#calls].every((call) => call.isLongRunning);
   }
@@ -208,7 +213,7 @@ export class GrpcConnection implements TrackedConnection {
     this.#session?.closeNow();
   }
 
-  /** The connection is over. */
+  /** Cleans up after the connection has closed. */
   close(): void {
     this.#cancelCheck?.();
     this.#backpressure.close();

@@ -1,4 +1,4 @@
-/** A long list whose items are made when they are read. Reading an item twice must give equal results. */
+/** A long list whose items are created on demand. Reading an item twice must give equal results. */
 export class LazyList<Item> {
   readonly length: number;
   readonly at: (index: number) => Item;

@@ -18,7 +18,7 @@ const draft = {
   responses: [{ response_put: {} }, range, { response_txn: { responses: [range] } }, { response_put: {} }],
 };
 
-it('encodes a long response in steps, to the same bytes', () => {
+it('encoding a long response in steps gives the same bytes as encoding it at once', () => {
   expect([isLong(draft), isLong({ header: draft.header })]).toEqual([true, false]);
   const work = encodeLong(txnResponse, draft);
   let [step, steps] = [work.next(), 0];
@@ -29,13 +29,13 @@ it('encodes a long response in steps, to the same bytes', () => {
   ).toBe(true);
 });
 
-it('writes it in pieces, as the same JSON', () => {
+it('writing a long response as JSON in pieces gives the same JSON as writing it at once', () => {
   const pieces = [...longJson(txnResponse, draft)];
   expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(1_610_000);
   expect(JSON.parse(pieces.join(''))).toEqual(JSON.parse(toJson(txnResponse, draft)));
 });
 
-it('encodes a lazy list like an array, with numbers of any size', () => {
+it('a lazy list is encoded like an array, with numbers of any size', () => {
   const leases = [0, 127, 128, -1, 2n ** 62n, Number.MAX_SAFE_INTEGER];
   const lazy = new LazyList(kvs.length, (at) => ({ ...kvs[at], lease: leases[at % leases.length] }));
   const work = encodeLong(rangeResponse, { kvs: lazy, more: true });

@@ -6,11 +6,11 @@ import { ProtoWriter } from './proto-writer.ts';
 type AnyDraft = Readonly<Record<string, unknown>>;
 
 /**
- * Bytes encoded in one step, which takes a few milliseconds. A page of a thousand typical keys is faster in a
- * single step.
+ * The number of bytes encoded in one step, which takes a few milliseconds. A page of a thousand typical keys is faster
+ * to encode in a single step.
  */
 const PIECE = 1_048_576;
-/** The weight of a piece of a long message. */
+/** The estimated encoding cost of each piece of a long message. */
 const GROUP = PIECE / 2;
 /** The cost of encoding a message in addition to its bytes. */
 const MESSAGE = 256;
@@ -32,12 +32,14 @@ function weightOf(value: unknown): number {
   let weight = MESSAGE;
   if (Array.isArray(value))
     for (let at = 0; at < value.length && weight <= PIECE; at++) weight += weightOf(value[at]);
-  // `Object.values` would make a list for each key.
+  // `Object.values` would allocate an array for each key in the answer.
   else for (const name in value) weight += weightOf((value as AnyDraft)[name]);
   return weight;
 }
 
-/** Groups short items into batches, which begin at index `from`, and yields each long item on its own. */
+/**
+ * Groups short items into batches, and yields each long item on its own. `from` is the index at which a batch begins.
+ */
 function* groupsOf(
   items: List<AnyDraft>,
 ): Generator<{ short: AnyDraft[]; from: number } | { long: AnyDraft }, void, undefined> {
@@ -59,13 +61,15 @@ function* groupsOf(
   if (short.length > 0) yield { short, from: items.length - short.length };
 }
 
-/** A part of a message. It is encoded when the client can take it, so that a long message takes little memory. */
+/**
+ * A part of a message. It is encoded only when the client can accept it, so that a long message takes little memory.
+ */
 export interface Piece {
   readonly length: number;
   readonly encode: () => Buffer;
 }
 
-/** The pieces of `encodeFramed`. Yields where the caller should return to the event loop. */
+/** Produces the result of `encodeFramed` in pieces. Yields whenever the caller should return to the event loop. */
 export function* encodeLong(type: MessageType, draft: AnyDraft): Generator<void, Piece[], undefined> {
   const pieces = yield* piecesOf(type, draft);
   return [encoded(type.encodeFramed({}, lengthOf(pieces))), ...pieces];

@@ -18,7 +18,10 @@ import {
   type Call,
 } from './model.ts';
 
-/** Makes calls, one after the other, and looks after each at what a crash leaves, and at the end at what a stop leaves. */
+/**
+ * Makes the calls one after another. After each call, it crashes the store and checks the contents. At the end, it
+ * checks the contents after a clean shutdown.
+ */
 async function keeps(harness: LogStoreHarness, ...calls: readonly Call[]): Promise<void> {
   let { store } = await opened(harness);
   let model = EMPTY;
@@ -40,7 +43,7 @@ function bytes(length: number): Uint8Array {
   return new Uint8Array(length).map((_, place) => (place * 31 + (place >> 8)) & 255);
 }
 
-/** What a store gives back. */
+/** Cases that check that a store returns what was written to it. */
 export const contentCases: readonly LogStoreCase[] = [
   {
     name: 'begins with term 0, no vote, and an empty log from its beginning',

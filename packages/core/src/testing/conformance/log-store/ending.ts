@@ -24,7 +24,7 @@ async function assertAcceptsNothing(store: LogStore, next: number): Promise<void
   await assert.rejects(store.reset(at(90, 9)), 'a reset was accepted');
 }
 
-/** How a store ends. */
+/** Cases for closing a store. */
 export const endingCases: readonly LogStoreCase[] = [
   {
     name: 'makes durable on closing what nobody waited for',

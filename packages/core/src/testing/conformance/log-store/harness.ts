@@ -1,13 +1,13 @@
 import type { LogStore } from '../../../ports/log-store.ts';
 import type { ConformanceCase } from '../types.ts';
 
-/** What a log store must bring along to be examined. A fresh one holds nothing. */
+/** The fixture that a log store must provide for the conformance tests. A fresh harness holds no data. */
 export interface LogStoreHarness {
-  /** Opens a store over what earlier stores of this harness, closed or crashed, left behind. */
+  /** Opens a store on the data left by earlier stores of this harness, whether they were closed or crashed. */
   open(): Promise<LogStore>;
   /**
-   * Ends the store that was opened last as a power cut does: at once, without closing it, and losing what it has not made
-   * durable.
+   * Simulates a power cut for the most recently opened store. The store ends at once without being closed, and loses
+   * whatever it has not made durable.
    */
   crash(): Promise<void>;
 }

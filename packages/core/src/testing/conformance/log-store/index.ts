@@ -14,5 +14,8 @@ export const logStoreConformance: readonly LogStoreCase[] = [
   ...readingCases,
 ];
 
-/** What every implementation of `LogStore` must do when its disk breaks; for a harness that can break one. */
+/**
+ * What every implementation of `LogStore` must do when its disk fails. These cases need a harness that can simulate
+ * such a failure.
+ */
 export const logStoreFaultConformance: readonly LogStoreFaultCase[] = [...faultCases, ...readingFaultCases];

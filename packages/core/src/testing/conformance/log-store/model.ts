@@ -11,12 +11,12 @@ import {
   type LogPosition,
 } from '../../../raft/types.ts';
 
-/** What a store should hold. It is never changed; a call leads to another one. */
+/** The expected contents of a store. A model is immutable, so each call produces a new model. */
 export interface LogModel {
   readonly hardState: HardState;
-  /** Where the history of this log begins: 0, or where it was reset to. */
+  /** Where the history of this log begins: at 0, or at the position of the last reset. */
   readonly origin: LogPosition;
-  /** What was compacted away since; a store may still have it. */
+  /** The entries compacted away since `origin`. A store may still hold them. */
   readonly forgotten: readonly Entry[];
   readonly base: LogPosition;
   readonly entries: readonly Entry[];
@@ -88,7 +88,10 @@ export function perform(store: LogStore, call: Call): Promise<void> {
   }
 }
 
-/** What a crash may leave of a call, the whole of it last: a prefix of "hard state, then entries". */
+/**
+ * The states that a crash during a call may leave behind. Any prefix of the write may survive, with the hard state
+ * first and then the entries. The last state is that of the completed call.
+ */
 export function outcomes(model: LogModel, call: Call): readonly [...LogModel[], LogModel] {
   switch (call.type) {
     case 'append':
@@ -133,7 +136,7 @@ export function assertHolds(stored: StoredLog, model: LogModel): void {
   assert.ok(wrong === null, wrong ?? '');
 }
 
-/** Asserts that a store holds one of the things that it may. */
+/** Asserts that a store's contents match one of the allowed models. */
 export function assertHoldsOneOf(stored: StoredLog, models: readonly LogModel[]): LogModel {
   const found = models.findLast((model) => whyNot(stored, model) === null);
   if (found === undefined)
@@ -181,7 +184,7 @@ function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
   return Buffer.compare(one, other) === 0;
 }
 
-/** Opens and loads. */
+/** Opens a store and loads its contents. */
 export async function opened(harness: {
   open(): Promise<LogStore>;
 }): Promise<{ readonly store: LogStore; readonly stored: StoredLog }> {

@@ -23,7 +23,7 @@ import {
 } from './model.ts';
 import { randomCall } from './random-call.ts';
 
-/** Every kind of call, each of which would not do what it does were the order another. */
+/** Calls of every kind, chosen so that the result would differ if they took effect in another order. */
 const MIXED: readonly Call[] = [
   remember(vote(1, 'n1'), ...entries(1, 20, 1)),
   append(...entries(15, 30, 2)),
@@ -39,7 +39,7 @@ const MIXED: readonly Call[] = [
   append(...entries(55, 56, 4)),
 ];
 
-/** The promises of calls that were all made at once, and what they have come to. */
+/** The promises of calls that were all made at once, and the order in which they resolved. */
 class Burst {
   readonly settled: number[] = [];
   readonly promises: readonly Promise<void>[];
@@ -52,14 +52,17 @@ class Burst {
     );
   }
 
-  /** Waits for the first that settles; the others may fail when the store ends. */
+  /** Waits for the first call to settle. The other calls may fail when the store ends. */
   async first(): Promise<void> {
     for (const promise of this.promises) promise.catch(() => undefined);
     await Promise.race(this.promises);
   }
 }
 
-/** All that may be found after the first `acknowledged` calls were, and the others had been made. */
+/**
+ * All contents that the store may have if every call was made, but only the first `acknowledged` calls were
+ * acknowledged.
+ */
 function possible(calls: readonly Call[], acknowledged: number, before: LogModel = EMPTY): LogModel[] {
   let current = after(calls.slice(0, acknowledged), before);
   const found = [current];
@@ -71,7 +74,7 @@ function possible(calls: readonly Call[], acknowledged: number, before: LogModel
   return found;
 }
 
-/** The order of effects, and what a crash may take. */
+/** Cases for the order in which calls take effect, and for the data that a crash may lose. */
 export const orderCases: readonly LogStoreCase[] = [
   {
     name: 'lets calls that do not wait for each other take effect in their order',

@@ -1,7 +1,7 @@
 import type { SeededRandom } from '../../../system/seeded-random.ts';
 import { append, compact, entry, remember, reset, vote, type Call, type LogModel } from './model.ts';
 
-/** Any call that a node might make on this log. */
+/** A random call that a node could validly make on this log. */
 export function randomCall(random: SeededRandom, model: LogModel): Call {
   const chance = random.fraction();
   if (chance < 0.12 && model.entries.length > 0) {

@@ -25,7 +25,7 @@ import { randomCall } from './random-call.ts';
 
 const EVERYTHING = Number.MAX_SAFE_INTEGER;
 
-/** Several terms, a suffix that was replaced, and data of many lengths. */
+/** Calls that produce several terms, a replaced suffix, and data of many lengths. */
 const VARIED: readonly Call[] = [
   remember(vote(1, 'n1'), ...entries(1, 20, 1)),
   append(...[21, 22, 23].map((index) => entry(index, 1, new Uint8Array(100_000).fill(index)))),
@@ -50,7 +50,7 @@ function read(
   return store.read(logIndex(from), logIndex(through), maxBytes);
 }
 
-/** What a read of these entries gives: as much as `maxBytes` bytes hold, and the first one. */
+/** The expected result of reading these entries: as many as fit into `maxBytes`, but always at least the first. */
 function expected(model: LogModel, from: number, through: number, maxBytes: number): readonly Entry[] {
   const wanted = model.entries.filter(({ index }) => index >= from && index <= through);
   let bytes = 0;
@@ -70,7 +70,7 @@ async function assertReads(
   assertSameEntries(found, expected(model, from, through, maxBytes));
 }
 
-/** Opens, and loads as little as the store likes. */
+/** Opens a store and loads it, allowing it to omit the entries up to `omitThrough`. */
 async function loadedWithout(
   harness: LogStoreHarness,
   omitThrough: number,
@@ -79,7 +79,7 @@ async function loadedWithout(
   return { store, stored: await store.load(logIndex(omitThrough)) };
 }
 
-/** Asserts that what was loaded and what was left out are together what the model holds. */
+/** Asserts that the loaded entries and the omitted entries together match the model. */
 function assertHoldsWithout(stored: StoredLog, model: LogModel, omitThrough: number): void {
   const { omitted } = stored;
   if (omitted === undefined) return assertHolds(stored, model);
@@ -96,7 +96,7 @@ function assertHoldsWithout(stored: StoredLog, model: LogModel, omitThrough: num
   assertHolds({ ...stored, entries: [...left, ...stored.entries] }, model);
 }
 
-/** Loading less than everything, and reading entries later. */
+/** Cases for loading only part of the log, and for reading entries later. */
 export const readingCases: readonly LogStoreCase[] = [
   {
     name: 'tells the terms of the entries that it leaves out, and no more than may be',
@@ -283,7 +283,7 @@ export const readingCases: readonly LogStoreCase[] = [
   },
 ];
 
-/** Reading from a store whose disk broke. */
+/** Cases for reading from a store whose disk has failed. */
 export const readingFaultCases: readonly LogStoreFaultCase[] = [
   {
     name: 'reads nothing after a write that failed',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { SnapshotStoreFaultCase, SnapshotStoreFaultHarness } from './harness.ts';
 import { assertNewest, assertNotStored, bytes, concatenated, joined, meta, MIB, pieces } from './support.ts';
 
-/** What a store does when its disk breaks, or rots. */
+/** Cases for a disk that fails or corrupts data. */
 export const faultCases: readonly SnapshotStoreFaultCase[] = [
   {
     name: 'leaves nothing of a write when the disk fails',

@@ -2,11 +2,14 @@ import type { SnapshotStore } from '../../../ports/snapshot-store.ts';
 import type { SnapshotMeta } from '../../../raft/types.ts';
 import type { ConformanceCase } from '../types.ts';
 
-/** What a snapshot store must bring along to be examined. A fresh one holds nothing. */
+/** The fixture that a snapshot store must provide for the conformance tests. A fresh harness holds no data. */
 export interface SnapshotStoreHarness {
-  /** Opens a store over what earlier stores of this harness left behind; those are not used any more. */
+  /** Opens a store on the data left by earlier stores of this harness. The earlier stores are no longer used. */
   open(): Promise<SnapshotStore>;
-  /** Ends the store that was opened last as a power cut does: at once, and losing what it has not made durable. */
+  /**
+   * Simulates a power cut for the most recently opened store. The store ends at once, and loses whatever it has not
+   * made durable.
+   */
   crash(): Promise<void>;
 }
 
@@ -14,7 +17,7 @@ export interface SnapshotStoreHarness {
 export interface SnapshotStoreFaultHarness extends SnapshotStoreHarness {
   /** Makes the next write to the disk, or the next sync, fail. */
   failNext(): void;
-  /** Alters one byte of the stored data of this snapshot, `at` from 0 to 1 of the way through it. */
+  /** Alters one byte of this snapshot's stored data. `at` is the position of the byte, as a fraction from 0 to 1. */
   damage(meta: SnapshotMeta, at: number): Promise<void>;
 }
 

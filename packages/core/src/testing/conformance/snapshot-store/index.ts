@@ -18,5 +18,8 @@ export const snapshotStoreConformance: readonly SnapshotStoreCase[] = [
   ...receivingCases,
 ];
 
-/** What every implementation of `SnapshotStore` must do when its disk breaks or rots; for a harness that can do that. */
+/**
+ * What every implementation of `SnapshotStore` must do when its disk fails or corrupts data. These cases need a harness
+ * that can simulate such faults.
+ */
 export const snapshotStoreFaultConformance: readonly SnapshotStoreFaultCase[] = faultCases;

@@ -19,7 +19,7 @@ import {
 
 const ALL = bytes(3 * MIB + 1234, 5);
 
-/** Snapshots that come from a peer, and their interruptions. */
+/** Cases for receiving snapshots from a peer, including interrupted transfers. */
 export const receivingCases: readonly SnapshotStoreCase[] = [
   {
     name: 'stores what it receives, durably',

@@ -6,7 +6,7 @@ import { logIndex, nodeId, term, type SnapshotMeta } from '../../../raft/types.t
 
 export const MIB: number = 1024 * 1024;
 
-/** What a source of chunks throws when it is told to break. */
+/** The error that a source of chunks throws when a test makes it fail. */
 export const BROKEN = new Error('the source broke');
 
 export function meta(index: number, id = `s-${index}`, ofTerm = 1): SnapshotMeta {
@@ -14,7 +14,7 @@ export function meta(index: number, id = `s-${index}`, ofTerm = 1): SnapshotMeta
   return { index: logIndex(index), term: term(ofTerm), id, configuration: configuration(voters) };
 }
 
-/** Bytes that depend on `seed` and on their place, so that any mix-up shows. */
+/** Bytes that depend on `seed` and on their position, so that any mix-up is detected. */
 export function bytes(length: number, seed: number): Uint8Array {
   const all = new Uint8Array(length);
   let state = (seed * 2_654_435_761) >>> 0 || 1;
@@ -33,7 +33,7 @@ export async function* pieces(
     yield await Promise.resolve(all.subarray(from, from + pieceBytes));
 }
 
-/** Brings all of it, and then fails instead of ending. */
+/** Yields all the bytes, and then throws instead of ending. */
 export async function* broken(
   all: Uint8Array,
   pieceBytes?: number,
@@ -42,12 +42,12 @@ export async function* broken(
   throw BROKEN;
 }
 
-/** Brings all of it, and then neither fails nor ends before it is told to. */
+/** A source that yields all its bytes, and then neither fails nor ends until it is told to. */
 export class Stuck {
   readonly chunks: AsyncIterable<Uint8Array>;
   #open: () => void = () => undefined;
   #reached: () => void = () => undefined;
-  /** Resolves when everything was taken. */
+  /** Resolves when the consumer has read all the bytes. */
   readonly taken: Promise<void>;
 
   constructor(all: Uint8Array, pieceBytes?: number) {
@@ -88,7 +88,7 @@ export function assertSameBytes(found: Uint8Array, expected: Uint8Array): void {
   assert.fail(`byte ${found.findIndex((byte, at) => byte !== expected[at])} is not what was stored`);
 }
 
-/** Asserts that `stored` is the newest snapshot, and what its bytes are. */
+/** Asserts that `stored` is the newest snapshot, and that it has the `expected` bytes. */
 export async function assertNewest(
   store: SnapshotStore,
   stored: SnapshotMeta,
@@ -98,7 +98,7 @@ export async function assertNewest(
   assertSameBytes(await joined(store.read(stored)), expected);
 }
 
-/** Compares by content, whatever the prototypes. */
+/** Makes a plain copy, so that a comparison ignores prototypes. */
 function plain(value: SnapshotMeta | null): unknown {
   return JSON.parse(JSON.stringify(value));
 }
@@ -107,7 +107,7 @@ export async function assertNotStored(store: SnapshotStore, absent: SnapshotMeta
   await assert.rejects(joined(store.read(absent)), `snapshot ${absent.id} can be read`);
 }
 
-/** Receives the beginning of a snapshot, then the source fails. */
+/** Makes the store receive part of a snapshot from a source that then fails. */
 export async function interrupted(
   store: SnapshotStore,
   of: SnapshotMeta,

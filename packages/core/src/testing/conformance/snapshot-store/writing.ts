@@ -15,7 +15,7 @@ import {
   Stuck,
 } from './support.ts';
 
-/** Everything that a meta can say. */
+/** Snapshot metadata that uses every field. */
 const FULL: SnapshotMeta = {
   index: logIndex(2 ** 52),
   term: term(2 ** 33),
@@ -29,7 +29,7 @@ const FULL: SnapshotMeta = {
   },
 };
 
-/** What a store does with snapshots that its own node made. */
+/** Cases for the snapshots that the store's own node writes. */
 export const writingCases: readonly SnapshotStoreCase[] = [
   {
     name: 'holds nothing at first',
@@ -73,7 +73,7 @@ export const writingCases: readonly SnapshotStoreCase[] = [
     name: 'takes pieces whose memory is used again for the next one',
     async run(harness: SnapshotStoreHarness): Promise<void> {
       const store = await harness.open();
-      // A Buffer: its `slice` copies nothing.
+      // Use a Buffer, because its `slice` does not copy the bytes.
       const memory = Buffer.alloc(1000);
       async function* reusing(): AsyncGenerator<Uint8Array, void, undefined> {
         for (let round = 0; round < 5; round++) yield await Promise.resolve(memory.fill(round));

@@ -9,7 +9,7 @@ import { assertSame, assertSameState, describeState, logOf, machineOf } from './
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** What every parser takes, and few programs expect: `null` above all. */
+/** Unusual commands that a parser accepts but few programs expect, above all `null`. */
 const ODD = [
   '',
   'null',
@@ -25,7 +25,7 @@ const ODD = [
   '\ufeff{}',
 ].map(encode);
 
-/** What a machine does with commands. */
+/** Cases for applying commands. */
 export const applyingCases: readonly StateMachineCase[] = [
   {
     name: 'gives one result for each command, and none for none',
@@ -124,7 +124,7 @@ export const applyingCases: readonly StateMachineCase[] = [
   },
 ];
 
-/** Bytes that no client gave: some of a command, a command with other bytes in it, and others altogether. */
+/** Commands that no client would send: a truncated command, a command with an altered byte, and random bytes. */
 function senseless(random: SeededRandom, data: Uint8Array): Uint8Array[] {
   const altered = new Uint8Array(data);
   if (altered.byteLength > 0) altered[random.below(altered.byteLength)] = random.below(256);
@@ -132,7 +132,7 @@ function senseless(random: SeededRandom, data: Uint8Array): Uint8Array[] {
   return [data.slice(0, random.below(data.byteLength + 1)), altered, other, ...withoutSense(random, data)];
 }
 
-/** Where commands are objects in JSON: one that lacks a field, or has something else in it. */
+/** If the command is a JSON object, returns a variant in which one field is missing or has an unexpected value. */
 function withoutSense(random: SeededRandom, data: Uint8Array): Uint8Array[] {
   const command = parse(new TextDecoder().decode(data));
   if (typeof command !== 'object' || command === null || Array.isArray(command)) return [];

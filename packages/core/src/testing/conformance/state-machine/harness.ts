@@ -2,17 +2,20 @@ import type { Random } from '../../../ports/random.ts';
 import type { StateMachine } from '../../../ports/state-machine.ts';
 import type { ConformanceCase } from '../types.ts';
 
-/** What a state machine must bring along to be examined. */
+/** The fixture that a state machine must provide for the conformance tests. */
 export interface StateMachineHarness {
   /** A machine that has applied nothing yet. */
   create(): StateMachine<unknown>;
   /**
-   * The beginning of a log: one command for each of these indices, chosen by `random`, equal for equal choices. They
-   * should do all that commands can do, being refused among it, and no two logs of many commands should lead to the same
-   * state.
+   * Generates the beginning of a log, with one command for each of these indices. The commands are chosen by `random`,
+   * and the same random numbers must give the same commands. They should cover everything that commands can do,
+   * including being refused. No two long logs should lead to the same state.
    */
   commands(random: Random, indices: readonly number[]): readonly Uint8Array[];
-  /** A value that is deeply equal for machines in the same state, and for no others. Default: the bytes of a snapshot. */
+  /**
+   * Returns a value that is deeply equal for two machines if and only if they are in the same state. Default: the bytes
+   * of a snapshot.
+   */
   describe?(machine: StateMachine<unknown>): unknown;
 }
 

@@ -18,7 +18,7 @@ import {
 
 const FAILED = new Error('the source failed');
 
-/** Brings the first `length` bytes, and fails then. */
+/** Yields the first `length` bytes, and then throws. */
 async function* failing(all: Uint8Array, length: number): AsyncGenerator<Uint8Array, void, undefined> {
   yield* pieces(all.subarray(0, length), 1_000);
   throw FAILED;
@@ -39,7 +39,7 @@ async function assertOldOrRefusing(
   assertSame(found, old, 'the state after a restore that failed');
 }
 
-/** What a machine does with snapshots of its state. */
+/** Cases for taking and restoring snapshots. */
 export const snapshotCases: readonly StateMachineCase[] = [
   {
     name: 'gives bytes as a snapshot, and reads all of them to restore it',

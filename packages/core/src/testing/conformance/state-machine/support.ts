@@ -6,7 +6,10 @@ import { logIndex, term, type Entry } from '../../../raft/types.ts';
 import { SeededRandom } from '../../../system/seeded-random.ts';
 import type { StateMachineHarness } from './harness.ts';
 
-/** A log as a machine gets to see it: other kinds of entries lie between the commands, and terms change. */
+/**
+ * A log as a state machine sees it. The indices have gaps for entries that are not commands, and the term changes from
+ * time to time.
+ */
 export function logOf(harness: StateMachineHarness, seed: number, count = 200): Entry[] {
   const chance = new SeededRandom(seed + 1_000);
   let index = 0;
@@ -70,7 +73,7 @@ export function assertSame(found: unknown, expected: unknown, what = 'the result
   assert.deepEqual(plain(found), plain(expected), `${what}: expected to be the same`);
 }
 
-/** Bytes as text, and objects without their prototypes: what is compared is content. */
+/** Converts bytes to text and strips prototypes from objects, so that only content is compared. */
 function plain(value: unknown): unknown {
   if (ArrayBuffer.isView(value))
     return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('hex');

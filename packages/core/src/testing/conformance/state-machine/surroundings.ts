@@ -1,11 +1,11 @@
 interface Surroundings {
   /** Milliseconds since the epoch, at every reading of the clock. */
   readonly time: number;
-  /** What every throw of the dice comes to. */
+  /** The value that every call of `Math.random` returns. */
   readonly chance: number;
 }
 
-/** Runs `work`, which must not wait for anything, where time stands still and chance is none. */
+/** Runs `work` with a frozen clock and a constant `Math.random`. `work` must be synchronous. */
 export function withStrangeSurroundings<Value>({ time, chance }: Surroundings, work: () => Value): Value {
   const { Date: realDate, performance: realPerformance } = globalThis;
   const realRandom = Math.random;

@@ -62,7 +62,7 @@ export function everyMessage(random: Random): readonly Message[] {
   ];
 }
 
-/** The message with its payloads as plain numbers: a payload may arrive as any kind of byte array. */
+/** The message with its payloads as arrays of numbers, because a payload may arrive as any kind of byte array. */
 export function plain(message: Message): unknown {
   if (message.type === 'propose-request')
     return { ...message, commands: message.commands.map((command) => [...command]) };

@@ -2,27 +2,36 @@ import type { PeerFacts, Transport } from '../../../ports/transport.ts';
 import type { NodeId } from '../../../raft/types.ts';
 import type { ConformanceCase } from '../types.ts';
 
-/** How a transport under examination begins. */
+/** The initial configuration of a transport under test. */
 export interface TransportSetup {
-  /** What it tells its peers. Default: nothing. */
+  /** The facts that the transport tells its peers. Default: none. */
   readonly facts?: PeerFacts;
-  /** The other nodes that it is given at its construction, started already or not. Default: those among `a`, `b`, `c`. */
+  /**
+   * The peers that the transport is given at construction, whether or not they have started. Default: the other nodes
+   * among `a`, `b` and `c`.
+   */
   readonly knows?: readonly NodeId[];
 }
 
-/** What a transport must bring along to be examined. The nodes are called `a`, `b`, `c` and `d`. */
+/** The fixture that a transport must provide for the conformance tests. The nodes are called `a`, `b`, `c` and `d`. */
 export interface TransportHarness {
-  /** A transport of `id` that is not started. After its end another one may be created for the same node. */
+  /**
+   * Creates a transport for `id`, without starting it. Once it is closed, another transport may be created for the same
+   * node.
+   */
   create(id: NodeId, setup?: TransportSetup): Promise<Transport>;
-  /** What a configuration tells `from` as the address of `to`, which was created before; null where names are enough. */
+  /**
+   * The address of `to` as a configuration would give it to `from`, or null if the transport needs only names. The
+   * transport of `to` has already been created.
+   */
   addressOf(to: NodeId, from: NodeId): string | null;
-  /** Resolves when `condition` holds, and rejects when it does not within a generous time; lets time pass meanwhile. */
+  /** Lets time pass until `condition` holds. Rejects if the condition is still false after a generous timeout. */
   eventually(condition: () => boolean, what: string): Promise<void>;
 }
 
 /** A {@link TransportHarness} whose network can fail. */
 export interface TransportFaultHarness extends TransportHarness {
-  /** From now on nothing passes between `id` and all others, either way, and no node is told. */
+  /** Drops all traffic between `id` and the other nodes from now on, in both directions. No node is notified. */
   isolate(id: NodeId): void;
   /** Ends {@link isolate}. */
   rejoin(id: NodeId): void;

@@ -23,5 +23,8 @@ export const transportConformance: readonly TransportCase[] = [
   ...snapshotFaultCases,
 ];
 
-/** What every implementation must do when its network falls silent, for a harness that can make it. */
+/**
+ * What every implementation must do when the network silently drops all traffic. These cases need a harness that can
+ * isolate a node.
+ */
 export const transportFaultConformance: readonly TransportFaultCase[] = networkFaultCases;

@@ -14,7 +14,7 @@ import {
   started,
 } from './support.ts';
 
-/** What must hold for the beginning and the end of a transport, and for what peers tell about themselves. */
+/** Cases for starting and closing a transport, and for the facts that peers tell about themselves. */
 export const lifetimeCases: readonly TransportCase[] = [
   {
     name: 'tells both sides of a connection the facts of the other',

@@ -9,7 +9,7 @@ import { A, B, C, connected, connectedPair, heartbeat, started } from './support
 
 const MANY = 1_000;
 
-/** What must hold for messages while nothing is wrong. */
+/** Cases for messages on a healthy network. */
 export const messageCases: readonly TransportCase[] = [
   {
     name: 'delivers messages of every type bit for bit',
@@ -20,7 +20,8 @@ export const messageCases: readonly TransportCase[] = [
       for (const message of messages) a.transport.send(B, message);
       await harness.eventually(() => b.recorder.messages.length >= messages.length, 'all messages');
       const expected = messages.map((message) => ({ from: A, message: plain(message) }));
-      // One by one, because newer versions of Node.js take minutes to describe the difference of two such lists.
+      // Compare the messages one by one, because newer versions of Node.js take minutes to describe the difference
+      // between two such lists.
       for (const [at, { from, message }] of b.recorder.messages.entries())
         assert.deepEqual({ from, message: plain(message) }, expected[at]);
     },
@@ -42,7 +43,7 @@ export const messageCases: readonly TransportCase[] = [
     async run(harness: TransportHarness): Promise<void> {
       const nodes = [await started(harness, A), await started(harness, B), await started(harness, C)];
       for (const from of nodes) for (const to of nodes) if (from !== to) await connected(harness, from, to);
-      // The round tells who sent it to whom.
+      // The round number of each heartbeat encodes its sender and its receiver.
       const code = (from: number, to: number, n: number): number => (from * 3 + to) * MANY + n;
       for (let n = 0; n < 100; n++) {
         for (const [sender, from] of nodes.entries())

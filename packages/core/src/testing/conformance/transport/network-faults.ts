@@ -17,11 +17,14 @@ import {
 } from './support.ts';
 
 const MEGABYTE = 1024 * 1024;
-/** What a transport may keep of messages that it cannot send, as far as garbage lets one see it. */
+/**
+ * The most memory that a transport may keep for messages that it cannot send. The measurement is rough, because it
+ * includes uncollected garbage.
+ */
 const MAX_KEPT_BYTES = 128 * MEGABYTE;
 const SENT_MEGABYTES = 512;
 
-/** What must hold when the network swallows everything and says nothing. */
+/** Cases for a network that silently drops all traffic. */
 export const networkFaultCases: readonly TransportFaultCase[] = [
   {
     name: 'says that an isolated node is unreachable, and reaches it again when it rejoins',
@@ -54,7 +57,8 @@ export const networkFaultCases: readonly TransportFaultCase[] = [
         for (let n = 0; n < 16; n++) sendMegabyte(a);
         let looks = 0;
         await harness.eventually(() => ++looks > 3, 'a few turns');
-        // Garbage comes and goes; what is kept stays below everything that is seen.
+        // Each sample may include uncollected garbage, so the smallest sample is the best estimate of the memory that
+        // is kept.
         if (sent >= SENT_MEGABYTES / 2) least = Math.min(least, process.memoryUsage().arrayBuffers - before);
       }
       const kept = Math.round(least / MEGABYTE);
@@ -102,7 +106,7 @@ export const networkFaultCases: readonly TransportFaultCase[] = [
   },
 ];
 
-/** Each with bytes of its own, so that every one that is kept shows. */
+/** Sends a message with a newly allocated megabyte, so that every message that is kept adds to the memory use. */
 function sendMegabyte({ transport }: Node): void {
   const data = new Uint8Array(MEGABYTE);
   transport.send(B, {

@@ -5,7 +5,7 @@ import { A, B, C, connected, D, heartbeat, peersOf, Recorder, started, type Node
 
 const MANY = 500;
 
-/** `a` knows `b` from its beginning; `d` knows `a`, which does not know `d`. */
+/** Starts three nodes. `a` and `b` know each other from the start. `d` knows `a`, but `a` does not know `d`. */
 async function withNewcomer(harness: TransportHarness): Promise<readonly [Node, Node, Node]> {
   const a = await started(harness, A, { knows: [B] });
   const b = await started(harness, B, { knows: [A] });
@@ -32,7 +32,7 @@ export const peerCases: readonly TransportCase[] = [
     name: 'reaches and hears a member that is added',
     async run(harness: TransportHarness): Promise<void> {
       const [a, b, d] = await withNewcomer(harness);
-      // It calls all the time, as a newcomer does.
+      // `d` keeps trying to reach `a`, as a new node does.
       for (let n = 0; n < 10; n++) d.transport.send(A, heartbeat(n));
       a.transport.setPeers(peersOf(harness, A, [B, D]));
       await connected(harness, a, d);

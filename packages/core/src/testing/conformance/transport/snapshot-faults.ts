@@ -16,7 +16,7 @@ import { A, B, never, outcome, started } from './support.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-/** What must hold for snapshots of which either side gives up. */
+/** Cases for snapshot transfers that the sender or the receiver aborts. */
 export const snapshotFaultCases: readonly TransportCase[] = [
   {
     name: 'rejects when the receiver refuses at once, without reading the source',

@@ -3,7 +3,10 @@ import { logIndex, nodeId, term, type Configuration } from '../../../raft/types.
 import type { TransportHarness } from './harness.ts';
 import { A, B, C, D, started, type Node, type TakeSnapshot } from './support.ts';
 
-/** On its way to another membership, with addresses: everything that a configuration can say. */
+/**
+ * A configuration in the middle of a membership change, with addresses, so that the transfer has to carry every kind of
+ * field.
+ */
 const CONFIGURATION: Configuration = {
   voters: [A, B, nodeId('N-1.x_y')],
   learners: [C, D],
@@ -17,7 +20,7 @@ export function offer(configuration: Configuration = CONFIGURATION): SnapshotOff
   return { term: term(7), meta: { index, term: term(6), id: '100-6-a.x_1', configuration } };
 }
 
-/** Two nodes that know each other, and what the second does with snapshots. */
+/** Starts two nodes that know each other. The second node handles incoming snapshots with `takeSnapshot`. */
 export async function snapshotPair(
   harness: TransportHarness,
   takeSnapshot: TakeSnapshot,
@@ -35,7 +38,7 @@ export async function* chunksOf(count: number, bytes: number): AsyncGenerator<Ui
   }
 }
 
-/** Reads everything; gives the number of bytes and a sum that depends on their order. */
+/** Reads all chunks, and returns the number of bytes and an order-dependent checksum. */
 export async function digest(chunks: AsyncIterable<Uint8Array>): Promise<{ bytes: number; sum: number }> {
   let bytes = 0;
   let sum = 0;
@@ -48,7 +51,7 @@ export async function digest(chunks: AsyncIterable<Uint8Array>): Promise<{ bytes
 
 const SOURCE_CHUNK_BYTES = 20_011;
 
-/** A snapshot of pseudo-random bytes that can be read from anywhere, and remembers from where it was. */
+/** A snapshot of pseudo-random bytes that can be read from any offset. It records the offsets that were requested. */
 export class Source {
   readonly bytes: Uint8Array;
   readonly askedFor: number[] = [];
@@ -76,7 +79,7 @@ export class Source {
   }
 }
 
-/** A receiver that keeps what it got when a transfer breaks, and goes on from there. */
+/** A receiver that keeps the bytes it has received when a transfer breaks, and resumes after them. */
 export class Sink {
   readonly failures: unknown[] = [];
   /** The offset of each transfer. */
@@ -93,7 +96,7 @@ export class Sink {
     return Buffer.concat(this.#chunks).equals(bytes);
   }
 
-  /** Makes `node` receive here. */
+  /** Makes `node` receive its snapshots into this sink. */
   attach({ recorder }: Node): void {
     recorder.considerSnapshot = () => Promise.resolve(this.#length);
     recorder.takeSnapshot = (_from, _offer, chunks, offset) => this.#take(chunks, offset);
@@ -114,7 +117,9 @@ export class Sink {
   }
 }
 
-/** Waits for `condition` while `sending` goes on, and fails as it does when it ends first. */
+/**
+ * Waits for `condition` while `sending` is in progress. Fails if `sending` settles first, with its error if it has one.
+ */
 export async function during(
   harness: TransportHarness,
   sending: Promise<void>,
@@ -135,7 +140,9 @@ export async function during(
   });
 }
 
-/** The source, which after `length` bytes never gives more: so that a transfer breaks in its middle for certain. */
+/**
+ * Wraps the source so that it hangs after `length` bytes. A transfer is then certain to be incomplete when it breaks.
+ */
 export function stuckAfter(source: Source, length: number): ReadSnapshot {
   return (offset) => cutOff(source.read(offset), length);
 }
@@ -152,7 +159,7 @@ async function* cutOff(
   }
 }
 
-/** A condition that holds once `attempt` has resolved; a rejected attempt is made again. */
+/** Returns a condition that holds once `attempt` has resolved. A rejected attempt is retried. */
 export function attempts(attempt: () => Promise<void>): () => boolean {
   let state: 'idle' | 'busy' | 'done' = 'idle';
   return () => {

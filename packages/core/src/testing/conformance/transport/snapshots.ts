@@ -8,7 +8,7 @@ import { A, B, C, connected, outcome, started, type Recorder } from './support.t
 
 const MEGABYTE = 1024 * 1024;
 
-/** What must hold for snapshots while nothing is wrong. */
+/** Cases for snapshot transfers on a healthy network. */
 export const snapshotCases: readonly TransportCase[] = [
   {
     name: 'transfers a snapshot of megabytes and resolves when it is stored',

@@ -13,10 +13,10 @@ export type TakeSnapshot = (
   offset: number,
 ) => Promise<void>;
 
-/** The round of a message that says no more than that it arrived. */
+/** The round number that marks a heartbeat as a greeting, which only tests whether messages arrive. */
 const GREETING_ROUND = 999_999;
 
-/** Remembers everything it is told. */
+/** A handler that records everything that the transport reports. */
 export class Recorder implements TransportHandler {
   readonly messages: { readonly from: NodeId; readonly message: Message }[] = [];
   readonly unreachable: NodeId[] = [];
@@ -25,7 +25,8 @@ export class Recorder implements TransportHandler {
   takeSnapshot: TakeSnapshot = () => Promise.reject(new Error('no snapshots here'));
 
   onMessage(from: NodeId, message: Message): void {
-    // Greetings are said until they are heard, so any number of them may still come at any time.
+    // Greetings are repeated until one arrives, so any number of them may still arrive later. They are therefore not
+    // recorded as messages.
     if (message.type === 'heartbeat-request' && message.round === GREETING_ROUND) this.#greeted.add(from);
     else this.messages.push({ from, message });
   }
@@ -51,7 +52,7 @@ export class Recorder implements TransportHandler {
     return round === GREETING_ROUND ? this.#greeted.has(from) : this.rounds(from).includes(round);
   }
 
-  /** The rounds of all heartbeats of `from` but greetings, in the order of their arrival. */
+  /** The round numbers of the heartbeats received from `from`, in order of arrival and without greetings. */
   rounds(from: NodeId): readonly number[] {
     return this.messages.flatMap(({ from: sender, message }) =>
       sender === from && message.type === 'heartbeat-request' ? [message.round] : [],
@@ -59,7 +60,7 @@ export class Recorder implements TransportHandler {
   }
 }
 
-/** A started transport, and what it was told. */
+/** A started transport, with a record of what it has received. */
 export interface Node {
   readonly id: NodeId;
   readonly transport: Transport;
@@ -77,7 +78,7 @@ export function heartbeat(round: number): HeartbeatRequest {
   return { type: 'heartbeat-request', term: term(1), commit: logIndex(0), round };
 }
 
-/** Says hello until it is heard, because a message sent before the connection stands is lost. */
+/** Sends greetings until one arrives, because a message that is sent before the connection is established is lost. */
 export async function connected(
   harness: TransportHarness,
   from: Node,
@@ -100,7 +101,7 @@ export async function connectedPair(harness: TransportHarness): Promise<readonly
   return [a, b];
 }
 
-/** What `setPeers` of `from` is told about `others`. */
+/** The argument for `setPeers` that tells `from` about `others`. */
 export function peersOf(
   harness: TransportHarness,
   from: NodeId,
@@ -109,7 +110,7 @@ export function peersOf(
   return new Map(others.map((to) => [to, harness.addressOf(to, from)]));
 }
 
-/** Settles `promise` while the harness lets time pass. */
+/** Lets time pass in the harness until `promise` settles, and returns the outcome. */
 export async function outcome(
   harness: TransportHarness,
   promise: Promise<void>,

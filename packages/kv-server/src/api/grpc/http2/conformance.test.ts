@@ -1,6 +1,6 @@
 /*
- * What RFC 9113 and RFC 7541 require of a server, by section. Unless a test says otherwise, the client has opened stream 1.
- * The requirements of gRPC are in `../grpc-api.test.ts`.
+ * The requirements of RFC 9113 and RFC 7541 for a server, by section. Unless a test says otherwise, the client has
+ * opened stream 1. The requirements of gRPC are tested in `../grpc-api.test.ts`.
  */
 import { describe, expect, it, vi } from 'vitest';
 
@@ -189,7 +189,7 @@ const STREAM_ERRORS: Readonly<Record<string, readonly Case[]>> = {
   ],
 };
 
-/** Each opens stream 3 and sends the body `x`. */
+/** Each case opens stream 3 and sends the body `x`. */
 const ACCEPTED: readonly Case[] = [
   ['4.1 unknown flags', headersFrame(3, REQUEST, 0x52), data(3, 'x', END | 0xf6)],
   ['4.1 the reserved bit', headersFrame(2 ** 31 + 3), data(3, 'x', END)],
@@ -266,7 +266,7 @@ describe.each(Object.entries(STREAM_ERRORS))('only the stream ends with the erro
   });
 });
 
-it.each(named(ACCEPTED))('accepts, also byte by byte: %s', (_, sent) => {
+it.each(named(ACCEPTED))('the server accepts this input, whole or byte by byte: %s', (_, sent) => {
   for (const pieces of [[sent], [...sent].map((byte) => Buffer.of(byte))]) {
     const { frames, heard, say } = connect();
     say(...pieces);
@@ -278,7 +278,7 @@ it.each([
   ['another text', Buffer.from('PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n')],
   ['no SETTINGS', Buffer.concat([PREFACE, headersFrame(1)])],
   ['an acknowledgement', Buffer.concat([PREFACE, frame('settings', 0, 0, FLAG.ack)])],
-])('3.4 begins with SETTINGS, and refuses a preface with %s', (_, sent) => {
+])('3.4 the server sends SETTINGS first, and refuses a preface with %s', (_, sent) => {
   const { frames } = connect({ first: [sent] });
   expect([frames[0]?.type, errorsIn(frames)]).toEqual([FRAME.settings, ['connection protocol']]);
 });
@@ -290,7 +290,7 @@ describe('the server', () => {
     return { ...connection, stream: connection.streams[0] as Http2Stream };
   }
 
-  it('4.2 sends no frame above 16,384 bytes, and 4.3 continues a longer header block', () => {
+  it('sends no frame above 16,384 bytes, and splits a longer header block into CONTINUATION frames (4.2, 4.3)', () => {
     const { frames, stream, say } = open();
     const trailers = fields(`a ${'x'.repeat(20_000)}`);
     say(data(1, '', END));
@@ -306,13 +306,13 @@ describe('the server', () => {
     expect(new HeaderDecoder(Infinity).decode(Buffer.concat([last.payload, rest.payload]))).toEqual(trailers);
   });
 
-  it('4.3 decodes the headers of a stream that it refuses', () => {
+  it('decodes the headers of a stream that it refuses (4.3)', () => {
     const { frames, say } = open();
     say(block([0x44, 1, 47]), frame('headers', 5, Buffer.of(0x83, 0x86, 0x80 | 62), WHOLE));
     expect(errorsIn(frames)).toEqual(['stream 3 protocol']);
   });
 
-  it('4.3.1 begins the next header block with a size update when the client has set the table size', () => {
+  it('begins the next header block with a size update when the client has set the table size (4.3.1)', () => {
     const { frames, stream, say } = open();
     say(setting('headerTable', 100));
     stream.answer(OK, Buffer.alloc(0), OK);
@@ -320,13 +320,13 @@ describe('the server', () => {
     expect(ofType(frames, 'headers').map(({ payload }) => [...payload])).toEqual([[0x20, 0x88], [0x88]]);
   });
 
-  it('5.1.2 refuses streams above its limit, so that 8.7 the client may repeat them', () => {
+  it('refuses streams above its limit in a way that lets the client retry them (5.1.2, 8.7)', () => {
     const { frames, streams, say } = open();
     say(...Array.from({ length: 100 }, (_, at) => headersFrame(2 * at + 3)));
     expect([streams.length, errorsIn(frames)]).toEqual([100, ['stream 201 refused']]);
   });
 
-  it('5.4.1 ends only the affected connection after an internal error', () => {
+  it('ends only the affected connection after an internal error (5.4.1)', () => {
     const { frames, heard, stream, say } = open();
     vi.spyOn(stream.listener ?? expect.unreachable(), 'onData').mockImplementation(() => {
       throw new RangeError('a bug');
@@ -335,7 +335,7 @@ describe('the server', () => {
     expect([errorsIn(frames), heard]).toEqual([['connection internal'], ['RangeError: a bug']]);
   });
 
-  it('5.4.2 and 6.4 sends nothing on a stream that the client has reset', () => {
+  it('sends nothing on a stream that the client has reset (5.4.2, 6.4)', () => {
     const { frames, stream, say, aborted } = open();
     stream.write(Buffer.alloc(1));
     say(cancel(1));
@@ -344,7 +344,7 @@ describe('the server', () => {
     expect([frames, aborted()]).toEqual([[], 1]);
   });
 
-  it('6.5.3 and 6.7 acknowledges SETTINGS and PING, and no acknowledgement', () => {
+  it('acknowledges SETTINGS and PING, but does not reply to an acknowledgement (6.5.3, 6.7)', () => {
     const { frames, say } = open();
     const payload = Buffer.from('12345678');
     say(
@@ -359,7 +359,7 @@ describe('the server', () => {
     ]);
   });
 
-  it('6.8 serves no stream after GOAWAY, and names none of them in a second one', () => {
+  it('serves no stream opened after its GOAWAY, and does not raise the last stream id in a second GOAWAY (6.8)', () => {
     const { frames, session, streams, say } = open();
     session.close();
     say(headersFrame(3), widen(0, 0));
@@ -367,7 +367,7 @@ describe('the server', () => {
     expect(streams).toHaveLength(1);
   });
 
-  it('6.8 serves the streams that cross a graceful GOAWAY, until the client has answered its PING', () => {
+  it('still serves new streams after a graceful GOAWAY, until the client has acknowledged the PING (6.8)', () => {
     const { frames, session, streams, say } = open();
     session.drain();
     const [ping] = ofType(frames, 'ping');
@@ -376,28 +376,28 @@ describe('the server', () => {
     expect(streams).toHaveLength(2);
   });
 
-  it('6.8 answers the open streams of a client that sends GOAWAY', () => {
+  it('answers the open streams of a client that sends GOAWAY (6.8)', () => {
     const { frames, stream, say } = open();
     say(frame('goAway', 0, 8));
     stream.answer(OK, Buffer.alloc(3), OK);
     expect(sentBytes(frames)).toBe(3);
   });
 
-  it('6.9 gives back the connection window for DATA on a closed stream', () => {
+  it('replenishes the connection window for DATA on a closed stream (6.9)', () => {
     const { frames, say } = open();
     say(cancel(1), ...Array<Buffer>(513).fill(frame('data', 1, 16_384)));
     expect(ofType(frames, 'windowUpdate')).toMatchObject([{ stream: 0, payload: numbers(513 * 16_384) }]);
   });
 
-  it('6.9.1 refuses DATA beyond the connection window', () => {
+  it('refuses DATA beyond the connection window (6.9.1)', () => {
     const { frames, stream, say } = open();
-    // The window does not grow while the client takes no answers.
+    // The server does not replenish the window while the client reads no answers.
     stream.write(Buffer.alloc(30_000_000));
     say(...Array<Buffer>(1_025).fill(frame('data', 1, 16_384)));
     expect(errorsIn(frames)).toEqual(['connection flowControl']);
   });
 
-  it('6.9.1 respects both windows, and 6.9.2 a window that a setting has made negative', () => {
+  it('respects the stream and connection windows, even if a setting makes a window negative (6.9.1, 6.9.2)', () => {
     const { frames, stream, say } = open();
     const after = (...sent: readonly Buffer[]): number => (say(...sent), sentBytes(frames));
     say(setting('initialWindow', 10));
@@ -409,20 +409,20 @@ describe('the server', () => {
     expect(after(widen(0, 5))).toBe(65_540);
   });
 
-  it('8.1 resets, without an error, a request that continues after its answer', () => {
+  it('resets a stream with NO_ERROR if the request continues after its answer (8.1)', () => {
     const { frames, stream, say } = open();
     stream.end(OK);
     say();
     expect([frames[0]?.flags, errorsIn(frames)]).toEqual([END | WHOLE, ['stream 1 none']]);
   });
 
-  it('10.5 counts the resets that a client provokes like those that it sends', () => {
+  it('counts resets that a client provokes towards the flood limit, like resets that the client sends (10.5)', () => {
     const { frames, say } = open();
     say(Buffer.concat(Array.from({ length: 10_001 }, (_, at) => headersFrame(2 * at + 3, []))));
     expect(errorsIn(frames).at(-1)).toBe('connection calm');
   });
 
-  it('10.5 iterates over its streams only once for a thousand window updates or window settings', () => {
+  it('iterates over its streams only once for a thousand window updates or window settings (10.5)', () => {
     const { stream, say } = open();
     say(setting('initialWindow', 0));
     stream.write(Buffer.alloc(10_000));

@@ -6,8 +6,7 @@ const PRIORITY_BYTES = 5;
 const SETTING_BYTES = 6;
 
 /**
- * Throws {@link Http2Error} if a frame has a length or a stream that its type does not allow (RFC 9113,
- * section 6).
+ * Throws {@link Http2Error} if a frame has a length or a stream id that its type does not allow (RFC 9113, section 6).
  */
 export function checkFrame(frame: Frame): void {
   const { type, stream, payload } = frame;
@@ -56,18 +55,18 @@ export function contentOf({ type, flags, payload }: Frame): Buffer {
 }
 
 /**
- * What a SETTINGS frame means for this server, which never pushes and sends frames of the smallest maximum
- * size.
+ * The values of a SETTINGS frame that matter to this server. The other settings are irrelevant, because the server
+ * never pushes and never exceeds the smallest allowed maximum frame size.
  */
 export interface ClientSettings {
-  /** Null if the frame does not set it. */
+  /** Null if the frame does not set the initial window. */
   readonly initialWindow: number | null;
   readonly setsHeaderTable: boolean;
 }
 
 /**
- * Throws {@link Http2Error} at a value out of range (section 6.5.2). Of several values for one setting, the
- * last counts.
+ * Parses a SETTINGS payload. Throws {@link Http2Error} if a value is out of range (section 6.5.2). If a setting appears
+ * several times, its last value counts.
  */
 export function readSettings(payload: Buffer): ClientSettings {
   let initialWindow: number | null = null;

@@ -11,9 +11,9 @@ const MAX_HEADER_FRAMES = 8;
 /** The headers or trailers of a request. */
 export interface HeaderBlock {
   readonly stream: number;
-  /** Whether they end the request. */
+  /** Whether these headers end the request. */
   readonly isLast: boolean;
-  /** Null if they have more than {@link MAX_HEADER_BYTES}. */
+  /** Null if the headers exceed {@link MAX_HEADER_BYTES}. */
   readonly headers: readonly Header[] | null;
 }
 
@@ -25,7 +25,7 @@ export class HeaderBlocks {
   /** The block that awaits CONTINUATION frames. */
   #open: { readonly stream: number; readonly flags: number; readonly pieces: Buffer[] } | null = null;
 
-  /** Must see every frame: no other may come between those of a block. */
+  /** Call this for every frame. It checks that no other frame comes between the frames of a header block. */
   checkOrder({ type, stream }: Frame): void {
     if (this.#open === null) {
       if (type === FRAME.continuation) throw new Http2Error('protocol', 'a continuation of nothing');

@@ -11,7 +11,7 @@ import { FRAME, FrameReader, PREFACE } from './frames.ts';
 
 const MAX_BYTES = 32_768;
 
-/** The blocks that Node's own HTTP/2 makes of the headers of requests, sent over one connection. */
+/** Returns the header blocks that the HTTP/2 client of Node.js produces for these requests on one connection. */
 async function blocksOf(requests: readonly Readonly<Record<string, string>>[]): Promise<Buffer[]> {
   const blocks: Buffer[] = [];
   let enough = (): void => undefined;
@@ -50,7 +50,7 @@ const named = (headers: readonly Header[] | null): Record<string, string> =>
   Object.fromEntries((headers ?? []).map(({ name, value }) => [name, value]));
 
 describe('headers', () => {
-  it('are read as another implementation wrote them, with the dynamic table of earlier blocks', async () => {
+  it('are decoded as another implementation encoded them, using the dynamic table from earlier blocks', async () => {
     const text = fc.string({
       unit: fc
         .integer({ min: 0x21, max: 0xff })
@@ -68,7 +68,7 @@ describe('headers', () => {
       expect(named(decoder.decode(block))).toMatchObject({ ...requests[position] });
   });
 
-  it('are read as they were encoded here', () => {
+  it('survive a round trip through our own encoder and decoder', () => {
     const text = fc.string({ unit: 'binary-ascii', maxLength: 400 });
     fc.assert(
       fc.property(fc.array(fc.record({ name: text, value: text })), (headers) => {
@@ -78,7 +78,7 @@ describe('headers', () => {
     );
   });
 
-  it('that repeat the bytes of earlier ones are read with the table as it is then', () => {
+  it('that repeat the bytes of an earlier block are decoded with the current dynamic table', () => {
     const decoder = new HeaderDecoder(MAX_BYTES);
     const add = (value: string): Buffer =>
       Buffer.from([0x40, 1, ...Buffer.from('x'), 1, ...Buffer.from(value)]);
@@ -88,7 +88,7 @@ describe('headers', () => {
     expect(blocks.map((block) => named(decoder.decode(block))['x']).join('')).toBe('11122332');
   });
 
-  it('that are malformed are refused, whatever they are', () => {
+  it('made of arbitrary bytes never cause any error other than Http2Error', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
@@ -101,7 +101,7 @@ describe('headers', () => {
     );
   });
 
-  it('over the size limit are distinguished from those within it', () => {
+  it('decode to null if they exceed the size limit, and normally if they do not', () => {
     const header = { name: 'x', value: 'y'.repeat(1_000) };
     const decoder = new HeaderDecoder(10_000);
     expect(decoder.decode(encodeHeaders(Array.from({ length: 9 }, () => header)))).toHaveLength(9);

@@ -3,7 +3,7 @@ import { owned } from '@seaworthy/core';
 import { Http2Error } from './errors.ts';
 import { decodeHuffman } from './huffman.ts';
 
-/** Names are in lower case, as senders must have them. Each character is a byte. */
+/** A header field. Senders must use lower-case names. Each character represents one byte. */
 export interface Header {
   readonly name: string;
   readonly value: string;
@@ -32,7 +32,7 @@ const TABLE_BYTES = 4_096;
 const ENTRY_BYTES = 32;
 const NO_BYTES = Buffer.alloc(0);
 
-/** The HPACK decoder of one connection (RFC 7541). It is stateful: a header may refer to earlier ones. */
+/** The HPACK decoder of one connection (RFC 7541). It is stateful, because a header may refer to earlier headers. */
 export class HeaderDecoder {
   readonly #maxBytes: number;
   /** The dynamic table, the newest entry last. */
@@ -42,7 +42,10 @@ export class HeaderDecoder {
   #block: Buffer = NO_BYTES;
   #at = 0;
   #isTableChanged = false;
-  /** The previous block, if it left the table as it was. Most clients send the same bytes with every call. */
+  /**
+   * The previous block, if it did not change the dynamic table. It is cached because most clients send the same bytes
+   * with every call.
+   */
   #previous: { readonly block: Buffer; readonly headers: readonly Header[] | null } | null = null;
 
   /** `maxBytes`: the maximum decoded size of one header block. */
@@ -170,8 +173,8 @@ function malformed(what: string): Http2Error {
 const STATUS_200 = 0x88;
 
 /**
- * A dynamic table size update to 0 (RFC 7541, section 6.3). It meets every limit that a client may set, then
- * or later.
+ * A dynamic table size update to 0 (RFC 7541, section 6.3). That size satisfies any limit that a client may set, now or
+ * later.
  */
 export const NO_TABLE: Buffer = Buffer.of(0x20);
 

@@ -1,6 +1,6 @@
 /**
- * The code length in bits of each byte, and last that of EOS (RFC 7541, appendix B). The code is canonical:
- * codes are assigned in order of length, then of byte value.
+ * The code length in bits of each byte value, followed by the code length of EOS (RFC 7541, appendix B). The code is
+ * canonical: codes are assigned in order of length, then of byte value.
  */
 // prettier-ignore
 const BITS = [
@@ -18,8 +18,8 @@ const END_OF_STRING = 256;
 const MOST_BITS = 30;
 
 /**
- * The decoding tree. Each node has two entries, one for each bit: the index of a child or, if negative, the
- * complement of a byte.
+ * The decoding tree. Each node has two entries, one for each bit. An entry is the index of a child or, if it is
+ * negative, the bitwise complement of the decoded byte.
  */
 const TREE = buildTree();
 
@@ -45,7 +45,7 @@ function buildTree(): Int16Array {
 }
 
 /**
- * The text that the bytes from `start` to `end` stand for, one character per byte; null if they are
+ * Decodes the bytes from `start` to `end`, with one character for each decoded byte. Returns null if the input is
  * malformed.
  */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string | null {

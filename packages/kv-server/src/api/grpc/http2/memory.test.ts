@@ -5,7 +5,7 @@ import { connect, headersFrame } from '../../../testing/http2-session.ts';
 import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
 
-it('keeps about the bytes of the short messages that a stalled stream holds, and sends them in order', async () => {
+it('a stalled stream needs little more memory than the bytes of its short messages, and later sends them in order', async () => {
   const { streams, frames, say } = connect();
   const [stream] = streams;
   stream?.write(Buffer.alloc(65_535));
@@ -24,7 +24,7 @@ it('keeps about the bytes of the short messages that a stalled stream holds, and
   expect(sent.equals(expected)).toBe(true);
 });
 
-it('keeps neither slabs nor received bytes for an idle connection', async () => {
+it('an idle connection keeps neither slabs nor received bytes alive', async () => {
   const count = 300;
   const connections = Array.from({ length: count }, () => connect());
   const others = new OutgoingBytes();

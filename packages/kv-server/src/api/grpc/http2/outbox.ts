@@ -13,11 +13,11 @@ import type { Http2Stream } from './stream.ts';
 const HIGH_WATER_BYTES = SLICE_BYTES;
 const WRITES_PER_TICK = 4;
 /**
- * Streams take turns, so each counts as at most this many queued bytes. That leaves room for the long answers of
- * other streams.
+ * Streams take turns, so each stream counts as at most this many queued bytes. That leaves capacity for the long
+ * answers of other streams.
  */
 export const STREAM_SHARE_BYTES: number = SLICE_BYTES / 2;
-/** The client acknowledges this PING when it has received all that was sent before. */
+/** The client acknowledges this PING once it has received everything that was sent before the PING. */
 const RECEIPT_PING = Buffer.from('received');
 
 /** The connection's account of unsent bytes. */
@@ -41,7 +41,7 @@ export class Outbox {
   #isScheduled = false;
   /** The state of the table size update which tells the client that responses use no dynamic table. */
   #tableUpdate: 'unasked' | 'due' | 'sent' = 'unasked';
-  /** Streams that have data and a window of their own; the first one is next. */
+  /** The streams that have both data and some stream window left. The first of them sends next. */
   readonly #ready = new Set<Http2Stream>();
   /** Unsent bytes of all streams. */
   #heldBytes = 0;
@@ -70,11 +70,12 @@ export class Outbox {
 
   /** Bytes that a new response would wait behind. */
   get queuedBytes(): number {
-    // The socket is kept full for as long as any stream has data.
+    // Do not count the bytes up to the high-water mark, because the socket is kept that full for as long as any stream
+    // has data.
     return Math.max(0, this.unreadBytes - HIGH_WATER_BYTES) + this.#sharesBytes + this.#stalled.excessBytes;
   }
 
-  /** All unsent bytes but those that a few stalled streams may hold. */
+  /** All unsent bytes, except the bytes that a few stalled streams are allowed to hold. */
   get unsentBytes(): number {
     return this.unreadBytes + this.#heldBytes - this.#stalled.exemptBytes;
   }
@@ -84,17 +85,20 @@ export class Outbox {
     return this.#heldBytes > 0;
   }
 
-  /** Unsent bytes that are a reason to take no more requests. */
+  /** The unsent bytes that count when the session decides whether to accept more requests. */
   get excessBytes(): number {
     return this.unreadBytes + this.#heldBytes - this.#stalled.toleratedBytes;
   }
 
-  /** A client that reads nothing at all delays only itself, so its streams are not reset. */
+  /**
+   * Resets the stalled streams that exceed the limit. A client that reads nothing at all delays only itself, so its
+   * streams are not reset.
+   */
   resetStalled(): void {
     if (this.#hasCapacity) this.#stalled.resetExcess();
   }
 
-  /** Resets the streams that their client does not read, for as long as `isNeeded`. */
+  /** Resets the streams that the client does not read, as long as `isNeeded` returns true. */
   resetUnread(isNeeded: (stream: Http2Stream) => boolean): void {
     this.#stalled.resetUnread(isNeeded);
   }
@@ -128,8 +132,8 @@ export class Outbox {
   }
 
   /**
-   * The client has set the size of the header table. The next header block must confirm a size within it (RFC
-   * 9113, section 4.3.1).
+   * Call this when the client has set the size of the header table. The next header block must confirm a size within
+   * that limit (RFC 9113, section 4.3.1).
    */
   confirmHeaderTable(): void {
     if (this.#tableUpdate === 'unasked') this.#tableUpdate = 'due';
@@ -152,7 +156,7 @@ export class Outbox {
     this.#sendHeaders(id, FLAG.endStream, tail);
   }
 
-  /** Sends a stream's data from the end of the tick on, so that later writes share its frames. */
+  /** Starts sending a stream's data at the end of the tick, so that later writes in the same tick share its frames. */
   pumpSoon(stream: Http2Stream): void {
     this.#count(stream, stream.unsentBytes);
     if (stream.unsentBytes === 0 || stream.window <= 0) return;

@@ -10,8 +10,7 @@ let used = 0;
 const NO_SLAB = Buffer.alloc(0);
 
 /**
- * The pending output of one connection. Large chunks are not copied, as many connections may send the same
- * bytes.
+ * The pending output of one connection. Large chunks are not copied, because many connections may send the same bytes.
  */
 export class OutgoingBytes {
   #pieces: Uint8Array[] = [];
@@ -31,10 +30,10 @@ export class OutgoingBytes {
     writeFrameHeader(this.#slab, at, payloadBytes, type, flags, stream);
   }
 
-  /** The bytes must not change any more. */
+  /** Appends bytes, which the caller must not modify afterwards. */
   add(bytes: Uint8Array): void {
     if (bytes.length < LARGE_BYTES) {
-      // Reserve first: it may replace `#slab`.
+      // Reserve before reading `#slab`, because reserving may replace the slab.
       const at = this.#reserve(bytes.length);
       return this.#slab.set(bytes, at);
     }

@@ -1,6 +1,9 @@
 import type { Header } from './hpack.ts';
 
-/** Visible ASCII without upper case and colon (RFC 9113, section 8.2.1). */
+/**
+ * A header name consists of visible ASCII characters other than upper-case letters and the colon (RFC 9113, section
+ * 8.2.1).
+ */
 const NAME = /^[!-9;-@[-~]+$/;
 const WRONG_VALUE = /^[ \t]|[\0\r\n]|[ \t]$/;
 const LENGTH = /^\d{1,15}$/;
@@ -21,7 +24,7 @@ const PSEUDO: ReadonlyMap<string, number> = new Map([
   [':authority', AUTHORITY],
 ]);
 
-/** What the connection needs to know of a well-formed request. */
+/** What the connection needs to know about a well-formed request. */
 export interface RequestHead {
   /** Null without `content-length`. */
   readonly contentLength: number | null;

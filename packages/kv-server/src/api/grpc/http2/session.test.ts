@@ -6,14 +6,14 @@ import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { encodeHeaders } from './hpack.ts';
 
 describe('a silent client', () => {
-  it('stays as long as it answers pings', async () => {
+  it('stays connected as long as it answers pings', async () => {
     const { pings, after, isOver } = connect({ answersPings: true });
     await after(600_000);
     expect(pings()).toBeGreaterThan(3);
     expect(isOver()).toBe(false);
   });
 
-  it('stays as long as it reads what was sent before the ping', async () => {
+  it('stays connected as long as it is still reading the data sent before the ping', async () => {
     const { output, after, isOver } = connect();
     for (output.progressAt = 0; output.progressAt < 300_000; output.progressAt += 10_000) await after(10_000);
     expect(isOver()).toBe(false);
@@ -34,7 +34,7 @@ describe('a silent client', () => {
   });
 });
 
-it('lets a client ping after each answer, however many there are in a second', () => {
+it('the session lets a client ping after each answer, however many answers there are per second', () => {
   const { frames, streams, say } = connect();
   for (let answers = 0; answers < 10_100; answers++) {
     streams[0]?.write(Buffer.alloc(1));
@@ -43,13 +43,13 @@ it('lets a client ping after each answer, however many there are in a second', (
   expect(frames.filter(({ type }) => type === FRAME.ping).length).toBe(10_100);
 });
 
-it('tells the listener of a stream that it resets', () => {
+it("the session notifies a stream's listener when it resets the stream", () => {
   const { say, aborted } = connect();
   say(encodeFrame(FRAME.windowUpdate, 0, 1, numbers(0)));
   expect(aborted()).toBe(1);
 });
 
-it('withholds window updates from a client that reads no responses, until it resets their streams', () => {
+it('the session withholds window updates from a client that reads no responses, until the client resets those streams', () => {
   const { frames, streams, say } = connect();
   const widenings = (): number =>
     frames.filter(({ type, stream }) => type === FRAME.windowUpdate && stream === 0).length;
@@ -71,7 +71,7 @@ describe('data written in one tick', () => {
     stream?.write(...pieces);
     say();
     const data = frames.filter(({ type }) => type === FRAME.data).map(({ payload }) => payload);
-    // The client stops reading for now.
+    // The client's window allows only this much for now.
     const taken = Buffer.concat([...pieces, ...pieces]).subarray(0, 65_535);
     expect(data).toHaveLength(4);
     expect(Buffer.concat(data).equals(taken)).toBe(true);
@@ -83,7 +83,7 @@ describe('data written in one tick', () => {
   });
 });
 
-it('after two seconds, resets only as many unread streams as needed to unblock the others', async () => {
+it('after two seconds, the session resets only as many unread streams as needed to unblock the other streams', async () => {
   const { session, streams, say, after, aborted } = connect({ answersPings: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   for (let id = 3; id < 60; id += 2) say(headersFrame(id));
@@ -101,7 +101,7 @@ it('after two seconds, resets only as many unread streams as needed to unblock t
   expect(await resetAfter(100)).toEqual({ aborted: 14, holdsUp: false });
 });
 
-it('resets unread streams below its own limit while the server holds too many answers', async () => {
+it("while the server holds too many answers, the session resets unread streams even below the connection's own limit", async () => {
   const { session, output, streams, frames, say, after, aborted } = connect({ answersPings: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576 + 65_535), Buffer.alloc(1));
@@ -114,11 +114,11 @@ it('resets unread streams below its own limit while the server holds too many an
   expect(await resetAfter(1_000, true)).toEqual([0, 1_048_576]);
   expect(await resetAfter(2_000, false)).toEqual([0, 1_048_576]);
   expect(await resetAfter(0, true)).toEqual([1, 0]);
-  // etcd's clients resume their watches after this code.
+  // etcd's clients resume their watches after this error code.
   expect(frames.at(-1)).toMatchObject({ type: FRAME.reset, payload: numbers(HTTP2_CODES.internal) });
 });
 
-it('keeps a stalled stream whose data has not reached the client yet', async () => {
+it('the session keeps a stalled stream whose data has not reached the client yet', async () => {
   const { session, output, streams, say, after, aborted } = connect();
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576), Buffer.alloc(1));
@@ -126,11 +126,11 @@ it('keeps a stalled stream whose data has not reached the client yet', async () 
     await after(1_000);
     session.outbox.resetUnread(() => true);
   }
-  // The account closes the connection if nothing at all is read.
+  // Instead, the output account closes the connection if the client reads nothing at all.
   expect([aborted(), output.isBlocked]).toEqual([0, true]);
 });
 
-it('sends one frame of each stream in turn', () => {
+it('the session sends one frame of each stream in turn', () => {
   const { streams, frames, say } = connect();
   say(headersFrame(3), headersFrame(5));
   for (const [at, stream] of streams.entries()) stream.write(Buffer.alloc(at === 2 ? 10 : 1_048_576));
@@ -140,7 +140,7 @@ it('sends one frame of each stream in turn', () => {
   ]);
 });
 
-it('tells the account of a connection that its window is used up', () => {
+it('the session tells the output account when the connection window is used up', () => {
   const { output, streams, say } = connect();
   // The stream has window left, and the connection has none.
   say(encodeFrame(FRAME.windowUpdate, 0, 1, numbers(2 ** 30)));

@@ -27,7 +27,7 @@ export interface SessionOptions {
   readonly output: Output;
   /** Maximum number of concurrent streams. */
   readonly maxStreams: number;
-  /** Whether received bytes were put back into the socket, to be read later. Default: never. */
+  /** Returns true if it has put the received bytes back into the socket, to be read later. Default: never. */
   readonly postpones?: (piece: Buffer) => boolean;
   /** Wraps the reading of all frames that arrived at once, so that their requests can be batched. */
   readonly together?: (read: () => void) => void;
@@ -46,34 +46,37 @@ const INITIAL_WINDOW = 65_535;
 const STREAM_WINDOW = 1_048_576;
 const CONNECTION_WINDOW = 16 * 1_048_576;
 /**
- * Flood protection (RFC 9113, section 10.5): more frames per second than this that carry no request end the
- * connection.
+ * Flood protection (RFC 9113, section 10.5). The connection ends if the client sends more than this many frames per
+ * second that carry no request.
  */
 const MAX_IDLE_FRAMES = 10_000;
-/** Adjusting the windows of this many streams counts as one such frame. */
+/** Adjusting the windows of this many streams counts as one frame towards the flood limit. */
 const STREAMS_PER_FRAME = 16;
 const HANDSHAKE_MS = 10_000;
 /** Keepalive: a client is pinged after `SILENCE_MS` of silence, and must respond within `ANSWER_MS`. */
 export const SILENCE_MS = 60_000;
 export const ANSWER_MS = 20_000;
-/** Section 6.8: a first GOAWAY names the highest stream id, so that the requests that cross it are still served. */
+/**
+ * The first GOAWAY names the highest possible stream id, so that requests already in flight are still served (section
+ * 6.8).
+ */
 const ANY_STREAM = 2 ** 31 - 1;
-/** The PING that follows that GOAWAY. Its acknowledgement comes after the client's last request. */
+/** The PING that follows the first GOAWAY. Its acknowledgement arrives after the client's last request. */
 const DRAIN_PING = Buffer.from('draining');
 /** Time for a client to read the GOAWAY after a protocol violation. */
 const LINGER_MS = 1_000;
 /**
- * Backpressure: above this many unread bytes the socket is paused, and above this many unsent bytes the
- * receive window is not replenished.
+ * Backpressure. When more than this many framed bytes wait for the socket, reading from the socket is paused. When more
+ * than this many bytes are unsent in total, the receive window is not replenished.
  */
 const PAUSE_BYTES = 4 * 1_048_576;
 
 /**
  * The server side of one HTTP/2 connection (RFC 9113), which multiplexes many requests.
  *
- * It is our own for speed: a unary call costs 13 µs of CPU here and 59 µs with `node:http2`, which
- * creates a duplex stream and header objects for each. That difference is as much as all the rest of a put.
- * It has only what a gRPC server needs: no push, no priorities, and no dynamic table for responses.
+ * We implement HTTP/2 ourselves for speed. A unary call costs 13 µs of CPU here and 59 µs with `node:http2`, which
+ * creates a duplex stream and header objects for each call. The difference is as large as all the other work of a put.
+ * This implementation has only what a gRPC server needs: no push, no priorities, and no dynamic table for responses.
  * `conformance.test.ts` goes through the requirements of the RFCs by section.
  */
 export class Http2Session implements StreamLink {
@@ -86,7 +89,7 @@ export class Http2Session implements StreamLink {
   #preface: Buffer | null = Buffer.alloc(0);
   #hasSettings = false;
   #lastStream = 0;
-  /** The last stream that a GOAWAY has named. A later one must not name a higher one (section 6.8). */
+  /** The last stream id that a GOAWAY has named. A later GOAWAY must not name a higher id (section 6.8). */
   #lastServed: number | null = null;
   /** Bytes received since the last WINDOW_UPDATE for the connection. */
   #received = 0;
@@ -143,7 +146,7 @@ export class Http2Session implements StreamLink {
     return !this.#isClosing && !this.#isOver;
   }
 
-  /** Tells the client to open no more streams, and calls {@link close} once it has confirmed that. */
+  /** Tells the client to open no more streams, and calls {@link close} once the client has confirmed that. */
   drain(): void {
     if (this.#isDraining || !this.takesRequests) return;
     this.#isDraining = true;
@@ -231,7 +234,7 @@ export class Http2Session implements StreamLink {
   /** The keepalive timer. Detects a dead client, so that its connection slot and its watches are released. */
   #onSilence(): void {
     const { socket, clock, output } = this.#options;
-    // A paused socket is not read, so its silence proves nothing.
+    // The server does not read from a paused socket, so the client's silence proves nothing in that case.
     if (this.#hasReceived || socket.isPaused()) {
       this.#hasReceived = false;
       this.#cancelSilence = clock.schedule(SILENCE_MS, () => this.#onSilence());
@@ -239,7 +242,7 @@ export class Http2Session implements StreamLink {
     }
     this.#outbox.send(FRAME.ping, 0, 0, Buffer.alloc(8));
     this.#cancelSilence = clock.schedule(ANSWER_MS, () => {
-      // On a slow link, the ping waits behind the answers.
+      // On a slow link, the ping may still be queued behind answers, so a client that is reading counts as alive.
       if (this.#hasReceived || clock.monotonicNow() - output.progressAt < ANSWER_MS) return this.#onSilence();
       if (this.#outbox.holdsData)
         output.reportDrop(`the connection was closed: no response to a ping for ${ANSWER_MS} ms`);
@@ -268,8 +271,8 @@ export class Http2Session implements StreamLink {
         clock.schedule(LINGER_MS, () => socket.destroy()),
       );
     }
-    // Stop reading from a client that does not read its responses or ping acknowledgements. Data blocked by
-    // flow control must not count: the WINDOW_UPDATE that unblocks it arrives on this socket.
+    // Stop reading from a client that does not read its responses or ping acknowledgements. Data that is blocked by
+    // flow control must not count, because the WINDOW_UPDATE that unblocks it arrives on this socket.
     if (this.#outbox.unreadBytes > PAUSE_BYTES) this.#options.socket.pause();
   }
 
@@ -335,7 +338,7 @@ export class Http2Session implements StreamLink {
       case FRAME.goAway:
         return this.close();
       default:
-        // PRIORITY is advice (section 5.3.2), and other types are unknown.
+        // Ignore the frame. PRIORITY is only advisory (section 5.3.2), and all remaining types are unknown.
         this.#countIdle();
     }
   }
@@ -354,7 +357,7 @@ export class Http2Session implements StreamLink {
     if (stream.isHalfClosed) return this.#refuse(stream, 'streamClosed');
     if (stream.missingBytes !== null) stream.missingBytes -= data.length;
     if (hasWrongLength(stream, isLast)) return this.#refuse(stream, 'protocol');
-    // Before the listener answers, so that a complete request is not reset.
+    // Set this before the listener answers, so that a complete request is not reset.
     stream.isHalfClosed = isLast;
     if (length > 0 && !isLast) this.#outbox.send(FRAME.windowUpdate, 0, stream.id, numbers(length));
     if (data.length > 0) stream.listener?.onData(data);
@@ -366,7 +369,7 @@ export class Http2Session implements StreamLink {
     if (!stream.isOver) stream.listener?.onEnd();
   }
 
-  /** Returns undefined for a closed stream, and throws for one that was never opened. */
+  /** Returns undefined for a closed stream, and throws for a stream that was never opened. */
   #knownStream(id: number): Http2Stream | undefined {
     if (id === 0 || id % 2 === 0 || id > this.#lastStream)
       throw new Http2Error('protocol', `stream ${id} was not opened`);
@@ -374,8 +377,8 @@ export class Http2Session implements StreamLink {
   }
 
   /**
-   * A stream error (section 5.4.2). It counts toward the flood limit like a client's reset, or the client
-   * could evade that limit by provoking resets.
+   * Resets a stream after a stream error (section 5.4.2). This counts towards the flood limit like a reset by the
+   * client. Otherwise the client could evade that limit by provoking resets.
    */
   #refuse(stream: Http2Stream, code: Http2Code): void {
     this.reset(stream, code);
@@ -404,8 +407,8 @@ export class Http2Session implements StreamLink {
   #onTrailers({ stream: id, isLast, headers }: HeaderBlock): void {
     const stream = this.#knownStream(id);
     if (stream === undefined) {
-      // Trailers may cross a reset in flight. A new request cannot: its stream id was already used or skipped
-      // (section 5.1.1).
+      // The client may have sent trailers before it received the reset, which is harmless. A new request is an error,
+      // because its stream id was already used or skipped (section 5.1.1).
       if (headers?.some(({ name }) => name === ':method') === true)
         throw new Http2Error('protocol', `stream ${id} is opened after stream ${this.#lastStream}`);
       return this.#countIdle();
@@ -438,8 +441,8 @@ export class Http2Session implements StreamLink {
     this.#hasSettings = true;
     this.#cancelHandshake();
     const { initialWindow, setsHeaderTable } = readSettings(payload);
-    // Acknowledge first. The client applies its settings when it gets the acknowledgement, and would refuse frames
-    // that rely on them earlier.
+    // Acknowledge first. The client applies its settings only when it gets the acknowledgement, and would refuse any
+    // earlier frame that relies on those settings.
     this.#outbox.send(FRAME.settings, FLAG.ack, 0, Buffer.alloc(0));
     if (setsHeaderTable) this.#outbox.confirmHeaderTable();
     if (initialWindow !== null) this.#setInitialWindow(initialWindow);
@@ -481,9 +484,7 @@ export class Http2Session implements StreamLink {
     this.#endIfDone();
   }
 
-  /**
-   * Counts frames that carry no request toward the flood limit: they cost the server more than the sender.
-   */
+  /** Counts frames that carry no request towards the flood limit, because they cost the server more than the sender. */
   #countIdle(frames = 1): void {
     const now = this.#options.clock.monotonicNow();
     if (now - this.#idleSince > 1_000) {
@@ -497,7 +498,8 @@ export class Http2Session implements StreamLink {
 }
 
 /**
- * Whether the body of a request differs from its `content-length`, which makes it malformed (section 8.1.1).
+ * Whether the length of a request body differs from its `content-length`, which makes the request malformed (section
+ * 8.1.1).
  */
 function hasWrongLength({ missingBytes }: Http2Stream, isWhole: boolean): boolean {
   return missingBytes !== null && (isWhole ? missingBytes !== 0 : missingBytes < 0);

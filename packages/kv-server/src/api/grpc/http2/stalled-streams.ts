@@ -4,31 +4,36 @@ import type { Http2Stream } from './stream.ts';
 
 /** Up to this many bytes in stalled streams do not apply backpressure to the connection's other requests. */
 export const MAX_BYTES: number = 16 * 1_048_576;
-/** One stream counts with no more than this, since a watch gets a revision of any size in one message. */
+/**
+ * One stream counts as at most this many bytes, because a watch receives a whole revision, of any size, in one message.
+ */
 const MAX_BYTES_EACH = 4 * 1_048_576;
 /** A stream counts as unread if it is still stalled this long after its data has reached the client. */
 export const UNREAD_MS = 2_000;
 const UNREAD = 'it was not read while other answers waited';
 
 /**
- * The streams of a connection that wait for their own window. A proxy shares one connection among its clients, so the
- * answers that one of them does not read must not delay the others.
+ * The streams of a connection that are blocked by their own flow control window. A proxy shares one connection among
+ * its clients, so the unread answers of one client must not delay the other clients.
  */
 export class StalledStreams {
   readonly #clock: Clock;
-  /** When the client last took data of each stream, the longest ago first. */
+  /** When the client last accepted data on each stream, oldest first. */
   readonly #since = new Map<Http2Stream, number>();
-  /** The streams of which the client has taken more than their first window. */
+  /** The streams on which the client has accepted more data than the initial window. */
   readonly #read = new WeakSet<Http2Stream>();
   #bytes = 0;
   #countedBytes = 0;
   #lastResetAt = -Infinity;
   readonly #requestReceipt: () => void;
   #receipt: { readonly requestedAt: number; arrivedAt: number } | null = null;
-  /** Streams that have been stalled since this time are unread. */
+  /** Streams that have been stalled since this time or earlier count as unread. */
   #unreadSince = -Infinity;
 
-  /** After `requestReceipt`, {@link onReceipt} is called once the client has received all that was sent until then. */
+  /**
+   * After each call of `requestReceipt`, {@link onReceipt} is called once the client has received everything sent
+   * before that call.
+   */
   constructor(clock: Clock, requestReceipt: () => void) {
     this.#clock = clock;
     this.#requestReceipt = requestReceipt;
@@ -53,8 +58,8 @@ export class StalledStreams {
   }
 
   /**
-   * The stalled bytes that do not hold back the receive window. Here every byte counts, because a stream's requests
-   * make it send more.
+   * The stalled bytes that do not stop the receive window from being replenished. No cap per stream applies here,
+   * because further requests on a stream make that stream send even more.
    */
   get toleratedBytes(): number {
     return Math.min(this.#bytes, MAX_BYTES);
@@ -73,7 +78,7 @@ export class StalledStreams {
     if (bytes > 0 && !this.#since.has(stream)) this.#since.set(stream, this.#clock.monotonicNow());
   }
 
-  /** Resets unread streams, the oldest first, for as long as `isNeeded`. */
+  /** Resets unread streams, oldest first, as long as `isNeeded` returns true. */
   resetUnread(isNeeded: (stream: Http2Stream) => boolean): void {
     for (const [stream, since] of this.#since)
       if (isNeeded(stream) && this.#isUnread(since)) stream.drop(UNREAD);
@@ -94,7 +99,10 @@ export class StalledStreams {
     }
   }
 
-  /** On a slow link, a stream's window is also closed while its data is on the way. */
+  /**
+   * Whether a stream that has been stalled since `since` counts as unread. The client must first confirm that the data
+   * has arrived, because on a slow link a stream's window is also closed while its data is in transit.
+   */
   #isUnread(since: number): boolean {
     const now = this.#clock.monotonicNow();
     if (this.#receipt !== null && now - this.#receipt.arrivedAt >= UNREAD_MS)

@@ -2,10 +2,13 @@ import { owned } from '@seaworthy/core';
 
 import type { Http2Code } from './errors.ts';
 
-/** Waiting pieces are joined up to this length, so that their objects take little memory beside their bytes. */
+/**
+ * Waiting pieces are joined up to this length, so that the overhead of their objects is small compared with their
+ * bytes.
+ */
 const JOINED_BYTES = 2_048;
 
-/** What a stream needs of its connection. */
+/** What a stream needs from its connection. */
 export interface StreamLink {
   /** Sends as much of a stream's data as flow control allows. */
   pump(stream: Http2Stream): void;
@@ -68,7 +71,7 @@ export class Http2Stream {
     this.#link.pump(this);
   }
 
-  /** The bytes must not change any more. */
+  /** Queues data, which the caller must not modify afterwards. */
   write(...pieces: readonly Uint8Array[]): void {
     if (this.isOver) return;
     for (const piece of pieces) {
@@ -93,7 +96,7 @@ export class Http2Stream {
     this.#link.pump(this);
   }
 
-  /** The whole answer at once. */
+  /** Sends the headers, the body and the trailers in one call. */
   answer(head: Buffer, body: Uint8Array, tail: Buffer): void {
     if (this.isOver) return;
     this.head = head;
@@ -104,7 +107,7 @@ export class Http2Stream {
   }
 
   /**
-   * Shortens {@link body} once half of it is sent. To do so for each piece would move a long list each time.
+   * Shortens {@link body} once half of it is sent. Shortening it after each piece would move a long array each time.
    */
   dropSent(): void {
     if (2 * this.firstUnsent < this.body.length) return;
@@ -119,8 +122,9 @@ export class Http2Stream {
   }
 
   /**
-   * Resets a stream that the client reads too slowly. etcd's clients resume a watch after INTERNAL_ERROR, and give it up
-   * after ENHANCE_YOUR_CALM or CANCEL. REFUSED_STREAM would tell them that a write had no effect.
+   * Resets a stream that the client reads too slowly, with INTERNAL_ERROR. etcd's clients resume a watch after that
+   * code, whereas they abandon the watch after ENHANCE_YOUR_CALM or CANCEL. REFUSED_STREAM would wrongly tell them that
+   * a write had no effect.
    */
   drop(why: string): void {
     if (!this.isOver) this.#link.reportDrop(`a gRPC stream was reset: ${why}`);
