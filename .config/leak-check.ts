@@ -2,7 +2,9 @@ import { afterAll, vi } from 'vitest';
 
 import { activeResources, untilReleased } from '../tools/test-support/src/active-resources.ts';
 
-/** What earlier files of this worker have left, and failed for. */
+/**
+ * The resources that earlier test files in this worker have leaked. Those files have already failed because of them.
+ */
 const REPORTED = Symbol.for('seaworthy.reportedLeaks');
 const worker = globalThis as { [REPORTED]?: string[] };
 

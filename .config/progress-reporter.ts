@@ -36,7 +36,7 @@ export class ProgressReporter extends DefaultReporter {
     super.onTestRunEnd(...results);
   }
 
-  /** This is only advice, because every file is slow on a busy machine. */
+  /** Slow files are only reported and do not fail the run, because every file is slow on a busy machine. */
   #printHeavyFiles(files: readonly TestModule[]): void {
     const heavy = files
       .filter((file) => file.project.name === 'quick' && durationOf(file) >= HEAVY_MS)

@@ -1,6 +1,6 @@
 import { defineConfig } from 'vitest/config';
 
-/** All packages in one run, for one figure of coverage: `npm run coverage`. */
+/** Tests all packages in one run, so that `npm run coverage` reports a single coverage figure. */
 export default defineConfig({
   test: {
     projects: ['packages/*'],

@@ -41,10 +41,16 @@ function project(test: NonNullable<TestProjectInlineConfiguration['test']>): Tes
   return { root, plugins: [compiledCode()], resolve: { alias }, test: { setupFiles, ...test } };
 }
 
-/** Tests that talk only to loopback need no further authorities, and every Node.js that they start would parse them. */
+/**
+ * Tests that connect only to loopback need no extra certificate authorities. The variable is cleared because every
+ * Node.js process that a test starts would otherwise parse those certificates.
+ */
 const env = { NODE_EXTRA_CA_CERTS: '' };
 
-/** Each of these takes over a minute of two shared cores for a few scenarios. They run nightly, whatever their kind. */
+/**
+ * Each of these files takes over a minute on two shared cores, for only a few scenarios. They run nightly, whatever
+ * their kind.
+ */
 const SLOW = named('*.slow.*');
 
 /** These test the repository's own tools and not the product, so a release does not run them. */
@@ -89,7 +95,7 @@ export default defineConfig({
         exclude: ['**/node_modules/**', ...named('*.*')],
         sequence: { groupOrder: 2 },
       }),
-      // Each of these takes seven seconds or more of two shared cores, so `npm test` leaves them out.
+      // Each of these files takes seven seconds or more on two shared cores, so `npm test` leaves them out.
       project({ name: 'heavy', ...firstTier, include: named('*.heavy'), sequence: { groupOrder: 2 } }),
       project({
         name: 'integration',
@@ -122,7 +128,7 @@ export default defineConfig({
         maxWorkers: cores,
         sequence: { groupOrder: 6 },
       }),
-      // Each of these files has several chaos runs at a time.
+      // Each of these files performs several chaos runs in parallel.
       project({
         name: 'detection',
         ...secondTier,

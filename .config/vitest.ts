@@ -17,8 +17,9 @@ export const setupFiles = ['./equal-bytes.ts', './leak-check.ts', './without-npm
 );
 
 /**
- * Ends a test that hangs. It is longer than the deadline of `until`, whose message says more, and leaves a test of 25 seconds
- * enough time on a busy machine. A longer test names its own timeout.
+ * The timeout for a test that hangs. It is longer than the deadline of `until`, because `until` gives a more useful
+ * error message. It also leaves enough time on a busy machine for a test that normally takes 25 seconds. A longer test
+ * sets its own timeout.
  */
 export const timeouts: TestConfig = { testTimeout: 180_000, hookTimeout: 180_000 };
 

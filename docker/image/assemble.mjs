@@ -1,6 +1,7 @@
-// Lays out the files of the image. The Dockerfile runs the copy of this folder that is in the server's bundle:
-// `node image/assemble.mjs /image` writes /image/opt for /opt/seaworthy, and /image/bin for /usr/local/bin.
-// Each command is there as its single file, and in the form that starts from a compile cache, which is cut out of that file.
+// Lays out the files of the image. The Dockerfile runs the copy of this folder that is in the server's bundle: `node
+// image/assemble.mjs /image` writes /image/opt for /opt/seaworthy, and /image/bin for /usr/local/bin.
+// Each command is installed in two forms: as a single file, and as a program that is extracted from that file and
+// starts from a compile cache.
 import { execFileSync, fork, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -34,7 +35,10 @@ function addCommand(name) {
   return launcher;
 }
 
-/** The image's user cannot write the compile cache, so the commands run once here. They also work without it. */
+/**
+ * Runs the commands once during the build to fill the compile cache, because the image's user cannot write to it. The
+ * commands also work without the cache.
+ */
 async function warmUpServer(launcher) {
   const flags =
     '--data-dir /tmp/warm-up --node-id n1 --listen-clients 127.0.0.1:0 --listen-peers 127.0.0.1:0';
@@ -52,7 +56,10 @@ function warmUpClient(launcher) {
     spawnSync(process.execPath, [launcher, ...command, '--help'], { stdio: 'ignore' });
 }
 
-/** Perl, which Debian and Ubuntu always have, needs a fraction of the memory and time of Node.js. */
+/**
+ * The health check uses Perl if possible, because Perl needs a fraction of the memory and time of Node.js. Debian and
+ * Ubuntu always include it.
+ */
 function addHealthCheck() {
   let [interpreter, script] = [process.execPath, 'health.cjs'];
   try {

@@ -98,7 +98,10 @@ function report(seeds) {
   });
 }
 
-/** For each character, 1 if any run executed it. Inner ranges come after the ranges around them. */
+/**
+ * For each character of `text`, 1 if any run executed it. In the coverage data, a nested range comes after the range
+ * that contains it.
+ */
 function reachedIn(text, runs) {
   const reached = new Uint8Array(text.length + 1);
   for (const functions of runs) {

@@ -28,7 +28,8 @@ export const system = (snapshotIsolation) => ({
 });
 
 /**
- * The program must not reconnect by itself: it would go on with the rest of a transaction, outside of it.
+ * The `mariadb` program must not reconnect by itself, or it would run the remaining statements outside their
+ * transaction.
  * @type {import('./sql-client.mjs').Connect}
  */
 async function connect({ host, port }, _context, level) {
@@ -45,7 +46,8 @@ async function connect({ host, port }, _context, level) {
     for (let line; (line = await mariadb.next()) !== 'END'; rows.push(line)) {
       const [, code, sqlState, message] = /^ERROR (\d+) \((\w+)\).*?: (.*)/.exec(line) ?? [];
       if (code === undefined) continue;
-      // Codes from 2000 are the program's own, such as for a lost connection.
+      // Error codes of 2000 and above come from the client program and not from the server, such as for a lost
+      // connection.
       if (Number(code) >= 2000) {
         mariadb.close();
         throw new Error(message);

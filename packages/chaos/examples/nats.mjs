@@ -29,7 +29,7 @@ async function request(node, subject, body, signal) {
   );
   while (!(await lines.next()).startsWith('MSG '));
   const answer = JSON.parse(await lines.next().finally(lines.close));
-  // A stream that is gone is an answer too: it holds nothing.
+  // A missing stream is a valid answer, and counts as an empty set.
   if (answer.error && answer.error.err_code !== STREAM_NOT_FOUND) throw new Error(answer.error.description);
   return answer;
 }

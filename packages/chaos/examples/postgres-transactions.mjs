@@ -32,7 +32,8 @@ async function connect({ host, port }, level) {
 }
 
 /**
- * When psql exits, the error has the end of all that it has printed to standard error.
+ * When psql exits, the error contains the end of its standard error output. This removes the errors of earlier
+ * statements.
  * @type {(error: Error) => never}
  */
 function withoutEarlierErrors({ message }) {

@@ -64,7 +64,7 @@ export const sqlClient = (connect, onConflict) => async (node, context) => {
   };
 };
 
-/** SQL has no name for snapshot isolation and the levels just below it; databases offer it as REPEATABLE READ. */
+/** SQL has no name for snapshot isolation or for the levels just below it. Databases offer these as REPEATABLE READ. */
 function sqlLevel(isolation = 'serializable') {
   if (isolation.endsWith('serializable')) return 'SERIALIZABLE';
   if (isolation.endsWith('read-uncommitted')) return 'READ UNCOMMITTED';

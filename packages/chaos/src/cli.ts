@@ -10,7 +10,8 @@ process.stdout.on('error', () => {
   setInterval(poll, 500).unref();
 });
 
-// Node.js exits with 1 after an uncaught error, and a test may call `process.exit`. Neither may pass for a verdict.
+// Node.js exits with 1 after an uncaught error, and a test may call `process.exit`. Neither exit code may be mistaken
+// for a verdict.
 function onEarlyExit(code: number): void {
   if (code === EXIT.crash) return;
   process.stderr.write(`crashed: ${NO_VERDICT}\n`);

@@ -51,7 +51,7 @@ export class ChaosError extends Error {
   }
 }
 
-/** A history that cannot be read, and the line (from 1) where that became clear. */
+/** The error for a history that cannot be read. `line` is the line, counted from 1, at which the problem was found. */
 export class HistoryFormatError extends ChaosError {
   override readonly name = 'HistoryFormatError';
   readonly line: number;
@@ -65,7 +65,10 @@ export class HistoryFormatError extends ChaosError {
   }
 }
 
-/** The message of a client's error, with the code of the system error behind it: `fetch` tells that only in `cause`. */
+/**
+ * The message of a client's error, followed by the code of the underlying system error. `fetch` reports that code only
+ * in `cause`.
+ */
 export function describeClientError(thrown: unknown): string {
   const message = messageOf(thrown);
   for (let error = thrown, depth = 0; error instanceof Error && depth < 4; error = error.cause, depth++) {
@@ -87,8 +90,8 @@ const CONTROL = /(?![\t\n]|\r\n)[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
 const CI_COMMAND = /:(?<=^[^\S\n]*:)(?=:[^\n]*::)|#(?=#(?:vso|teamcity)?\[)/gimu;
 
 /**
- * Messages quote what nodes and clients wrote, which no terminal or CI service may take for a command. This escapes as JSON does,
- * so that a JSON text keeps its value. A second call changes nothing.
+ * Escapes text so that no terminal or CI service interprets it as a command, since messages quote what nodes and
+ * clients wrote. JSON escapes are used, so a JSON text keeps its value. Escaping a text twice has no further effect.
  */
 export function printable(text: string): string {
   const escape = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;

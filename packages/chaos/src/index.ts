@@ -1,9 +1,10 @@
 /**
- * Jepsen-style tests of distributed systems: start a cluster, run a workload, inject faults, record the
- * history of the clients, and check it against a model.
+ * Jepsen-style tests of distributed systems: start a cluster, run a workload, inject faults, record the history of the
+ * clients, and check it against a model.
  *
- * This entry point has everything: the entry point `runner`, the level of experiments and environments below it,
- * and the tests of Seaworthy's own store. A test of another system imports `runner`, which loads much less.
+ * This entry point exports everything: all of the entry point `runner`, the lower-level API of experiments and
+ * environments, and the tests of Seaworthy's own store. A test of another system imports `runner`, which loads much
+ * less.
  *
  * @packageDocumentation
  */

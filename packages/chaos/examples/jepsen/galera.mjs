@@ -18,13 +18,14 @@ const system = (syncWait) => ({
   user: 'nobody',
   // Galera suspects a node after 5 s. Faults in quicker succession can leave it without a primary component for good.
   electionTimeoutMs: 5000,
-  // The other nodes copy the files of the first as they join.
+  // Only the first node is set up. The other nodes copy its files when they join.
   setUp: ({ index, dataDir, run }) => index === 0 && run(['mariadb-install-db', ...server(dataDir)]),
   command: ({ host, index, nodes, dataDir }) => [
     ...['mariadbd', ...server(dataDir), `--bind-address=${host}`, '--socket=', '--skip-name-resolve'],
     ...['--skip-grant-tables', '--binlog-format=ROW', '--wsrep-on', `--wsrep-node-address=${host}`],
     ...['--wsrep-provider=/usr/lib/galera/libgalera_smm.so', `--wsrep-sync-wait=${syncWait}`],
-    // After a total outage the nodes do not know their positions, and would by themselves start from one that may lag.
+    // After a total outage, the nodes do not know their log positions. Automatic recovery could then restart the
+    // cluster from a node that lags behind.
     '--wsrep-provider-options=gcache.size=16M;pc.recovery=false',
     `--wsrep-cluster-address=gcomm://${nodes.map((node) => node.host)}`,
     ...(index === 0 && !existsSync(`${dataDir}/grastate.dat`) ? ['--wsrep-new-cluster'] : []),
@@ -36,7 +37,8 @@ async function client({ host, port }) {
   const sql = await mysql.createConnection({ host, port, user: 'root', database: 'test', rowsAsArray: true });
   // The next query reports a lost connection too, so the event adds nothing.
   sql.on('error', () => {});
-  // A node outside the primary component refuses this. The operation then fails, instead of having an unknown outcome.
+  // A node outside the primary component refuses this query. The operation then fails, instead of having an unknown
+  // outcome.
   await sql
     .query('SELECT 1 FROM mysql.db')
     .catch((/** @type {Error} */ error) => sql.end().then(() => Promise.reject(error)));

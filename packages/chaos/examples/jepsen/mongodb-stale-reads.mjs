@@ -1,5 +1,5 @@
 // "Jepsen: MongoDB stale reads" (2015), https://aphyr.com/posts/322-call-me-maybe-mongodb-stale-reads
-// It reports stale and dirty reads. This test mostly finds a dirty one: a value that is later rolled back.
+// It reports stale and dirty reads. This test mostly finds dirty reads, which return a value that is later rolled back.
 import { defineTest, nemesis } from '@seaworthy/chaos/runner';
 import { MongoClient } from 'mongodb';
 
@@ -30,7 +30,7 @@ function connect({ host, port }, level) {
 }
 
 /**
- * The version makes the primary replicate a write of the value that it already has.
+ * Incrementing the version forces the primary to replicate the write, even if the value does not change.
  * @param {number} value
  */
 const change = (value) => ({ $set: { value }, $inc: { version: 1 } });

@@ -1,6 +1,6 @@
 // "NATS 2.12.1" (Jepsen, 2025), https://jepsen.io/analyses/nats-2.12.1
-// JetStream acknowledges a message at once, but syncs only every two minutes, so a power loss takes it away.
-// There is no safe twin, because `sync_interval: always` needs NATS 2.10, and Debian 12 has 2.9.
+// JetStream acknowledges a message at once, but syncs only every two minutes, so a power loss can lose the message.
+// There is no safe variant, because `sync_interval: always` needs NATS 2.10, and Debian 12 has 2.9.
 import { setTimeout } from 'node:timers/promises';
 
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';
@@ -28,7 +28,7 @@ async function form(nodes, signal) {
   } finally {
     await connection.close();
   }
-  // The stream itself shall be on disk, as an older one would be, so that only messages are at stake.
+  // Sync the new stream to disk, as an older stream would be, so that only messages can be lost.
   for (const node of nodes) await node.run(['sync', '--file-system', '.']);
 }
 
@@ -53,7 +53,7 @@ async function client(node) {
   };
 }
 
-/** INVALID: acknowledged messages are lost. Only a run that names a power loss has one. */
+/** INVALID: acknowledged messages are lost. A power loss is injected only if the test asks for it by name. */
 export default defineTest({
   system: { ...system, form, needsOwnAddress: true },
   client,

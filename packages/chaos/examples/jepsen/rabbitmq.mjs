@@ -35,7 +35,7 @@ const system = (partitionHandling) => ({
 /** @type {(type: string) => Client} */
 const client = (type) => async (node) => {
   const connection = await amqp.connect(`amqp://${node.host}:${node.port}`, { noDelay: true });
-  // The operation that an error interrupts rejects too, so the events add nothing.
+  // An error also rejects the operation that it interrupts, so the error events need no handling.
   const channel = (await connection.on('error', () => {}).createConfirmChannel()).on('error', () => {});
   /** @param {string} key */
   const declare = (key) => channel.assertQueue(key, { durable: true, arguments: { 'x-queue-type': type } });
@@ -61,7 +61,9 @@ const workload = workloads.queue({ delivery: 'at-least-once', keys: 2 });
 /** @type {TestDefinition} */
 const test = { workload, nemesis: ['single'], rate: 30, timeLimit: 35, startTimeoutMs: 90_000, strict: true };
 
-/** INVALID: both sides of a partition confirm messages to a mirrored queue, and one drops its own as it rejoins. */
+/**
+ * INVALID: both sides of a partition confirm messages to a mirrored queue. One side drops its messages when it rejoins.
+ */
 export default defineTest({ ...test, nodes: 2, system: system('autoheal'), client: client('classic') });
 
 /** VALID: a quorum queue confirms a message only once a majority has it. */

@@ -64,5 +64,8 @@ const test = { ...load, system, startTimeoutMs: 90_000, strict: true };
 /** INVALID: a server answers reads from its own copy, which may lack acknowledged writes. */
 export default defineTest({ ...test, client: client(false) });
 
-/** VALID: a write goes through a quorum, and so brings the server up to date. `sync` asks no quorum. */
+/**
+ * VALID: a write before each read goes through a quorum, and so brings the server up to date. `sync` would not ask a
+ * quorum.
+ */
 export const safe = defineTest({ ...test, client: client(true), timeLimit: 60 });

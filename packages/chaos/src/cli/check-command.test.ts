@@ -30,21 +30,21 @@ async function check(
   return [code, ...output];
 }
 
-it('ends as unknown when it is interrupted before the history was read', async () => {
+it('check reports UNKNOWN if it is interrupted before it has read the history', async () => {
   expect(await check([READ], AbortSignal.abort())).toEqual([
     2,
     'UNKNOWN: interrupted before the history was read',
   ]);
 });
 
-it('ends as unknown when no operation succeeded', async () => {
+it('check reports UNKNOWN if no operation succeeded', async () => {
   expect(await check([READ, { ...READ, type: 'fail' }], new AbortController().signal)).toEqual([
     2,
     expect.stringMatching(/^UNKNOWN: no operation succeeded/),
   ]);
 });
 
-it('checks transactions at a level, and refuses a level for another model', async () => {
+it('check applies --isolation to transactions, and refuses that flag for a model without transactions', async () => {
   const events = [[['append', 'x', 1]], [['r', 'x', []]]].map((value) => ({ process: 0, type: 'ok', value }));
   const { signal } = new AbortController();
   const at = (isolation: string, model = 'list-append') => check(events, signal, { model, isolation });

@@ -32,7 +32,8 @@ async function checkSource(
 ): Promise<Outcome | undefined> {
   const options = { ...given, model: chosen.name };
   const run = await findRun(source, options);
-  // Maelstrom's names are aliases for the histories of other tools, and workloads of their own in a run.
+  // For the history of another tool, Maelstrom's workload names are aliases of our models. In a history that the runner
+  // has recorded, they name workloads in their own right.
   if (run !== undefined && given.model !== chosen.name && findObstacle(run, given) === undefined)
     return await checkRunHistory(source, run, { ...chosen, options: {} }, options);
   if (run === undefined) return await checkOperations(source, chosen, options);
@@ -52,13 +53,17 @@ async function checkOperations(
   const isPlainModel = MODEL_NAMES.includes(chosen.name) && (consistency ?? delivery) === undefined;
   if (isPlainModel) return await checkModel(source, options);
   if (consistency !== 'linearizable') return await checkForeignHistory(source, chosen, options);
-  // A linearizable workload has both checks. The model reads the history itself, as it knows drains and draws pictures.
+  // A linearizable workload is checked for both convergence and linearizability. The model reads the history again by
+  // itself, because it understands drain operations and can draw a picture.
   const converged = await checkForeignHistory(source, chosen, options, { keep: true });
   const linearizable = await checkModel(source, options);
   return linearizable?.verdict === 'invalid' || converged?.verdict === 'valid' ? linearizable : converged;
 }
 
-/** A history must not control the terminal. The escapes are those of JSON, so they suit both outputs. */
+/**
+ * Escapes control characters, so that a history cannot send commands to the terminal. JSON escapes are used, because
+ * they suit both the text output and the JSON output.
+ */
 function escapeControls(text: string): string {
   return text.replace(/[^\P{Cc}\n]/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }

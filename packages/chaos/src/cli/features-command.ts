@@ -9,7 +9,10 @@ export interface FeaturesFlags {
   readonly seed?: number;
 }
 
-/** Runs locks, leases and watches through restores and recoveries of a cluster of its own; returns the exit code. */
+/**
+ * Starts a cluster, and tests locks, leases and watches while the cluster is restored and recovered. Returns the exit
+ * code.
+ */
 export async function featuresCommand(flags: FeaturesFlags, print: (text: string) => void): Promise<number> {
   const { seed = randomInt(0, 2 ** 32) } = flags;
   const folder = await temporaryFolder('seaworthy-features-');

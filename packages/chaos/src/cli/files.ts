@@ -10,7 +10,10 @@ export function startFolder(): string {
   return process.env['INIT_CWD'] ?? process.cwd();
 }
 
-/** The path as it is, unless it exists only relative to {@link startFolder}. */
+/**
+ * Returns the path unchanged, unless the file exists only relative to {@link startFolder}. In that case the path is
+ * resolved against that folder.
+ */
 export function findPath(path: string): string {
   const typed = resolve(startFolder(), path);
   return !existsSync(path) && existsSync(typed) ? typed : path;

@@ -22,7 +22,7 @@ export interface HostileFlags {
   readonly json: boolean;
 }
 
-/** Runs misbehaving clients against a cluster of its own; returns the exit code. */
+/** Starts a cluster and runs misbehaving clients against it. Returns the exit code. */
 export async function hostileCommand(flags: HostileFlags, print: (text: string) => void): Promise<number> {
   const { timeLimit, seed = randomInt(0, 2 ** 32), json } = flags;
   if (timeLimit < LEAST_MS) throw new ChaosError('bad_arguments', '--time-limit: expected at least 20 s');

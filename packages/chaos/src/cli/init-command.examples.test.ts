@@ -24,7 +24,7 @@ async function initialized({ onTestFinished }: Pick<TestContext, 'onTestFinished
 }
 
 it.concurrent(
-  'the written test finds its bug where the package is not installed, and can be checked again',
+  'the test that init writes finds its bug without the package being installed, and its run can be checked again',
   async (context) => {
     const { expect } = context;
     const folder = await initialized(context);
@@ -47,7 +47,7 @@ it.concurrent(
 it.concurrent.for([
   ["import('node:events').then(({ EventEmitter }) => new EventEmitter().emit('error', new Error('reset')))"],
   ['process.exit(0)'],
-])('a test that ends the process by %s gets no exit code of a verdict', async ([statement], context) => {
+])('a test that ends the process with %s exits with the code for a crash, and not with a verdict', async ([statement], context) => {
   const folder = await initialized(context);
   const file = join(folder, 'chaos', 'test.mjs');
   await writeFile(file, (await readFile(file, 'utf8')).replace('const request =', `${statement};\n$&`));
@@ -68,7 +68,7 @@ it.concurrent('analyze keeps the flags that changed the workload of a test file'
     .toMatchObject({ code: 1 });
 });
 
-it.concurrent('runs from node:test as the manual shows', async (context) => {
+it.concurrent('the test that init writes runs under node:test as the manual shows', async (context) => {
   const folder = await initialized(context);
   await mkdir(join(folder, 'node_modules', '@seaworthy'), { recursive: true });
   await symlink(PACKAGE, join(folder, 'node_modules', '@seaworthy', 'chaos'));
@@ -83,7 +83,7 @@ it.concurrent('runs from node:test as the manual shows', async (context) => {
   context.expect(code).toBe(0);
 });
 
-it.concurrent('fails a Vitest test with the summary', async (context) => {
+it.concurrent('verify fails a Vitest test with the summary of the run as its message', async (context) => {
   const example = new URL('../../examples/tags/test.mjs', import.meta.url).href;
   const { default: test } = (await import(example)) as { default: ChaosTest };
   const store = await initialized(context);

@@ -14,13 +14,13 @@ async function init(): Promise<string> {
   return folder;
 }
 
-it('writes the test that the manual shows, of at most 50 lines', async () => {
+it('init writes the test that the manual shows, which has at most 50 lines', async () => {
   const test = await readFile(join(await init(), 'test.mjs'), 'utf8');
   expect(ManualPage.read('reference/chaos-test-file.md').blocks('js').at(-1)).toBe(test);
   expect(test.split('\n').length).toBeLessThanOrEqual(50);
 });
 
-it('overwrites nothing', async () => {
+it('init refuses to overwrite an existing file', async () => {
   const folder = await init();
   await writeFile(join(folder, 'test.mjs'), 'mine');
   await expect(initCommand(folder, () => undefined)).rejects.toThrow('test.mjs already exists');

@@ -34,12 +34,12 @@ async function run(file: string, ...args: string[]): Promise<{ output: string; f
   return { output: program.output, foreign: modules.filter((url) => STORE_OR_SIMULATOR.test(url)) };
 }
 
-describe('nothing of the store or the simulator is loaded', () => {
-  it('by the entry point runner', async () => {
+describe('no module of the store or the simulator is loaded', () => {
+  it('when the entry point `runner` is imported', async () => {
     expect(await run('runner/index.ts')).toEqual({ output: '', foreign: [] });
   });
 
-  it('by init, and by a run of its test where the package is not installed', async () => {
+  it('by init, or by a run of the test that init writes in a folder without the package', async () => {
     expect((await run('cli.ts', 'init', folder)).foreign).toEqual([]);
     const flags = '--env local --nodes 1 --nemesis none --time-limit 1'.split(' ');
     const { output, foreign } = await run(
@@ -55,14 +55,14 @@ describe('nothing of the store or the simulator is loaded', () => {
     expect(foreign).toEqual([]);
   });
 
-  it('by an example system', async () => {
+  it('by a run of an example system', async () => {
     // The command refuses these services only after it has loaded all that the run needs, so Redis is not started.
     const { output, foreign } = await run('cli.ts', 'run', '--system', 'redis', '--allow-outside', 'app');
     expect(output).toMatch(/allowOutside/);
     expect(foreign).toEqual([]);
   });
 
-  it('by check', async () => {
+  it('by the command check', async () => {
     const history = join(folder, 'history.edn');
     await writeFile(
       history,

@@ -20,14 +20,14 @@ async function cli(...args: string[]): Promise<{ code: number; text: string }> {
   return { code, text };
 }
 
-describe('test', () => {
-  it('is strict with --strict', async () => {
+describe('the command test', () => {
+  it('makes the test strict if --strict is given', async () => {
     const output = { isTerminal: false, columns: 80, write: (): void => undefined };
     const { test } = await seriesOfMaelstrom([], { workload: 'echo', bin: NODE, strict: true }, output);
     expect(test?.strict).toBe(true);
   });
 
-  it('takes the flags of Maelstrom, also after an en dash, and its run can be judged again', async () => {
+  it("accepts Maelstrom's flags, even one that begins with an en dash, and stores a run that can be checked again", async () => {
     const flags =
       '-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 2 --rate 50 –-availability total';
     const more =
@@ -52,14 +52,14 @@ describe('test', () => {
     ).toMatchObject({ code: 0 });
   });
 
-  it('reads a flag with one hyphen, and plans a long isolation and another partition in the time of a challenge', async () => {
+  it('accepts a flag with a single hyphen, and plans a long isolation and a second kind of partition within 20 s', async () => {
     const flags = '-w echo --node-count 3 --time-limit 20 -nemesis partition --seed 1';
     // The plan is stored before the nodes' first answer ends the run.
     const args = ['--bin', NODE, '--store', folder, ...flags.split(' '), 'echo', 'surplus'];
     const { text } = await cli('test', ...args);
     expect(text).toContain('-nemesis lacks a hyphen, and is read as --nemesis');
     const { faults } = await readFaultPlan(join(folder, 'latest', 'plan.json'));
-    // A node that gives up after a few retries would survive a short one.
+    // A node that gives up after a few retries would survive a short partition, so one partition must be long.
     expect(Math.max(...faults.map(({ startMs, stopMs }) => stopMs - startMs))).toBeGreaterThan(8000);
     expect(new Set(faults.map(({ action }) => action.kind)).size).toBe(2);
   });
@@ -94,7 +94,7 @@ describe.each(['\n', '\r\n', '\r'])('check, with the line end %j', (end) => {
     ],
     ['pn-counter', [['add', '-3']], ['read', 'nil'], '-3', '3'],
     ['kafka', sends, ['poll', '[[:poll]]'], '[[:poll {"9" [[0 1]]}]]', '[[:poll {"9" [[0 2]]}]]'],
-  ])("judges Maelstrom's two files of %s", async (model, before, last, right, wrong) => {
+  ])("judges a history of %s in both of Maelstrom's file formats", async (model, before, last, right, wrong) => {
     const formats = [
       (type: string, f = '', value = '') => `{:type :${type}, :process 0, :f :${f}, :value ${value}}`,
       (type: string, f = '', value = '') => `0\t:${type}\t:${f}\t${value}`,

@@ -67,7 +67,7 @@ const schema = maelstromSchema.pick({ latency: true, latencyDist: true, topology
 type Flags = z.output<typeof schema>;
 
 const IGNORED = ['ssh', 'username', 'password', 'sshPrivateKey', 'strictHostKeyChecking', 'loggingJson'];
-/** The nemesis plans no shorter faults, in seconds. */
+/** The shortest fault interval that the nemesis plans, in seconds. */
 const LEAST_INTERVAL = 2;
 
 /** The test that the flags of `maelstrom test` describe. */

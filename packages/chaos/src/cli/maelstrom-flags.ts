@@ -5,7 +5,7 @@ import { TOPOLOGY_NAMES } from '../runner/clients/maelstrom/topologies.ts';
 import { LATENCY_DISTRIBUTIONS } from '../runner/environment/stdio/message-links.ts';
 import { addSeriesFlags } from './run-flags.ts';
 
-/** Maelstrom's. */
+/** Maelstrom's default settings. */
 export const DEFAULTS = {
   workload: 'lin-kv',
   nodes: 'n1,n2,n3,n4,n5',
@@ -18,7 +18,10 @@ export const DEFAULTS = {
   maxWritesPerKey: 16,
 } as const;
 
-/** Maelstrom inherits these from Jepsen. None of them changes a test, and only the first two have an effect there. */
+/**
+ * Maelstrom inherits these flags from Jepsen. None of them changes a test, and even in Maelstrom only the first two
+ * have any effect.
+ */
 const WITHOUT_EFFECT = [
   '--leave-db-running',
   '--logging-json',
@@ -94,8 +97,9 @@ export function addMaelstromTest(program: Command): Command {
 }
 
 /**
- * Editors and web pages turn `--` into a dash, and people then type that as one hyphen. Maelstrom would take such a flag for an
- * argument of the nodes, or for `-n`, and run without its faults.
+ * Repairs flags that have lost a hyphen. Editors and web pages turn `--` into a dash, which people then type as a
+ * single hyphen. Maelstrom would treat such a flag as an argument of the nodes or as `-n`, and would run without the
+ * requested faults.
  */
 export function restoreHyphens(
   { options }: Command,

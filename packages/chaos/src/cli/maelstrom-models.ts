@@ -42,8 +42,8 @@ const NEAREST: ModelsByLevel = {
 };
 
 /**
- * The levels that `--consistency-models` names. As in Maelstrom, the flag has no effect on a workload without transactions, which
- * therefore takes every model. Throws `bad_arguments`.
+ * The isolation levels that `--consistency-models` names. As in Maelstrom, the flag has no effect on a workload without
+ * transactions, so any known model is accepted for such a workload. Throws `bad_arguments`.
  */
 export function levelsOfModels(models: readonly string[], hasTransactions: boolean): IsolationLevel[] {
   return models.flatMap((model) => {

@@ -119,7 +119,9 @@ export function refuseSettings(
   if (given !== undefined) throw new ChaosError('bad_arguments', `${flagOf(given)}: ${why}`);
 }
 
-/** The names in `--nemesis`, if it was given; `none` stands for no fault. `own` are further valid names. */
+/**
+ * The fault names in `--nemesis`, if the flag was given. `none` means no faults. `own` lists additional valid names.
+ */
 export function faultsOf(
   { nemesis: names }: RunSettings,
   own: readonly string[] = [],
@@ -161,7 +163,7 @@ export function toFlags(settings: object): string[] {
   });
 }
 
-/** The source of settings from the command line. */
+/** The name by which error messages refer to settings from the command line. */
 export const FLAGS = 'command line';
 
 export function omitSettings(settings: RunSettings, names: readonly (keyof RunSettings)[]): RunSettings {

@@ -17,7 +17,7 @@ const PARTITIONS = ['leader', 'one', 'halves', 'one-way'].map((how) => `partitio
 interface Example {
   readonly args: string;
   readonly verdict: Verdict;
-  /** The faults that the system must be seen to feel. */
+  /** The kinds of fault that must have a visible effect on the system. */
   readonly kinds: readonly string[];
   readonly reason?: RegExp;
 }

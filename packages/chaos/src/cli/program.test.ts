@@ -159,7 +159,7 @@ describe('bad arguments', () => {
     ],
     [['analyze', '/nowhere'], /\/nowhere is not the directory of a run/],
     [['serve', '--port', '99999'], /expected a port from 0 to 65535/],
-  ])('%j: 254 and a clear message', async (args, message) => {
+  ])('%j exits with 254 and a clear message', async (args, message) => {
     const { code, err, out } = await cli(...args);
     expect(code).toBe(254);
     expect(err).toMatch(message);
@@ -173,7 +173,7 @@ describe('bad arguments', () => {
     expect(err).toContain('--rate');
   });
 
-  it('names the file and the field of an experiment that is wrong', async () => {
+  it('in an experiment file are reported with the name of the file and of the field', async () => {
     const notJson = await file('a.json', '{"nodes": 5,');
     expect(await cli('run', notJson)).toMatchObject({
       code: 254,
@@ -203,7 +203,7 @@ describe('check', () => {
     expect(out).toMatch(/^VALID \(2 operations, model "register"/);
   });
 
-  it('counts operations and takes options as porcupine check does', async () => {
+  it('counts operations and accepts options in the same way as porcupine check', async () => {
     const path = await file(
       'first.jsonl',
       read(0, 'invoke'),
@@ -270,7 +270,7 @@ describe('check', () => {
     expect(nowhere.err).toContain('cannot write the visualization');
   });
 
-  it('reads EDN, and what it is told to read', async () => {
+  it('detects EDN, and uses the format in --format if that is given', async () => {
     const path = await file(
       'jepsen.edn',
       '{:process 0, :type :invoke, :f :write, :value 1}',
@@ -282,7 +282,7 @@ describe('check', () => {
     expect(err).toContain('jepsen.edn: line 1, column 2: expected the name of a field in quotes');
   });
 
-  it('refuses two open operations in one process, naming the place', async () => {
+  it('refuses a history in which one process has two open operations, and names the line and column', async () => {
     const path = await file('double.jsonl', write(0, 'invoke', 1), write(0, 'invoke', 2));
     const { code, err } = await cli('check', path, '--model', 'register');
     expect(code).toBe(254);
@@ -291,7 +291,7 @@ describe('check', () => {
 });
 
 describe('help', () => {
-  it('is printed with exit code 0, and tells the exit codes', async () => {
+  it('is printed with exit code 0, and lists the exit codes', async () => {
     const { code, out } = await cli('--help');
     expect(code).toBe(0);
     expect(out).toMatch(/0 valid, 1 invalid, 2 unknown/);
@@ -302,7 +302,7 @@ describe('help', () => {
   });
 });
 
-it('prints what a client wrote as text', async () => {
+it('check escapes a value from the history that a CI service would interpret as a command', async () => {
   const value = '##[error]';
   const events = ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, f: 'read', value }));
   const { out } = await cli('check', await file('history.jsonl', ...events), '--model', 'register');

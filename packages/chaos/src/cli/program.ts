@@ -38,7 +38,7 @@ export interface CliIo {
 const EXIT_HELP = `
 Exit codes: 0 valid, 1 invalid, 2 unknown or interrupted, 254 invalid arguments or input, 255 crash.`;
 
-/** A test demands one for each command, and has the parser read it. */
+/** Example command lines. A test checks that every command has an example, and that the parser accepts it. */
 const EXAMPLES = [
   'run chaos/test.mjs --nemesis partition,kill --time-limit 2m',
   'test -w broadcast --bin ./broadcast.py --node-count 5 --time-limit 20 --rate 10 --nemesis partition',
@@ -222,7 +222,7 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
         throw new ChaosError('bad_arguments', '--variant: requires --test');
       const folder = new RunFolder(resolve(path));
       const definition = test === undefined ? undefined : await loadTest(findPath(test), variant);
-      // The run knows a built-in workload better than the file does: flags may have changed it.
+      // A built-in workload is taken from the stored run and not from the test file, because flags may have changed it.
       const workload = typeof definition?.workload === 'object' ? workloadOf(definition) : undefined;
       const { experiment, results } = await analyzeRun(folder, { workload, isolation });
       print(summarize(experiment, results, folder.file('report')));

@@ -19,10 +19,10 @@ import { SeriesRunner } from './series-runner.ts';
 import { OF_SERIES, type Series, type TestFacts } from './series.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
-/** The command that repeats a shrunk plan shows its violation with this probability. */
+/** The probability with which the printed command for a shrunk plan should reproduce the violation. */
 const REGRESSION_CONFIDENCE = 0.99;
 
-/** The test of a file, of flags, or of both (flags win). */
+/** The series of runs that a file, the flags, or both describe. Flags override the file. */
 export async function seriesOfRun(
   file: string | undefined,
   flags: Readonly<Record<string, unknown>>,
@@ -33,7 +33,8 @@ export async function seriesOfRun(
     ...readSettings(flags, FLAGS),
   };
   const stored = await planOf(settings);
-  // A missing file is refused here.
+  // An existing test file is loaded later, in another process. If the file is missing, `testOfSettings` reports that
+  // here.
   const test = testFile && isFile(findPath(testFile)) ? undefined : await testOfSettings(testFile, settings);
   return { test, file: testFile, settings, stored, commandFor: (given) => commandOf(given, testFile) };
 }

@@ -116,7 +116,9 @@ export function addRun(program: Command): Command {
     .option('--trace <file>', 'write the trace of a single run to a file, or - for standard output');
 }
 
-/** The flags that `run` and `test` share. The first two join the group of the faults. */
+/**
+ * Adds the flags that `run` and `test` share. In the help text, the first two are listed with the flags about faults.
+ */
 export function addSeriesFlags(command: Command): Command {
   return command
     .option('--seed <number>', 'seed for operations and faults (default: random)')

@@ -10,7 +10,7 @@ it.each([
   [{ nodes: 2 }, 0],
   [{ system: 'naive' }, undefined],
   [{ operators: true }, undefined],
-] as const)('with the settings %o, tolerates %s failed nodes', (settings, tolerates) => {
+] as const)('an experiment with the settings %o tolerates %s failed nodes', (settings, tolerates) => {
   expect(seaworthyExperiment(settings, 1).tolerates).toBe(tolerates);
 });
 
@@ -23,7 +23,7 @@ it.each<[RunSettings, boolean]>([
   [{ nemesis: ['kill'] }, false],
   [{ operators: true }, false],
   [{ system: 'naive' }, false],
-])('with the settings %o, the policy to stop at the first violation is %s', (settings, stops) => {
+])('an experiment with the settings %o stops at the first violation: %s', (settings, stops) => {
   const experiment = seaworthyExperiment(settings, 1);
   expect(policyOf(experiment.nemesis, experiment).stopsAtFirstViolation).toBe(stops);
 });

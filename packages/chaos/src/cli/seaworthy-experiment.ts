@@ -37,11 +37,17 @@ import { workloadOfSettings } from './workload-of-settings.ts';
 
 /** In seconds. */
 const TIME_LIMIT = 120;
-/** A longer run has only `kv` by default: the check of ordered keys needs their whole history in memory. */
+/**
+ * A run that is longer than this has only the `kv` workload by default, because the check of ordered keys must hold
+ * their whole history in memory.
+ */
 const ORDERED_KEYS_LIMIT = DEFAULTS.seaworthy.orderedKeysSeconds;
-/** Starting nodes take processor time from the running ones, which must not mistake that for a failure. */
+/**
+ * A node that is starting takes processor time away from the running nodes. The timeouts are long so that the running
+ * nodes do not mistake the delay for a failure.
+ */
 const TIMING_WITH_OPERATORS = { electionTimeoutMs: 1000, heartbeatMs: 200 };
-/** With the server's defaults, no node would take or get a snapshot within a run. */
+/** With the server's defaults, no node would create or receive a snapshot during a run. */
 const FREQUENT_SNAPSHOTS = ['--snapshot-every-entries', '1500', '--keep-entries', '300'];
 /** With `--operators`, a request that is retried for this long must succeed. */
 const OPERATION_TIMEOUT_MS = 60_000;
@@ -90,7 +96,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
           operationTimeoutMs: OPERATION_TIMEOUT_MS,
           finalCheck: () => operators.tearDown(),
         }),
-    // The operators take nodes down besides the faults.
+    // The operators take nodes down in addition to those that the faults take down.
     ...(name === 'seaworthy' && operators === null && { tolerates: Math.floor((count - 1) / 2) }),
     seed,
     timeLimitSeconds: timeLimit,
@@ -184,8 +190,8 @@ function operatorsOf(
 }
 
 /**
- * The operators run until their signal is aborted, so it fires at the time limit, without the nemesis'
- * overtime.
+ * Runs the operators alongside the faults. The operators run until their signal is aborted. That signal is aborted at
+ * the time limit, even if the nemesis continues for longer.
  */
 function withOperators(faults: Nemesis, operators: Operators): Nemesis {
   return {
@@ -200,7 +206,7 @@ function withOperators(faults: Nemesis, operators: Operators): Nemesis {
       await Promise.all([
         faults.run(context),
         operators.run({ ...context, signal: timeIsUp.signal }),
-        // A timer may fire a little early, which the operators would take for an interruption.
+        // A timer may fire slightly early, and the operators would mistake an early abort for an interruption.
         pauseFor((context.timeLimitMs ?? 0) + 10, context.signal).then(() => timeIsUp.abort()),
       ]);
     },
@@ -215,7 +221,7 @@ function seaworthyOf(
     throw new ChaosError('bad_arguments', `--server: file not found: ${resolve(server)}`);
   const isOwnRelease = server === undefined && image === undefined;
   const system = seaworthyServer({
-    // Other machines need only have the single file.
+    // Over SSH the compile cache is not used, so that the other machines need only the single-file program.
     usesCompileCache: isOwnRelease && ssh === undefined,
     // The operators' certificates, and the network of a client program, know only the published ports.
     keepsNetwork: isOwnRelease && operators !== true && client === undefined,

@@ -10,10 +10,10 @@ import { releaseInspector } from '../util/release-inspector.ts';
 import { ownInstance, type RunInstance, type RunRequest, type Series, type TestFacts } from './series.ts';
 import { startInstance } from './test-instance.ts';
 
-/** After a second Ctrl-C, an instance has this long to remove its nodes. Then its watchdog does that. */
+/** After a second Ctrl-C, an instance has this long to remove its nodes. After that, its watchdog removes them. */
 const LAST_EXIT_MS = 5000;
 
-/** Gives each run of a command, and each repetition, a new load of the test file. */
+/** Loads the test file afresh for each run of a command, and for each repetition of a run. */
 export class SeriesRunner {
   readonly series: Series;
   readonly output: Output;
@@ -22,7 +22,7 @@ export class SeriesRunner {
   #mostAtOnce = Infinity;
   #wasLoaded = false;
   #batch: RunInstance[] = [];
-  /** The attempts that have begun, one for each of the first instances of the batch. */
+  /** The attempts that have begun. Each belongs to the instance at the same index in the batch. */
   #attempts: Promise<Attempt>[] = [];
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -67,7 +67,8 @@ export class SeriesRunner {
     if (this.series.file === undefined)
       return await (this.#batch[0] as RunInstance).attempt(request, restrictions);
     const begun = this.#turn.then(async () => {
-      // A test may build or remove files as it is loaded and as it exits, so neither happens while nodes run.
+      // A test may create or remove files when it is loaded and when it exits. So no instance is loaded or ended while
+      // any nodes are running.
       if (this.#attempts.length === this.#batch.length) await this.#endBatch();
       if (this.#attempts.length === 0) await this.#fillBatch(jobs);
       const running = (this.#batch[this.#attempts.length] as RunInstance).attempt(request, restrictions);
@@ -86,7 +87,8 @@ export class SeriesRunner {
       const instance = (series.file === undefined ? ownInstance : startInstance)(series, output, signal);
       const isFirst = this.#batch.push(instance) === 1;
       await instance.facts.catch(async (error: unknown) => {
-        // Its exit handlers could remove what the others need.
+        // Unless this is the first instance, kill it at once. Its exit handlers could otherwise remove files that the
+        // other instances need.
         await instance.close(isFirst ? undefined : 0);
         this.#batch.pop();
         if (isFirst && this.#wasLoaded)

@@ -18,7 +18,10 @@ import { startFolder } from './files.ts';
 import { omitSettings, type RunSettings } from './options.ts';
 
 export interface Series {
-  /** Missing for a built-in system. The command itself never loads a `file`. */
+  /**
+   * Undefined for a built-in system. It is also undefined if the test is in `file`, because the command's own process
+   * never loads that file.
+   */
   readonly test: TestDefinition | undefined;
   readonly file?: string | undefined;
   readonly settings: RunSettings;
@@ -34,13 +37,13 @@ export interface RunRequest {
   readonly seed: number;
   readonly plan: FaultPlan | undefined;
   readonly showsProgress: boolean;
-  /** Set for a run of shrinking: the settings that repeat it, less its plan. */
+  /** Set if the run is a step of shrinking. Holds the settings that repeat the run, without its plan. */
   readonly ofShrinking?: RunSettings;
   /** Set if the run only needs to be reported, because its process ended after it had found a violation. */
   readonly abandoned?: { readonly directory: string; readonly why: string };
 }
 
-/** What the command needs to know of a test. `concurrency` is set if its client is a function. */
+/** What the command needs to know about a test. `concurrency` is set if the test's client is a function. */
 export type TestFacts = Partial<Pick<TestDefinition, 'name' | 'seed' | 'ssh' | 'concurrency'>>;
 
 /** One load of a test. */
@@ -48,7 +51,7 @@ export interface RunInstance {
   /** Rejects if the test cannot be loaded, or has a mistake. */
   readonly facts: Promise<TestFacts>;
   attempt(request: RunRequest, restrictions: Restrictions): Promise<Attempt>;
-  /** It is killed after `timeoutMs`. */
+  /** Ends the instance, and kills it if it has not exited after `timeoutMs`. */
   close(timeoutMs?: number): Promise<void>;
 }
 
@@ -90,7 +93,10 @@ export function ownInstance(
   return { facts, attempt, close: () => Promise.resolve() };
 }
 
-/** Starts nothing; throws `bad_arguments`. Without a test, the system is Seaworthy, whose modules are loaded only then. */
+/**
+ * Builds the experiment without starting anything. Throws `bad_arguments`. If there is no test, the system is
+ * Seaworthy, and only in that case are Seaworthy's modules loaded.
+ */
 async function experimentOf(
   { test, settings }: Series,
   seed: number,
@@ -104,7 +110,7 @@ async function experimentOf(
   return plan === undefined ? experiment : following(plan, experiment);
 }
 
-/** A run of Seaworthy, also one from a test file, records the feed of the live page as well. */
+/** A run of Seaworthy also records the event feed of the live page, even if the run comes from a test file. */
 async function extensionsOf(test: TestDefinition | undefined): Promise<RunExtensions> {
   if (test !== undefined && !('look' in (test.system ?? {}))) return {};
   return (await import('../seaworthy/system/run-experiment.ts')).SEAWORTHY_EXTENSIONS;
@@ -120,7 +126,10 @@ function following({ seed, timeLimitSeconds, nodes }: FaultPlan, experiment: Exp
   );
 }
 
-/** An example exists to show what its faults do, so it is refused if this machine can inject none of them. */
+/**
+ * Makes the experiment refuse to run if this machine can inject none of its faults, since an example exists to show
+ * what those faults do.
+ */
 function needingFaults(experiment: Experiment): Experiment {
   const { nemesis } = experiment;
   if (nemesis?.preflight === undefined) return experiment;

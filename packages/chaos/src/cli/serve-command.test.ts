@@ -64,7 +64,7 @@ describe('the store server', () => {
     expect(body).not.toContain('>latest<');
   });
 
-  it('serves the files of a run, also by way of latest', async () => {
+  it('serves the files of a run, including through the link `latest`', async () => {
     expect(await send(`/first/${RUN}/index.html`)).toMatchObject({ status: 200, body: '<p>report</p>' });
     expect(await send('/first/latest/index.html')).toMatchObject({ status: 200, body: '<p>report</p>' });
     expect(await send(`/first/${RUN}/results.json?x=1`)).toMatchObject({
@@ -89,7 +89,7 @@ describe('the store server', () => {
     '/%00',
     '/%zz',
     '/.hidden',
-  ])('does not leave the store by %s', async (path) => {
+  ])('serves no file from outside the store for the path %s', async (path) => {
     const { status, body } = await send(path);
     expect([400, 404]).toContain(status);
     expect(body).not.toContain('secret');

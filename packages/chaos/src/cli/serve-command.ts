@@ -96,7 +96,7 @@ async function sendFile(
   else createReadStream(path.real, { end: Math.max(0, path.size - 1) }).pipe(response);
 }
 
-/** The file behind the path, links followed, if it lies within the store. */
+/** The file that the path leads to after following symbolic links, or undefined if it is outside the store. */
 async function locate(
   store: string,
   segments: readonly string[],

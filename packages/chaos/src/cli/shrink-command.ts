@@ -37,13 +37,13 @@ const recordSchema = z
   .object({ command: z.string(), name: z.string(), ratePerSecond: z.number(), concurrency: z.number() })
   .partial();
 
-/** Shrinks a stored run with the test of the command that made it; returns the exit code. */
+/** Shrinks a stored run, using the test from the command line that produced the run. Returns the exit code. */
 export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Output): Promise<number> {
   const { test, variant } = flags;
   const { shrinkRuns } = readSettings({ shrinkRuns: flags.shrinkRuns }, FLAGS);
   if (test === undefined && variant !== undefined)
     throw new ChaosError('bad_arguments', '--variant: requires --test');
-  // The link `latest` moves with each further run.
+  // Resolve the path now, because each new run moves the link `latest`.
   const folder = new RunFolder(await realpath(findPath(path)).catch(() => path));
   await readFailedRun(folder);
   const json = await readJsonFile(folder.file('experiment'), { unreadable: 'cannot read' });
@@ -78,14 +78,17 @@ export async function shrinkCommand(path: string, flags: ShrinkFlags, output: Ou
 
 function seriesOf(stored: StoredCommand, { test, variant }: ShrinkFlags, output: Output): Promise<Series> {
   const { name, args } = stored;
-  // The run has a copy of the plan that it followed.
+  // `--plan` is dropped, because the run's folder has a copy of the plan that the run followed.
   const { plan: _, ...flags } = stored.flags;
   if (test !== undefined)
     return seriesOfRun(test, { ...(name === 'run' && flags), ...definedOf({ variant }) });
   return name === 'run' ? seriesOfRun(args[0], flags) : seriesOfMaelstrom(args, flags, output);
 }
 
-/** Undefined for the command of another program, which `runExperiment` stores if it is given one. */
+/**
+ * Returns undefined if the line is not a command of this program. `runExperiment` stores any command line that its
+ * caller passes.
+ */
 function parseCommand(line: string): StoredCommand | undefined {
   const [program, name = '', ...words] = splitWords(line);
   const add = name === 'run' ? addRun : name === 'test' ? addMaelstromTest : undefined;

@@ -88,7 +88,7 @@ describe('run --env sim: bad arguments', () => {
     [['--seeds', '1', '--trace', '/nowhere/trace'], /--trace: cannot write \/nowhere\/trace/],
     [['experiment.json'], /takes no experiment file/],
     [['--seeds', '1', '--store', '/dev/null'], /cannot write to \/dev\/null/],
-  ])('%j: 254 and a clear message', async (args, message) => {
+  ])('%j exits with 254 and a clear message', async (args, message) => {
     const store = args.includes('--store') ? [] : ['--store', join(folder, 'store')];
     const { code, err, out } = await cli('run', '--env', 'sim', ...args, ...store);
     expect(code).toBe(254);
@@ -96,7 +96,7 @@ describe('run --env sim: bad arguments', () => {
     expect(out).not.toMatch(/VALID/);
   });
 
-  it('refuses the flags of simulations in other environments', async () => {
+  it('a flag for simulations is refused in other environments', async () => {
     expect(await cli('run', '--seeds', '1')).toMatchObject({
       code: 254,
       err: 'error: --seeds requires --env sim',
@@ -112,21 +112,21 @@ describe('run --env sim: bad arguments', () => {
     ['what is no JSON', '{', /expected JSON/],
     ['what is no plan', { seed: 1 }, /durationMs: /],
     ['a plan with an impossible fault', { ...FATAL, faults: [{ type: 'flood' }] }, /faults\.0.*known "type"/],
-  ])('refuses %s as a plan', async (_, content, message) => {
+  ])('%s is refused as a plan', async (_, content, message) => {
     const { code, err } = await cli('run', '--env', 'sim', '--plan', await write('plan.json', content));
     expect(code).toBe(254);
     expect(err).toMatch(message);
   });
 
-  it('reports all mistakes at once', async () => {
+  it('all mistakes are reported at once', async () => {
     const { err } = await cli('run', '--env', 'sim', '--seeds', 'x', '--nodes', '99', '--rate', '1');
     expect(err).toMatch(/--seeds[\s\S]*--nodes[\s\S]*--rate/);
   });
 });
 
 describe('run --env sim', () => {
-  it('ends with 0 when all is well, and keeps its results', async () => {
-    // Plans are drawn with faults; the scripted system breaks by some of these, and by none without time.
+  it('exits with 0 if every seed is valid, and stores the results', async () => {
+    // Random plans contain faults, some of which break the scripted system. This run is too short for that to happen.
     const { code, out } = await sim({ seeds: '30..33', duration: '2s' });
     expect(out).toContain('Simulating seeds 30 to 33.');
     expect(out).toMatch(/^VALID: 4 valid, 0 invalid, 0 unknown$/m);
@@ -138,7 +138,7 @@ describe('run --env sim', () => {
     );
   });
 
-  it('ends with 1 when a run fails, and replays what it kept', async () => {
+  it('exits with 1 if a run fails, and can replay the plan that it has stored', async () => {
     const first = await sim({ plan: await write('plan.json', FATAL) });
     expect(first.code).toBe(1);
     expect(first.out).toContain('seed 5: log-matching, after 2.005 s');
@@ -150,7 +150,7 @@ describe('run --env sim', () => {
     });
   });
 
-  it('ends with 2 when nothing was proven, and with 255 when a run crashed', async () => {
+  it('exits with 2 if nothing was proven, and with 255 if a run crashed', async () => {
     expect(await sim({ seed: String(SEEDS.quiet) })).toMatchObject({ code: 2 });
     const crash = await sim({ seed: String(SEEDS.exits) });
     expect(crash.code).toBe(255);
@@ -169,7 +169,7 @@ describe('run --env sim', () => {
     expect(err).toContain('VALID: 1 valid');
   });
 
-  it('tells how to replay what failed', async () => {
+  it('prints the commands that replay a failed run', async () => {
     const drawn = await sim({ seed: String(SEEDS.fails), duration: '2s', nodes: '5', shrinkRuns: 0 });
     expect(drawn.code).toBe(1);
     expect(drawn.out).toMatch(

@@ -124,7 +124,7 @@ async function readPlanFile(path: string): Promise<Plan> {
   return readPlan(json, path);
 }
 
-/** Runs with a trace in the file that was asked for; `-` is standard output. */
+/** Calls `run` with the trace file that `--trace` names. `-` means standard output. */
 async function traceInto(
   trace: string | undefined,
   output: Output,

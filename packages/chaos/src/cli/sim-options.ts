@@ -42,7 +42,7 @@ const schema = z
     shrinkRuns: whole(0, 100_000),
     steer: whole(1, 100),
     json: z.boolean(),
-    // A simulation assumes nothing.
+    // `--strict` is accepted but changes nothing, because a simulation makes no assumptions.
     strict: z.boolean(),
     plan: z.string().min(1, 'expected a file'),
     trace: z.string().min(1, 'expected a file, or - for standard output'),

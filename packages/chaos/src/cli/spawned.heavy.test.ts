@@ -33,14 +33,14 @@ function isAlive(pid: number): boolean {
 }
 
 describe('seaworthy-chaos as a process', () => {
-  it('ends with 254 and a clear message on standard error when its arguments are wrong', async () => {
+  it('exits with 254 and a clear message on standard error if its arguments are wrong', async () => {
     const { code, out, err } = await seaworthyChaos('run', '--nodes', 'many', '--env', 'local');
     expect(code).toBe(254);
     expect(out).toBe('');
     expect(err).toMatch(/--nodes: expected a whole number from 1 to 9/);
   });
 
-  it('ends with 254 when the history cannot be read', async () => {
+  it('exits with 254 if the history cannot be read', async () => {
     const { code, err } = await seaworthyChaos('check', '/nowhere', '--model', 'kv');
     expect(code).toBe(254);
     expect(err).toMatch(/cannot read the history \/nowhere/);
@@ -67,7 +67,7 @@ describe('seaworthy-chaos as a process', () => {
     await until('the orphaned simulation to end', () => !isAlive(pid));
   });
 
-  it('ends a simulation by Ctrl-C with what was found so far', async () => {
+  it('stops a simulation on Ctrl-C, and reports the results so far', async () => {
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-interrupt-'));
     const command = start(...SIMULATION, '--store', store);
     await command.until('a progress line', ({ stdout }) => stdout.includes('seeds |'));

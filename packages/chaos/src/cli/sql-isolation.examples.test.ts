@@ -14,7 +14,9 @@ const CLI = fileURLToPath(new URL('../../bin/seaworthy-chaos.js', import.meta.ur
 const RUN_MS = 200_000;
 /** Whether transactions overlap depends on timing, so a run that lacks its anomaly is followed by a longer one. */
 const SECONDS = [1, 5, 20, 60];
-/** What a run with faults takes more. On a slow machine, they too may need one of the longer runs. */
+/**
+ * The extra time that a run with faults needs. On a slow machine, such a run may also need one of the longer durations.
+ */
 const FAULT_SECONDS = 11;
 
 interface Example {

@@ -1,4 +1,4 @@
-// The process of `test-instance.ts`. It ends with its channel to the command.
+// The child process that `test-instance.ts` starts. It exits when its IPC channel to the command's process closes.
 import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
@@ -37,7 +37,8 @@ const calls: Calls = {
     };
     const hooks = { failure: failed.signal, onViolation: (violatedIn: string) => send({ violatedIn }) };
     own = ownInstance({ ...source, test, commandFor }, output, interrupted.signal, hooks);
-    // A terminal signals this process too. The command decides what follows.
+    // A terminal sends its signals to this process too. They are forwarded to the command's process, which decides what
+    // to do.
     for (const signal of SIGNALS) process.on(signal, () => heard.add(signal) && send({ signal }));
     return await own.facts;
   },
@@ -53,7 +54,7 @@ function send(toRunner: FromInstance): void {
   if (process.connected) process.send?.({ toRunner });
 }
 
-/** Without its cause, which may not be serializable. */
+/** Prepares an error for sending. Its cause is left out, because it may not be serializable. */
 function toSent(thrown: unknown): SentError {
   const error = Object.assign(
     new Error(messageOf(thrown)),
@@ -76,11 +77,12 @@ process.on('disconnect', () => process.exit(EXIT.crash));
 process.on('message', (message: ToInstance) => {
   if (message === 'exit') return void process.stdout.write('', () => process.exit());
   if (typeof message === 'string') {
-    // The test's own listeners must hear a signal that only the command has got.
+    // If only the command's process has received the signal, emit it here too, so that the test's own listeners run.
     setImmediate(() => heard.has(message) || process.emit(message, message));
     return interrupted.abort(new ChaosError('interrupted', 'the run was interrupted'));
   }
-  // A call that can never end, such as a load that awaits nothing, must end the process.
+  // Unreference the channel during a call, so that the process exits if the call can never finish, such as a test file
+  // that awaits a promise which nothing will resolve.
   process.channel?.unref();
   void (calls[message.name] as (...args: readonly unknown[]) => Promise<unknown>)(...message.args)
     .then((result) => send({ result }))

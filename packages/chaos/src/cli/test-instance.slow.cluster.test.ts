@@ -74,12 +74,12 @@ async function run(...args: Parameters<typeof start>): Command['ended'] {
   ).ended;
 }
 
-/** The first load finds a free port, and the later ones demand the same. */
+/** The first load of the test file picks a free port, and later loads listen on the same port. */
 const FIXED_PORT = `const mock = net.createServer().listen(isFirstLoad ? 0 : Number(fs.readFileSync('port')), '127.0.0.1');
 mock.on('listening', () => fs.writeFileSync('port', String(mock.address().port)));`;
 
-describe.concurrent('the loads of a test file', () => {
-  it('happen only once for a single run, and that load has the seed, the input and the debugger of the command', async (context) => {
+describe.concurrent('a test file', () => {
+  it('is loaded only once for a single run, with the seed, the standard input and the debugger of the command', async (context) => {
     const top = `note(fs.readFileSync(0, 'utf8')); note((await import('node:inspector')).url()?.slice(0, 2));`;
     const command = await start(context, '', top, ['--inspect=127.0.0.1:0']);
     command.process.child.stdin?.end('input');
@@ -89,26 +89,26 @@ describe.concurrent('the loads of a test file', () => {
     expect(calls).toBe('load input ws verdict exit');
   });
 
-  it('end before the next begins', async (context) => {
+  it('is loaded for the next run only after the process of the previous run has exited', async (context) => {
     const { code, output, calls } = await run(context, '--test-count 2', FIXED_PORT);
     expect(code, output).toBe(0);
     expect(calls).toBe('load verdict exit load verdict exit');
   });
 
-  it('neither begin nor end during a run beside them', async (context) => {
+  it('is neither loaded nor unloaded while a parallel run is in progress', async (context) => {
     const { code, output, calls } = await run(context, '--test-count 3 --jobs 2');
     expect(code, output).toBe(0);
     expect(calls).toBe('load load verdict verdict exit exit load verdict exit');
   });
 
-  it('take turns if they cannot exist in parallel', async (context) => {
+  it('is run sequentially despite --jobs if it cannot be loaded twice at the same time', async (context) => {
     const { code, output, calls } = await run(context, '--test-count 2 --jobs 2', FIXED_PORT);
     expect(code, output).toBe(0);
     expect(output).toMatch(/fewer runs are performed in parallel.*EADDRINUSE/);
     expect(calls).toBe('load load verdict exit load verdict exit');
   });
 
-  it('show a mistake before anything is printed', async (context) => {
+  it('with a mistake is reported before anything else is printed', async (context) => {
     const { code, output, calls } = await run(context, '', 'defineTest({});');
     expect([code, calls]).toEqual([254, 'load exit']);
     expect(output).toMatch(/^error: .*test\.mjs/);
@@ -139,7 +139,7 @@ describe.concurrent.each([
   });
 });
 
-it.concurrent('exits with 1 if shrinking fails', async (context) => {
+it.concurrent('the command exits with 1 if a run is invalid and shrinking it fails', async (context) => {
   const top = "isBroken = true; if (!isFirstLoad) throw new Error('oops');";
   const { code, output } = await run(context, '--shrink --nemesis pause --time-limit 8', top);
   expect(code, output).toBe(1);
@@ -149,13 +149,13 @@ it.concurrent('exits with 1 if shrinking fails', async (context) => {
 it.concurrent.for([
   ['a first', 2],
   ['a second', 255],
-] as const)('ends its load and its node after %s Ctrl-C', async ([, expected], context) => {
+] as const)("the command ends the test's process and its node after %s Ctrl-C", async ([, expected], context) => {
   // A client that does not close keeps the run from ending by itself.
   const top = `onTicket = (pid) => console.log('node', pid, 'serves'); closes = ${expected === 2};`;
   const { process: command, ended } = await start(context, '--time-limit 1h', top);
   await command.until('a ticket', ({ stdout }) => stdout.includes(' serves'));
   command.child.kill('SIGINT');
-  // A signal soon after the first is taken for its echo.
+  // A signal that arrives soon after the first is ignored as a duplicate, so keep sending it.
   if (expected === 255)
     await until(
       'a signal to count',
@@ -168,7 +168,7 @@ it.concurrent.for([
   await until('the node to end', () => !isAlive(pid));
 });
 
-it.concurrent("lets the test's own listener hear a signal that only the command gets", async (context) => {
+it.concurrent("a signal that only the command receives also reaches the test's own listener", async (context) => {
   const top = "onTicket = () => console.log('it serves'); process.on('SIGTERM', () => note('cleaned'));";
   const { process: command, ended } = await start(context, '--time-limit 1h', top);
   await command.until('a ticket', ({ stdout }) => stdout.includes('it serves'));

@@ -1,5 +1,6 @@
-// A test may keep state in any module that it imports, or in a global, and may hold ports and timers. So each load of its file is a
-// process, which runs `test-instance-program.ts` and answers one call at a time.
+// A test may keep state in any module that it imports, or in a global, and may hold ports and timers. The test file is
+// therefore loaded in a new process each time. That process runs `test-instance-program.ts` and answers one call at a
+// time.
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -37,7 +38,7 @@ export type FromInstance =
 const PROGRAM = fileURLToPath(new URL(`test-instance-program${extname(import.meta.url)}`, import.meta.url));
 const EXIT_TIMEOUT_MS = 60_000;
 
-/** Its calls reject if the process ends by itself. */
+/** Starts a process that loads the test. Calls to the instance reject if that process exits unexpectedly. */
 export function startInstance(series: Series, output: Output, signal: AbortSignal): RunInstance {
   const { file, settings, stored } = series;
   const child = new Child([process.execPath, ...process.execArgv, PROGRAM, ...process.argv.slice(2)], {
@@ -50,7 +51,7 @@ export function startInstance(series: Series, output: Output, signal: AbortSigna
   let violatedIn: string | undefined;
   let isClosed = false;
   child.process.on('message', (sent: { readonly toRunner?: FromInstance } | null) => {
-    // The test may send messages too, as a program for a process manager does.
+    // Ignore messages that the test itself sends, as a program written for a process manager may do.
     const message = sent?.toRunner;
     if (message === undefined) return;
     if ('text' in message) output.write(message.text);
@@ -58,7 +59,7 @@ export function startInstance(series: Series, output: Output, signal: AbortSigna
     else if (!('signal' in message)) answer(message);
     else if (!signal.aborted) process.emit(message.signal, message.signal);
   });
-  // The exit reports a message that cannot be sent.
+  // A failure to send is ignored here, because the exit of the process is reported instead.
   const send = (message: ToInstance): void => void child.process.send(message, () => undefined);
   const interrupt = (): void => send((signal.reason as Error).cause as NodeJS.Signals);
   signal.addEventListener('abort', interrupt);

@@ -10,8 +10,8 @@ import { EXAMPLE_SYSTEMS, faultsOf, refuseSettings, type RunSettings } from './o
 import { workloadOfSettings } from './workload-of-settings.ts';
 
 /**
- * The test that a test file, an example system or a compose file describes, with the settings in place of its fields.
- * Undefined if the settings describe a run of a built-in system.
+ * The test that a test file, an example system or a compose file describes, with its fields overridden by the settings.
+ * Returns undefined if the settings describe a run of a built-in system.
  */
 export async function testOfSettings(
   file: string | undefined,
@@ -38,7 +38,7 @@ export async function testOfSettings(
   const path =
     file === undefined ? isExample && examplePath(`${transactional ?? system}.mjs`) : findPath(file);
   const base: Partial<TestDefinition> = path === false ? {} : await loadTest(path, variant);
-  // An example's client would take the operations of another workload for its own, and a correct system would fail.
+  // An example's client would misinterpret the operations of another workload, so a correct system would fail the test.
   if (
     isExample &&
     transactional === undefined &&
@@ -51,17 +51,21 @@ export async function testOfSettings(
       `requires --client, since the client of the example ${system} supports only the example's own workload`,
     );
   const { isolation: _level, ...levelless } = base;
-  // The test's own level does not apply to a workload that has none.
+  // The test's own isolation level is dropped if `--workload` names a workload that has no levels.
   const keepsLevel = settings.workload === undefined || isolationWorkloadNames().includes(settings.workload);
   const kept = keepsLevel ? base : levelless;
-  // An example declares what its own faults and nodes need. Others may need an assumption.
+  // An example declares everything that is needed for its own faults and nodes. With other faults or nodes the runner
+  // may have to make an assumption, so strict mode is turned off.
   const isChanged = isExample && (settings.nemesis ?? settings.plan ?? compose) !== undefined;
   const test = override({ ...kept, ...(isChanged && { strict: false }) }, settings);
   if (variant === undefined || settings.name !== undefined) return test;
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
 }
 
-/** The example whose client serves transactions, if the settings name such a workload or only a level. */
+/**
+ * The name of the example whose client supports transactions. It is returned if the settings name a transactional
+ * workload, or name an isolation level but no workload.
+ */
 function transactionalExample({ system, workload, isolation, client }: RunSettings): string | undefined {
   const isAsked =
     workload === undefined ? isolation !== undefined : isolationWorkloadNames().includes(workload);
@@ -77,7 +81,7 @@ function override(base: Partial<TestDefinition>, settings: RunSettings): TestDef
     ssh: sshOf(base, settings),
   });
   const { allowOutside, setUpServices, isolation, clientService = base.clientService } = settings;
-  // The paths of a program in a service are not those of this computer.
+  // A client in a compose service uses paths inside its container, so they are not resolved on this computer.
   const command =
     clientService === undefined
       ? settings.client && commandOfClient(settings.client)
@@ -121,7 +125,7 @@ export function sshOf(base: Pick<TestDefinition, 'ssh'>, settings: RunSettings):
   return undefined;
 }
 
-/** A text that is not the path of a file is a command, such as `python3 client.py`. */
+/** If `client` is not the path of a file, it is treated as a command, such as `python3 client.py`. */
 export function commandOfClient(client: string): string | readonly string[] {
   const path = findPath(client);
   return isFile(path) || !/\s/.test(client) ? path : client.trim().split(/\s+/).map(findPath);

@@ -6,7 +6,7 @@ import type { Workload } from '../runner/workloads/workload.ts';
 import { workloads, type BuiltInWorkloadName } from '../runner/workloads/workloads.ts';
 import type { RunSettings } from './options.ts';
 
-/** The workload that `--workload`, `--consistency` and `--isolation` make of a test's own. */
+/** The test's own workload after `--workload`, `--consistency` and `--isolation` have been applied to it. */
 export function workloadOfSettings<Name extends string = never>(
   { workload: named, consistency, isolation }: RunSettings,
   own?: Name | Workload,

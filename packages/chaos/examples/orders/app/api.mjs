@@ -1,4 +1,5 @@
-// `PUT /orders/ID` accepts an order, `GET /orders/ID` tells its state, and `GET /charges` lists the order of each charge.
+// `PUT /orders/ID` accepts an order, `GET /orders/ID` returns its state, and `GET /charges` lists the order id of each
+// charge.
 import { createServer } from 'node:http';
 
 import { Queue } from 'bullmq';

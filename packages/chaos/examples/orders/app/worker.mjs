@@ -4,7 +4,7 @@ import { Worker } from 'bullmq';
 
 import { db, log, redis } from './connections.mjs';
 
-/** Stands for the call of a mail service. */
+/** Simulates a call to a mail service. */
 const sendReceipt = () => delay(200);
 
 /** @param {{ data: { order: number } }} job */

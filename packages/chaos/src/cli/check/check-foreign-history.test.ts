@@ -168,7 +168,7 @@ describe('a history of another tool', () => {
       1,
     ],
     ['registers that start at 0', 'txn-rw-register --initial 0', write('txn', '[[:r 1 0] [:w 1 1]]'), 0],
-  ])('with %s, by --model %s', async (_what, flags, events, code, text = /./) => {
+  ])('gets the expected verdict if it has %s and is checked with --model %s', async (_what, flags, events, code, text = /./) => {
     expect(await checkText(edn(...events), `--model ${flags}`)).toEqual({
       code,
       out: expect.stringMatching(text) as string,
@@ -188,7 +188,7 @@ describe('a history of another tool', () => {
       ),
     ],
     ['history.txt', '0\t:invoke\t:add\t"a"\n0\t:ok\t:add\t"a"\n0\t:invoke\t:read\tnil\n0\t:ok\t:read\t#{}\n'],
-  ])('may be in %s', async (_format, text) => {
+  ])('is read in the format %s', async (_format, text) => {
     const { out } = await checkText(text, '--model set-full --json');
     expect(JSON.parse(out)).toMatchObject({
       verdict: 'invalid',

@@ -24,7 +24,7 @@ import { anomaliesOf, describeAnomalies, describeChecks, outcomeOf, type Outcome
 import { toEvents } from './to-events.ts';
 
 const WITH_FINALS = ['set', 'log', 'counter', 'queue'];
-/** What the conversion and the checkers hold besides the history as it was read. */
+/** The memory that the conversion and the checkers need for each operation, in addition to the parsed history. */
 const BYTES_PER_OPERATION = 500;
 
 /**

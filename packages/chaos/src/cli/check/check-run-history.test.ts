@@ -70,7 +70,7 @@ const CRASH = { kind: 'crash', node: 'n1', description: 'n1 exited with code 1' 
 const check = (lines: readonly string[], flags: string) => checkText(lines.join('\n'), flags);
 
 describe('the history of a run', () => {
-  it('is judged by the options of the run, unless a flag replaces one', async () => {
+  it('is checked with the options of the run, unless a flag overrides an option', async () => {
     const set = recorded('set', {}, STALE);
     expect(await check(set, '--model set')).toMatchObject({ code: 0 });
     expect(await checkText(gzipSync(set.join('\n')), '--model g-set')).toMatchObject({ code: 0 });
@@ -80,7 +80,7 @@ describe('the history of a run', () => {
     expect(await check(lists, '--model list-append --isolation serializable')).toMatchObject({ code: 1 });
   });
 
-  it('counts the operations that the run has stored in another file', async () => {
+  it('is checked against the minimum number of operations, including those that the run stored in another file', async () => {
     const having = (succeeded: number): string[] =>
       recorded('set', {}, STALE).map((line) =>
         line.replace('"minOperations":0', `"minOperations":5,"succeeded":${succeeded}`),
@@ -103,7 +103,7 @@ describe('the history of a run', () => {
     expect(await readFile(html, 'utf8')).toMatch(/^<!doctype html>/i);
   });
 
-  it('is reported with the reasons of the run as well as the result for its transactions', async () => {
+  it("is reported with both the reasons for the run's verdict and the result of the transaction check", async () => {
     const lines = recorded('list-append', { isolation: 'read-committed' }, SKEW, [CRASH]);
     const { code, out } = await check(lines, '--model list-append --json');
     expect([code, JSON.parse(out)]).toMatchObject([
@@ -116,7 +116,7 @@ describe('the history of a run', () => {
     ]);
   });
 
-  it('gets a note if the verdict is not the verdict of the run', async () => {
+  it('gets a note if the command cannot reproduce the verdict of the run', async () => {
     const { code, out } = await check(recorded('set', undefined, STALE), '--model set');
     expect([code, out]).toEqual([
       1,

@@ -17,7 +17,7 @@ import { anomaliesOf, describeChecks, outcomeOf, withAdvice, type Outcome } from
 
 /** The checks of these models print more than a list of anomalies. */
 const OF_TRANSACTIONS = ['list-append', 'rw-register', 'bank'];
-/** What the checkers hold besides the events. */
+/** The memory that the checkers need for each event, in addition to the event itself. */
 const BYTES_PER_EVENT = 200;
 
 /** The description of the run in the first event, if the runner recorded the history. */
@@ -43,7 +43,7 @@ export async function findRun(
   return typeof run?.workload === 'string' ? run : undefined;
 }
 
-/** Why the command cannot give the verdict of this run, if it cannot. */
+/** Returns the reason why the command cannot reproduce the verdict of this run, or undefined if it can. */
 export function findObstacle(run: RunStart, options: CheckCommandOptions): string | undefined {
   if (run.options === undefined) return 'the run had checkers of its own';
   if (run.workload !== options.model) return `the run had the workload ${run.workload}`;
@@ -67,7 +67,7 @@ export async function checkRunHistory(
   options: CheckCommandOptions,
 ): Promise<Outcome | undefined> {
   const { model, html, isolation, negativeBalances, timeLimitMs } = options;
-  // The runner's bank knows isolation levels, and the checker's does not.
+  // The runner's `bank` workload supports isolation levels, but the checker's `bank` model does not.
   const ofModel = model === 'bank' ? { ...options, isolation: undefined } : options;
   findTransactionCheck(ofModel);
   if (html !== undefined && !MODEL_NAMES.includes(model))
@@ -151,7 +151,8 @@ function summarize(results: Results, model: string, milliseconds: number): Outco
 function withDetails({ verdict, text }: Outcome, { reasons, waived }: Results, details: Outcome): Outcome {
   const json = { ...details.json, verdict, reasons, waived };
   if (details.verdict === verdict && verdict === 'valid' && waived?.length === 0) return { ...details, json };
-  // The checker's bank allows no anomaly, whatever the level of the run.
+  // The checker's `bank` model allows no anomalies at all, even if the run's isolation level allows them. Its text is
+  // left out in that case.
   if (details.verdict === 'invalid' && verdict !== 'invalid') return { verdict, text, json };
   return { verdict, text: `${text}\n\nThe transactions alone are ${details.text}`, json };
 }

@@ -12,7 +12,7 @@ export async function temporaryFile(name: string): Promise<string> {
   return join(folder, name);
 }
 
-/** Runs `check` on a history; `out` has the errors too. */
+/** Runs `check` on a history. `out` includes the error output. */
 export async function checkText(
   history: string | Uint8Array,
   flags: string,

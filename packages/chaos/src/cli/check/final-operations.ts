@@ -15,13 +15,13 @@ export function withFinalRead(
   if (read === undefined) return operations;
   return operations.map((operation) => {
     if (operation === read) return { ...read, final: true };
-    // The read may miss what was acknowledged or seen while it was under way.
+    // The final read may miss elements that were acknowledged or seen while it was in progress.
     const isOverlapping = operation.end >= read.start && operation.end <= read.end;
     return isOverlapping ? { ...operation, end: read.end } : operation;
   });
 }
 
-/** The acknowledged writes of a key that its final read need not show. */
+/** Counts the acknowledged writes of a key that its final read is not required to show. */
 export function countUnread(operations: readonly JudgedOperation[]): number {
   const start = operations.find(({ final }) => final)?.start ?? Infinity;
   return operations.filter((operation) => isAcknowledged(operation) && operation.end >= start).length;
@@ -74,7 +74,10 @@ function findFinalRead(
   return readsDuringWrites && last === reads.at(-1) ? last : undefined;
 }
 
-/** Each process may have read from a different node, and may have repeated its read until that node caught up. */
+/**
+ * Returns the final read that shows the fewest acknowledged writes. Each process may have read from a different node,
+ * and may have repeated its read until that node caught up, so only the last read of each process counts.
+ */
 function findWorst(
   marked: readonly ForeignOperation[],
   operations: readonly ForeignOperation[],

@@ -16,7 +16,7 @@ export interface ForeignOperation extends Asked {
   readonly process: number;
   readonly type: 'ok' | 'fail' | 'info';
   readonly result: Json;
-  /** Its place in the order of events. An unknown outcome never ends. */
+  /** The position of its invocation in the order of events. An operation with an unknown outcome never ends. */
   readonly start: number;
   readonly end: number;
   /** The index of its invocation, by which anomalies refer to it. */
@@ -41,7 +41,9 @@ const FUNCTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'unique-ids': { generate: 'generate' },
 };
 
-/** The key of operations that have none, as it reads in a sentence. */
+/**
+ * The key that is given to operations without a key. It is worded so that it fits into a sentence, such as `the set`.
+ */
 export function onlyKeyOf(workload: string): string {
   return `the ${workload}`;
 }
@@ -65,7 +67,7 @@ export async function readForeignOperations(
 
 /** Translates the functions and values of other tools into those of a built-in workload. */
 export class ForeignCodec implements HistoryCodec<Asked, Json> {
-  /** How many operations were read, with each element of a drain as one. */
+  /** The number of operations that were read. Each element of a drain counts as one operation. */
   operations = 0;
   readonly separatesKeys = true;
   readonly #workload: string;

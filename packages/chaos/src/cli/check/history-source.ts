@@ -9,7 +9,10 @@ import type { CheckCommandOptions } from './options.ts';
 
 type CommandIo = Parameters<typeof runTransactionCommand>[1];
 
-/** The bytes of a history. Standard input and pipes can be read only once, so what must be read again is kept. */
+/**
+ * The bytes of a history. Standard input and pipes can be read only once, so bytes that will be needed again are kept
+ * in memory.
+ */
 export class HistorySource {
   readonly #file: string;
   readonly #signal: AbortSignal;

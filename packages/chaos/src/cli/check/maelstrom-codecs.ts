@@ -1,4 +1,5 @@
-// Reads Maelstrom's histories of the workloads that have no model of the checker, as the operations that the runner records.
+// Converts Maelstrom's histories into the operations that the runner records, for the workloads for which the checker
+// has no model.
 import { HistoryError, type HistoryCodec, type HistoryEvent } from '@seaworthy/porcupine';
 
 import { messageOf } from '../../errors.ts';
@@ -9,7 +10,9 @@ import { showValue } from '../../util/show-value.ts';
 import type { JudgedOperation } from './final-operations.ts';
 import type { Asked, ForeignOperation } from './foreign-operations.ts';
 
-/** Each conversion throws an error that says what it expected. */
+/**
+ * Converts the values of one function. On an invalid value, a conversion throws an error that says what it expected.
+ */
 interface Reading {
   readonly input?: (value: Json) => Partial<Asked>;
   readonly output?: (value: Json) => Json;
@@ -95,8 +98,9 @@ function convert<Result>(
 }
 
 /**
- * Marks the final operations. `history.txt` marks none, so there each process's last read counts if it follows all adds. Some
- * releases of Maelstrom store the final polls without their messages, and these prove nothing.
+ * Marks the final operations. Maelstrom's `history.txt` has no such marks. In that format, the last read of each
+ * process counts as final if it began after all adds. Some releases of Maelstrom store the final polls without their
+ * messages. Such polls prove nothing, and are not marked.
  */
 export function withMaelstromFinals(operations: readonly ForeignOperation[]): JudgedOperation[] {
   const hasMarks = operations.some(({ isMarked }) => isMarked);
@@ -110,7 +114,8 @@ export function withMaelstromFinals(operations: readonly ForeignOperation[]): Ju
     const { f, type, isMarked, start, process } = operation;
     const isLastRead = !hasMarks && start > lastAdd && lastOfProcess.get(process) === operation;
     const isFinal = f === 'read' ? isMarked || isLastRead : isMarked && hasPolls && f !== 'crash';
-    // A process may continue after an unknown outcome. None of these checkers looks at the end of such an operation.
+    // A process may continue after an unknown outcome, so that operation is made to end where it starts. This is
+    // harmless, because none of these checkers looks at the end of such an operation.
     return { ...operation, ...(type === 'info' && { end: start }), ...(isFinal && { final: true }) };
   });
 }

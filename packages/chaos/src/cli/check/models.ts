@@ -44,7 +44,7 @@ export const CHECK_MODELS: readonly string[] = [
   ...new Set([...MODEL_NAMES, ...Object.keys(workloads), ...ALIASES.keys(), 'echo', 'pn-counter']),
 ];
 
-/** Throws `bad_arguments` for a name without a checker, and for a flag that does not apply to it. */
+/** Throws `bad_arguments` if there is no checker for the model, or if a flag does not apply to the model. */
 export function chooseModel({ model, consistency, delivery }: CheckCommandOptions): ChosenModel {
   const why = REFUSED.get(model);
   if (why !== undefined) refuse(`there is no checker for ${model}: ${why}`);
@@ -56,7 +56,7 @@ export function chooseModel({ model, consistency, delivery }: CheckCommandOption
   if (delivery !== undefined && chosen.name !== 'queue')
     refuse(`--delivery is for queues, not for the model ${model}`);
   const options = {
-    // A linearizable queue delivers exactly once, whatever the default of the name.
+    // A linearizable queue delivers exactly once, even if the alias in `--model` has another default.
     ...(consistency === 'linearizable' ? {} : chosen.options),
     ...(consistency === undefined ? {} : { consistency }),
     ...(delivery === undefined ? {} : { delivery }),

@@ -11,7 +11,7 @@ export interface Outcome {
   readonly json: object;
 }
 
-/** The result of any check but that of transactions, as `--json` prints it. */
+/** The result of a check as `--json` prints it. Transaction checks have a format of their own. */
 export interface Summary {
   readonly verdict: Verdict;
   readonly model: string;

@@ -1,11 +1,13 @@
 import type { Json } from '../../runner/history/operation.ts';
 
-/** No count or index in a sentence is that large. */
+/**
+ * The first placeholder. It is larger than any count or index in a checker's sentence, so the two cannot be confused.
+ */
 const FIRST = 8e15;
 
 /**
- * Replaces other values with placeholder numbers. The runner's checkers require elements to be numbers, but other tools
- * also use strings and vectors.
+ * Replaces values that are not numbers with placeholder numbers. The runner's checkers require elements to be numbers,
+ * but other tools also use strings and vectors.
  */
 export class StandIns {
   readonly #numbers = new Map<string, number>();

@@ -9,8 +9,11 @@ interface Point {
 }
 
 /**
- * The operations as the runner would have recorded them, each with its id. An event's index is its position. With `standIns`, every
- * operation gets a process of its own, since the steps of a drain overlap, and an unknown outcome ends last.
+ * Yields the events that the runner would have recorded for these operations, each with the id of its operation. An
+ * event's index is its position.
+ *
+ * With `standIns`, every operation gets a process of its own. This is needed because operations of one process may
+ * overlap here: the steps of a drain are concurrent, and an operation with an unknown outcome ends after all others.
  */
 export function* toEvents(
   operations: readonly JudgedOperation[],
@@ -34,7 +37,10 @@ function placeOf({ operation, isEnd }: Point): number {
   return isEnd ? operation.end : operation.start;
 }
 
-/** At the same place, a final read ends before the operations that overlap it, and a final dequeue follows all others. */
+/**
+ * Orders events that have the same position. A final read ends before the operations that overlap it, and a final
+ * dequeue follows all other operations.
+ */
 function rankOf({ operation: { start, final }, isEnd }: Point): number {
   if (start === Infinity) return isEnd ? 4 : 3;
   if (!isEnd) return 0;

@@ -1,5 +1,5 @@
-// The interface of all checkers, built in or not. A `Checker` starts one `Check` for each history. That receives the
-// events in order, while the run goes on or from a stored run, and gives its result at the end.
+// The interface of all checkers, built in or not. A `Checker` starts one `Check` for each history. The `Check` receives
+// the events in order, either during the run or from a stored run, and returns its result at the end.
 import type { AnomalyType, Dependency, IsolationLevel, IsolationResult } from '@seaworthy/porcupine';
 
 import type { CompletedOperation } from '../history/completed-operation.ts';
@@ -7,12 +7,15 @@ import type { HistoryEvent } from '../history/event.ts';
 
 /** Something that the system must not have done. */
 export interface CheckerViolation {
-  /** One sentence for people. */
+  /** A human-readable sentence that describes the violation. */
   readonly sentence: string;
   /** The history indices of the invocations that show it. */
   readonly operations?: readonly number[];
   readonly key?: string;
-  /** The one of `operations` at which the violation is dated, such as a write that was lost. Default: the last one. */
+  /**
+   * The operation, among `operations`, whose time is reported as the time of the violation, such as a write that was
+   * lost. Default: the last operation.
+   */
   readonly at?: number;
   /** @internal When a violation that names no operations began and ended, in nanoseconds since the start of the run. */
   readonly period?: { readonly from: number; readonly to: number };
@@ -63,7 +66,7 @@ export interface ReportedResult extends Omit<CheckerResult, 'violations'> {
   readonly violations?: readonly ReportedViolation[];
 }
 
-/** The check of one history. It receives the events in order, while the run goes on or from a stored run. */
+/** The check of one history. It receives the events in order, either during the run or from a stored run. */
 export interface Check<Result = CheckerResult> {
   observe(event: HistoryEvent): void;
   /** Whether the events so far prove a violation, whatever follows. */

@@ -62,13 +62,19 @@ function fromFunction(name: string, judge: CheckerFunction, hasFinal: boolean): 
   };
 }
 
-/** A process repeats a final operation until it succeeds, so only its last attempt counts. */
+/**
+ * Whether the final operations have succeeded. A process repeats a final operation until it succeeds, so only its last
+ * attempt counts.
+ */
 function haveFinalsSucceeded(operations: readonly CompletedOperation[]): boolean {
   const last = new Map(operations.filter(({ final }) => final).map(({ process, type }) => [process, type]));
   return last.size > 0 && [...last.values()].every((type) => type === 'ok');
 }
 
-/** A whole result is passed on as it is; the runner validates that of every checker. */
+/**
+ * A report that is already a complete result is returned unchanged, because the runner validates the result of every
+ * checker.
+ */
 function resultOf(report: Report): ReportedResult {
   if (typeof report === 'object' && report !== null && 'verdict' in report) return report;
   const parsed = z.array(violationSchema).safeParse(report);

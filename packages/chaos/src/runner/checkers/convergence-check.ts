@@ -18,7 +18,7 @@ export type Standing = 'open' | 'caught up' | 'settled';
 
 /** A write that a read lacks. */
 export interface Lack {
-  /** The key as the check holds it, and as a violation names it. */
+  /** `key` is the key under which the check stores its state, and `label` is the name that a violation shows for it. */
   readonly key: string;
   readonly label: string;
   /** The index of the write's invocation, if reads of this workload identify the missing writes. */
@@ -32,7 +32,10 @@ export interface Lack {
  * The workload decides how often a key is read.
  */
 export abstract class ConvergenceCheck<State> extends OperationCheck {
-  /** The time in which the runner stood still is not part of `convergenceMs`. A replay sees no notes, so its caller sets this. */
+  /**
+   * The periods in which the runner itself was stalled, which do not count towards `convergenceMs`. A replay does not
+   * see the notes that record them, so its caller sets this field.
+   */
   stalls: RunnerStalls = new RunnerStalls();
   protected readonly states: KeyStates<State>;
   /** Set if the test waives durability: losses are then counted, and allowed. */
@@ -44,7 +47,7 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
   protected isReplay = false;
   /** False if a read shows only how many writes are missing, and not which. */
   protected readonly namesWrites: boolean = true;
-  /** Set while {@link lacksOf} collects them. */
+  /** Set while {@link lacksOf} collects the missing writes. */
   #lacks: Lack[] | undefined;
   readonly #convergenceMs: number;
   readonly #standings = new Map<string, Standing>();
@@ -64,7 +67,9 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
     super.observe(event);
   }
 
-  /** Takes an operation whose invocation was not observed. That suffices for {@link standingOf}. */
+  /**
+   * Processes a completed operation whose invocation was not observed. This is enough for {@link standingOf} to work.
+   */
   replay(operation: CompletedOperation): void {
     this.isReplay = true;
     this.invoked?.(operation);
@@ -94,8 +99,8 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
   }
 
   /**
-   * Judges a final read by what it lacks; returns whether it is the first conclusive one of its key. `count`: how many
-   * writes it lacks, if not one for each violation.
+   * Judges a final read by the writes that it lacks. Returns whether this is the first conclusive read of its key.
+   * `count` is the number of missing writes, which defaults to the number of `losses`.
    */
   protected settle(
     read: CompletedOperation,

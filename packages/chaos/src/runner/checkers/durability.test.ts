@@ -77,12 +77,12 @@ describe('a queue', () => {
   ];
   const backlog: Line[] = [['enqueue', 'b', 2], dequeue('b', 2), dequeue('b', null)];
 
-  it('counts an excused loss, and is valid if other queues had no excuse', () => {
+  it('is valid if an unknown outcome may explain a loss in one queue and the other queues are conclusive, and counts that loss', () => {
     const result = judge(new QueueCheck(0), [...missing(['dequeue', 'q', null, UNKNOWN]), ...backlog]);
     expect(result).toMatchObject({ verdict: 'valid', counts: { lost: 0, excused: 1 } });
   });
 
-  it('is inconclusive if dequeues of unknown outcome could excuse every loss', () => {
+  it('is inconclusive if dequeues of unknown outcome could explain any loss', () => {
     const result = judge(new QueueCheck(0), missing(['dequeue', 'q', null, UNKNOWN]));
     expect(result.verdict).toBe('unknown');
     expect(result.reason).toContain('answer fail for a dequeue');
@@ -99,7 +99,7 @@ describe('a queue', () => {
       'invalid',
     ],
     ['perhaps only at its second request', [['dequeue', 'q', null, REFUSED]], 'valid'],
-  ])('judges a loss after a dequeue that was refused %s', (_, dequeues, verdict) => {
+  ])('gets the expected verdict if an element is missing after a dequeue that was refused %s', (_, dequeues, verdict) => {
     expect(judge(new QueueCheck(0), [...missing(...dequeues), ...backlog]).verdict).toBe(verdict);
   });
 
@@ -119,7 +119,7 @@ describe('a queue', () => {
   });
 });
 
-describe('a register of transactions', () => {
+describe('a register that transactions write', () => {
   const write = (value: number, completion = {}): Line => ['txn', '', [['w', 0, value]], completion];
   const read = (value: Json, final?: 'final'): Line => [
     'txn',
@@ -149,7 +149,7 @@ describe('a register of transactions', () => {
       'invalid',
     ],
     ['the value before one that nobody read', [write(1), write(2, UNKNOWN), read(1, 'final')], 'valid'],
-  ])('that ends with %s', (_, lines, verdict) => {
+  ])('gets the expected verdict if its final read returns %s', (_, lines, verdict) => {
     expect(judge(new TransactionDurabilityCheck('rw-register', true, 0), lines).verdict).toBe(verdict);
   });
 
@@ -190,7 +190,7 @@ describe('a bank', () => {
     [5, 12, 'valid'],
     [5, 13, 'unknown'],
     [6, 13, 'valid'],
-  ])('of %i accounts with %i transfers of unknown outcome is %s', (accounts, unknown, verdict) => {
+  ])('with %i accounts and %i transfers of unknown outcome is %s', (accounts, unknown, verdict) => {
     const initial = { ...Array.from({ length: accounts }, () => 10) } as unknown as Record<string, number>;
     const result = judge(new BankDurabilityCheck(0), [
       ['init', '', initial],

@@ -17,11 +17,14 @@ export interface Write {
 
 export interface Elements {
   readonly writes: Map<Json, Write>;
-  /** In a replay: the first read of each element whose write has yet to complete. */
+  /** Used in a replay: for each element whose write has not completed yet, the first read that returned it. */
   early?: Map<Json, number>;
 }
 
-/** What sets, logs and queues share: each element is written once, and must come from a write that did not fail. */
+/**
+ * The common check for sets, logs and queues: each element is written once, and every element that is read must come
+ * from a write that did not fail.
+ */
 export abstract class ElementCheck<State extends Elements> extends ConvergenceCheck<State> {
   readonly #write: string;
 

@@ -9,7 +9,7 @@ export class Findings {
   readonly #violations: CheckerViolation[] = [];
   readonly #allowed: CheckerViolation[] = [];
 
-  /** `shown`: the counts that the result has even if they are zero. */
+  /** `shown`: the names of the counts that appear in the result even if they are zero. */
   constructor(...shown: readonly string[]) {
     this.#counts = Object.fromEntries(shown.map((name) => [name, 0]));
   }
@@ -25,7 +25,8 @@ export class Findings {
 
   violation(kind: string, violation: CheckerViolation): void {
     if (this.count(kind) <= KEPT) return void this.#violations.push(violation);
-    // The final reads find losses in any order, and the earliest one dates the run's first violation.
+    // The final reads find losses in any order. Keep the earliest loss even when the list is full, because it gives the
+    // time of the run's first violation.
     const { at = Infinity } = violation;
     const dated = this.#violations.flatMap((one) => one.at ?? []);
     if (dated.length > 0 && at < Math.min(...dated))

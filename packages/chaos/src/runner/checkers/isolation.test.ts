@@ -66,7 +66,7 @@ describe('isolation', () => {
   it.each([
     ['serializable', 'invalid', /list-append at serializable: write skew \(G2-item\): /],
     ['snapshot-isolation', 'valid', /Allowed: +`?write skew \(G2-item\): /],
-  ] as const)('at %s, every output tells the levels and each edge', async (level, verdict, line) => {
+  ] as const)('at the level %s, lists the isolation levels and each edge of the cycle in every output format', async (level, verdict, line) => {
     const results = await resultsOf(isolation('list-append', level), history(...SKEW));
     const { violations = [], allowed = [] } = results.checks?.[0] ?? {};
     const [{ cycle = [], operations = [] } = {}] = [...violations, ...allowed];
@@ -83,7 +83,7 @@ describe('isolation', () => {
     }
   });
 
-  it('takes only its own events, and names them by their index in the whole history', async () => {
+  it('ignores the events of other workloads, and refers to its own events by their index in the whole history', async () => {
     const others = [{ process: 2, f: 'read', value: 7 }, txn(3, 'w x 1', { f: 'registers' })];
     const events = history(others, ...SKEW, [txn(3, 'r x 1', { f: 'registers' })]);
     const lists = await resultsOf(isolation('list-append'), events);
@@ -106,7 +106,7 @@ describe('isolation', () => {
     ['ok', 'invalid'],
     ['info', 'valid'],
   ] as const)(
-    'a stale read after an outcome %s of its process is %s within sessions',
+    "at a strong-session level, after a process's operation has ended with %s, judges a stale read by that process as %s",
     async (type, verdict) => {
       const events = history(
         [txn(0, 'append x 1')],
@@ -121,7 +121,7 @@ describe('isolation', () => {
   it.each([
     ['revision', 'valid'],
     ['commit', 'invalid'],
-  ] as const)('with an order of writes in the field %s, a read against it is %s', async (field, verdict) => {
+  ] as const)('if the field %s gives the order of the writes, judges a read that contradicts this order as %s', async (field, verdict) => {
     const events = history(
       [txn(0, 'w x 1', { [field]: 1 }), txn(1, 'w x 2', { [field]: 2 })],
       [txn(0, 'r x 1')],
@@ -129,7 +129,7 @@ describe('isolation', () => {
     expect((await resultsOf(isolation('rw-register'), events)).verdict).toBe(verdict);
   });
 
-  it('blames the test for a value that was written twice', async () => {
+  it('reports a value that was written twice as a mistake in the test', async () => {
     const events = history([txn(0, 'w x 1')], [txn(0, 'w x 1')]);
     await expect(resultsOf(isolation('rw-register'), events)).rejects.toMatchObject({
       code: 'bad_test',
@@ -152,7 +152,7 @@ it.each<[IsolationLevel | undefined, boolean, string, string]>([
   ['read-atomic', true, 'invalid', 'valid'],
   ['snapshot-isolation', false, 'invalid', 'invalid'],
 ])(
-  'a bank at %s, by increments: %s, is %s with a wrong total and %s with an overdraft',
+  'a bank at the level %s (increments: %s) is %s if its total is wrong, and %s if an account is overdrawn',
   async (level, increments, ...verdicts) => {
     const bank = workloads.bank({ accounts: 2, increments, ...(level && { isolation: level }) });
     const reads = [

@@ -23,15 +23,18 @@ import { showValue } from '../../util/show-value.ts';
 import type { Check, Checker, CheckerResult, CheckerViolation } from './checker.ts';
 
 export interface IsolationOptions {
-  /** The function of the operations that are its transactions; it ignores all others. Default `txn`. */
+  /** The `f` of the operations that are transactions. The checker ignores all other operations. Default `txn`. */
   readonly f?: string;
 }
 
-/** A history is also checked while it grows, up to this many events; beyond, a check would stall the clients. */
+/**
+ * A history is also checked during the run, until it has this many events. Checking a longer history would stall the
+ * clients.
+ */
 const EARLY_EVENTS = 200_000;
 /**
- * Each early check starts from the beginning of the history. The next one therefore waits until the history has grown
- * by this factor, or for this long per event.
+ * Each early check starts from the beginning of the history. The next check therefore waits until the history has grown
+ * by the factor `EARLY_GROWTH`, or until `EARLY_NS_PER_EVENT` has passed for each event.
  */
 const EARLY_GROWTH = 1.25;
 const EARLY_NS_PER_EVENT = 150_000;
@@ -68,7 +71,7 @@ class IsolationCheck implements Check {
   readonly #level: IsolationLevel;
   readonly #f: string;
   readonly #recorder: TransactionRecorder;
-  /** By process: the number of its session, and whether that has committed anything. */
+  /** For each process, the number of its current session, and whether that session has committed anything. */
   readonly #sessions = new Map<number, { number: number; isUsed: boolean }>();
   /** The events so far, while they are checked early. */
   #events: object[] | undefined;
@@ -82,7 +85,8 @@ class IsolationCheck implements Check {
     this.#level = level;
     this.#f = f;
     this.#recorder = new TransactionRecorder(this.#options);
-    // Read uncommitted lets a transaction whose write was seen abort later, which would undo a violation.
+    // There are no early checks at read uncommitted. At that level, a transaction whose write was seen may still abort,
+    // which would invalidate a violation that was found early.
     if (impliesLevel(level, 'read-committed')) this.#events = [];
   }
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { KeyStates } from './key-states.ts';
 
-it('restores the state of a key that was compressed', () => {
+it('KeyStates restores the state of a key after it was compressed', () => {
   const states = new KeyStates(() => new Map<number, string>());
   const first = states.get('k0').set(0, 'v');
   for (let key = 1; key < 270; key++) states.get(`k${key}`).set(key, 'v');

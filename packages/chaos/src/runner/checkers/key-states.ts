@@ -38,7 +38,7 @@ export class KeyStates<State> {
   #packOldest(): void {
     for (const [key, state] of this.#unpacked) {
       this.#unpacked.delete(key);
-      // As a string, since a small Buffer keeps the whole chunk that it was cut from.
+      // Stored as a string, because a small Buffer would keep alive the whole pooled allocation that it is a slice of.
       this.#packed.set(key, deflateRawSync(serialize(state)).toString('latin1'));
       return;
     }

@@ -35,7 +35,7 @@ describe('linearizable', () => {
   it.each([
     [0, 'valid'],
     [null, 'invalid'],
-  ])('remembers the value of a key whose operations it has dropped: %s is %s', (read, verdict) => {
+  ])('remembers the value of a key after dropping its operations, so a read of %s is %s', (read, verdict) => {
     const check = linearizable(kv, { windowEvents: 40 }).start();
     const perform = performer(check);
     for (let n = 0; n < 400; n++) perform('put', `k${n}`, n);
@@ -74,7 +74,7 @@ describe('linearizable', () => {
   it.each([
     [10, 'valid'],
     [200, 'unknown'],
-  ])('holds a history that cannot be streamed, as far as it fits: %i elements are %s', (count, verdict) => {
+  ])('holds a history that cannot be streamed in memory up to a limit, so the verdict for %i elements is %s', (count, verdict) => {
     const check = linearizable(queue, { windowEvents: 20 }).start();
     const perform = performer(check);
     perform('drain', 'q', null, []);

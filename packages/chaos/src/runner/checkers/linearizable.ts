@@ -28,20 +28,23 @@ export const UNKNOWN_REASONS: Readonly<Record<UnknownReason, string>> = {
 };
 
 export interface LinearizableOptions {
-  /** A history of up to this many events is searched as a whole, which explains best. Default 200,000. */
+  /**
+   * A history of up to this many events is searched as a whole, which gives the best explanation of a violation.
+   * Default 200,000.
+   */
   readonly windowEvents?: number;
 }
 
-/** A history that cannot be streamed is held up to this many windows. */
+/** If a history cannot be streamed, at most this many windows of it are held in memory. */
 const MAX_WINDOWS = 5;
-/** Streaming is given up if it costs more than this, plus a share for each event. */
+/** Streaming is abandoned if it takes longer than `baseMs` plus `perEventMs` for each event. */
 const STREAM_BUDGET = { baseMs: 3000, perEventMs: 0.25 };
-/** The streaming checker starts half a window late, and takes this many events for each new one. */
+/** The streaming checker starts half a window late. To catch up, it processes this many events for each new event. */
 const CATCH_UP = 4;
 
 /**
- * Checks that a history is linearizable with respect to a model of `@seaworthy/porcupine`. A model without
- * `readInput` gets `{ f, key, value }` as its input, and one without `readOutput` the value of the `ok` as its output.
+ * Checks that a history is linearizable with respect to a model of `@seaworthy/porcupine`. If the model has no
+ * `readInput`, its input is `{ f, key, value }`. If it has no `readOutput`, its output is the value of the `ok` event.
  */
 export function linearizable<State, Input, Output>(
   model: Model<State, Input, Output> & Partial<HistoryCodec<Input, Output>>,
@@ -63,7 +66,8 @@ export function linearizable<State, Input, Output>(
 type ReadableModel = Model<unknown, unknown, unknown> & HistoryCodec<unknown, unknown>;
 
 function withCodec(model: Model<unknown, unknown, unknown> & Partial<ReadableModel>): ReadableModel {
-  // The streaming checker knows built-in models by their identity.
+  // A complete model is returned unwrapped, because the streaming checker recognizes built-in models by object
+  // identity.
   if (model.readInput !== undefined && model.readOutput !== undefined) return model as ReadableModel;
   const plain: HistoryCodec<unknown, unknown> = {
     readInput: ({ f, fields: { key, value = null } }) => ({ f, key, value }),
@@ -76,8 +80,8 @@ function withCodec(model: Model<unknown, unknown, unknown> & Partial<ReadableMod
 }
 
 /**
- * Holds a window of the latest events. While that is the whole history, the search over all of it decides; once
- * events have been dropped, the streaming checker does.
+ * Holds a window of the latest events. As long as the window contains the whole history, a search over that history
+ * decides the verdict. Once events have been dropped, the streaming checker decides.
  */
 class LinearizabilityCheck implements Check {
   readonly #model: ReadableModel;
@@ -134,7 +138,10 @@ class LinearizabilityCheck implements Check {
     return { verdict: 'unknown', violations: [], counts, reason };
   }
 
-  /** Drops the older half of the window, unless the streaming checker turns out to hold most operations itself. */
+  /**
+   * Drops the older half of the window. If the streaming checker turns out to hold a large share of the operations in
+   * memory anyway, streaming is abandoned and nothing is dropped.
+   */
   #slide(): void {
     this.#feed(Infinity);
     if (!this.#hasDroppedStart) {
@@ -152,8 +159,8 @@ class LinearizabilityCheck implements Check {
       try {
         this.#stream.add(this.#window[this.#taken++]);
       } catch (error) {
-        // The search accepts operations that the streaming checker refuses, such as the drain of a queue. On any other
-        // error it fails in the same way.
+        // Fall back to the search, which accepts some operations that the streaming checker refuses, such as the drain
+        // of a queue. If the error has another cause, the search fails with the same error.
         if (this.#hasDroppedStart || !(error instanceof HistoryError || error instanceof ArgumentError))
           throw error;
         this.#stream = undefined;
@@ -177,7 +184,10 @@ class LinearizabilityCheck implements Check {
     };
   }
 
-  /** The streaming checker remembers few operations, so a search explains better if the window has all of the key. */
+  /**
+   * The streaming checker remembers only a few operations. If the window still holds every event of the key, a search
+   * gives a better explanation.
+   */
   #explain({ key, operations, explanation, startingFrom, warning }: StreamPartition): CheckerViolation {
     const events = this.#window.slice(0, this.#taken).filter((event) => event.key === key);
     const isWhole = events.filter(({ type }) => type === 'invoke').length === operations;

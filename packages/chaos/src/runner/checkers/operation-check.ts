@@ -10,7 +10,7 @@ export abstract class OperationCheck implements Check {
   protected readonly findings: Findings;
   readonly #pairing = new OperationPairing();
 
-  /** `counts`: those that the result has even if they are zero. */
+  /** `counts`: the names of the counts that appear in the result even if they are zero. */
   constructor(...counts: readonly string[]) {
     this.findings = new Findings(...counts);
   }
@@ -31,6 +31,6 @@ export abstract class OperationCheck implements Check {
 
   protected invoked?(operation: InvokedOperation): void;
   protected abstract completed(operation: CompletedOperation): void;
-  /** Why the history proves nothing, if it does not. */
+  /** Returns the reason why the history is inconclusive, or undefined if it is conclusive. */
   protected abstract unknownReason(): string | undefined;
 }

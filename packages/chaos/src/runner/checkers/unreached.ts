@@ -11,7 +11,7 @@ const REFUSAL_NS = 250e6;
  * error alone does not show that: an operation of several requests may be refused after its first one took effect.
  */
 export class Unreached {
-  /** By fault: the nodes that are dead, and since when. */
+  /** For each fault, the nodes that it has killed and the time of the kill. */
   readonly #kills = new Map<string, { readonly nodes: readonly string[]; readonly since: number }>();
   /** The processes whose last operation was refused. */
   readonly #refused = new Set<number>();

@@ -14,8 +14,8 @@ const dependency = z.object({
 });
 
 /**
- * A test's checker may use a field of the same name for its own purposes. Such a field is dropped like any unknown
- * field.
+ * Drops a field whose value does not match the schema, as if it were an unknown field. A test's checker may use a field
+ * of the same name for its own purposes.
  */
 function ifValid<Schema extends z.ZodType>(schema: Schema): z.ZodCatch<z.ZodOptional<Schema>> {
   return schema.optional().catch(undefined);

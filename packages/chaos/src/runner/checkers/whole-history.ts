@@ -6,7 +6,7 @@ import type { Checker, CheckerResult } from './checker.ts';
 export interface WholeHistory {
   /** In the order of their invocations. */
   readonly operations: readonly CompletedOperation[];
-  /** The final operations that succeeded; none unless all of them were performed. */
+  /** The final operations that succeeded. The list is empty unless all final operations were performed. */
   readonly finals: readonly CompletedOperation[];
   /** Missing in the history of another tool. */
   readonly run: RunStart | undefined;
@@ -43,7 +43,10 @@ export function wholeHistory(name: string, judge: (history: WholeHistory) => Che
   };
 }
 
-/** For a rule about every node: the reason for UNKNOWN if a node was asked for a final operation, and never answered one. */
+/**
+ * For a check that needs a read from every node. Returns the reason for the verdict UNKNOWN if a node was sent final
+ * operations and answered none of them.
+ */
 export function findUnreadNode({ operations, finals, isComplete }: WholeHistory): string | undefined {
   const answered = new Set(finals.map(({ node }) => node));
   const failed = operations.find(({ final, node }) => isComplete && final && !answered.has(node));

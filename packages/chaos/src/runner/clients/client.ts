@@ -18,7 +18,7 @@ export type Routing = 'follow' | 'stay' | 'roam';
 export interface ClientContext {
   /** The process whose operations it carries out. */
   readonly process: number;
-  /** All nodes that have clients; the first one is the one to prefer. */
+  /** All nodes that accept clients, with the preferred node first. */
   readonly nodes: readonly NodeAddress[];
   readonly routing: Routing;
   /** The timeout of an operation. */
@@ -35,16 +35,16 @@ export interface TestClient {
   /** Called once per run, on one client, before the first operation. */
   setup(): Promise<void>;
   /**
-   * Performs an operation. Return `fail` only if it certainly did not and will not happen, and `info` if in
-   * doubt. A rejection counts as `info`, of a read as `fail`.
+   * Performs an operation. Return `fail` only if it certainly did not and will not happen, and `info` if in doubt. If
+   * the promise rejects, a read counts as `fail`, and any other operation as `info`.
    *
-   * Values are the strings that the system stores; in the workload `register`, a read may also return a
-   * number. Any other value stops the run with `bad_client`.
+   * Values are the strings that the system stores; in the workload `register`, a read may also return a number. Any
+   * other value stops the run with `bad_client`.
    */
   invoke(operation: StoreOperation, signal: AbortSignal): Promise<StoreCompletion>;
   /**
-   * Carries out an operation on ordered keys: transactions, ranges, watches, leases and locks. Missing where the system has none; then
-   * only workloads of single keys can be run.
+   * Performs an operation on ordered keys: transactions, ranges, watches, leases and locks. Omit this method if the
+   * system has no such operations. Only workloads on single keys can then be run.
    */
   call?(request: KeysRequest, signal: AbortSignal): Promise<KeysCompletion>;
   /** Performs the steps atomically. Only the workloads `list-append` and `rw-register` need it. A rejection counts as `info`. */
@@ -91,7 +91,7 @@ export interface StoreTransaction {
   readonly steps: readonly Step[];
 }
 
-/** How a transaction ended. Where it is `ok`, `value` has its steps with what they read. */
+/** The outcome of a transaction. If `type` is `ok`, `value` holds its steps with the values that they read. */
 export interface TransactionCompletion {
   readonly type: 'ok' | 'fail' | 'info';
   readonly value?: readonly Step[];

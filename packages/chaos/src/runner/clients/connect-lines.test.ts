@@ -15,13 +15,13 @@ async function serve(onSocket: (socket: Socket) => void): Promise<{ host: string
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
 }
 
-it('reads the lines that came before the end, and then says that the connection is closed', async () => {
+it('connectLines returns the lines that arrived before the connection closed, and then reports that it is closed', async () => {
   const lines = await connectLines(await serve((socket) => socket.end('+OK\r\n\r\nlast\n')));
   expect([await lines.next(), await lines.next(), await lines.next()]).toEqual(['+OK', '', 'last']);
   await expect(lines.next()).rejects.toThrow('the connection was closed');
 });
 
-it('ends a wait when the signal is aborted', async () => {
+it('connectLines stops waiting for a line when the signal is aborted', async () => {
   const abort = new AbortController();
   const lines = await connectLines(await serve((socket) => socket.resume()), abort.signal);
   const line = lines.next();
@@ -29,7 +29,7 @@ it('ends a wait when the signal is aborted', async () => {
   await expect(line).rejects.toThrow('aborted');
 });
 
-it('talks to a program, and reports its standard error when it ends', async () => {
+it("connectLines talks to a program, and reports the program's standard error when it exits", async () => {
   const lines = await connectLines(['sh', '-c', 'read word; echo "$word!"; echo no such table >&2']);
   lines.write('hello\n');
   expect(await lines.next()).toBe('hello!');

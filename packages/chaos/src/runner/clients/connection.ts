@@ -1,5 +1,6 @@
 // The client interface. A `Client` connects one process to one node, and its `Connection` performs that process's
-// operations one at a time. Client programs are connections too, and `runner/compat` makes one of a `TestClient`.
+// operations one at a time. Client programs are connections too, and `runner/compat` adapts a `TestClient` to this
+// interface.
 import type { IsolationLevel } from '@seaworthy/porcupine';
 
 import type { Endpoint } from '../environment/endpoint.ts';
@@ -25,7 +26,10 @@ export interface Connection {
    * process gets a new connection. A `ChaosError` with the code `bad_client` ends the run without a verdict.
    */
   invoke(operation: Operation, signal: AbortSignal): Outcome | Promise<Outcome>;
-  /** Called on one connection before the first operation, and on a new one if it throws, until the cluster is ready. */
+  /**
+   * Called on one connection before the first operation. If it throws, it is called again on a new connection, until
+   * the cluster is ready.
+   */
   setup?(signal: AbortSignal): unknown;
   /** Called on one connection after the last operation. */
   teardown?(signal: AbortSignal): unknown;

@@ -37,14 +37,17 @@ export interface Connector {
    * the first operation, never replaces it, and does not repeat `setup` or `teardown`.
    */
   readonly isClusterAware: boolean;
-  /** Set if the result of a `cas` may be what a driver returns, such as 1 or `OK`, in place of a boolean. */
+  /** Set if a `cas` may return a driver's raw result, such as 1 or `OK`, instead of a boolean. */
   readonly acceptsDriverBooleans: boolean;
   readonly connectTimeoutMs: number;
   readonly invokeTimeoutMs: number;
   readonly closeTimeoutMs: number;
 }
 
-/** Connects each process to one node. `timeoutMs` is that of an operation, and `directory` the folder of the run. */
+/**
+ * Connects each process to one node. `timeoutMs` is the timeout of an operation, and `directory` is the folder of the
+ * run.
+ */
 export function clientConnector(client: Client, timeoutMs: number, directory?: string): Connector {
   return {
     connect: ({ process, workload: { isolation }, nodes, preferredNodes: [node] }) =>

@@ -35,9 +35,9 @@ const errorAnswer = z.object({ error: z.string(), code: z.number() });
 
 /** gRPC status codes which mean that the request was not executed. */
 const DEFINITE_FAILURES = new Set([3, 5, 7, 8, 9, 11, 16]);
-/** Messages that mean the same, under a status code that is otherwise ambiguous. */
+/** Error messages that also mean that the request was not executed, although their status code is ambiguous. */
 const NO_LEADER = /: (?:no leader|leader changed|server stopped)$/;
-/** A new etcd is at revision 1, a new store of ours at 0. */
+/** A new etcd cluster starts at revision 1, whereas a new Seaworthy store starts at revision 0. */
 const FIRST_REVISION = 1;
 
 function describe(clientUrl: string, operation: StoreOperation): HttpRequest {
@@ -131,7 +131,10 @@ export class EtcdClient implements TestClient {
     return matched === false ? { ...written, type: 'fail', error: 'somebody else wrote meanwhile' } : written;
   }
 
-  /** Reads all keys in one request, and writes in another if none has changed. A conflict is a `fail`. */
+  /**
+   * Reads all keys in one request. A second request then writes, on condition that none of those keys has changed. A
+   * conflict is a `fail`.
+   */
   async transact(transaction: StoreTransaction, signal: AbortSignal): Promise<TransactionCompletion> {
     const keys = [...new Set(transaction.steps.flatMap(([f, key]) => (f === 'w' ? [] : storedKey(key))))];
     const ranges = keys.map((key) => ({ request_range: { key: base64(key) } }));

@@ -52,7 +52,7 @@ export interface Redirect {
 
 export interface JsonHttpClientSettings extends HttpClientSettings {
   readonly dialect: Dialect;
-  /** Returns undefined for an answer that is no redirect. Default: the system has no redirects. */
+  /** Returns undefined if the answer is not a redirect. By default, no answer is treated as a redirect. */
   readonly readRedirect?: (answer: HttpAnswer) => Redirect | undefined;
 }
 

@@ -1,6 +1,6 @@
 import { ChaosError } from '../../errors.ts';
 
-/** A mistake of a client after which its earlier answers cannot be trusted either, so that they prove no violation. */
+/** A client's mistake that also makes its earlier answers untrustworthy, so that they cannot prove a violation. */
 export class MixedUpAnswers extends ChaosError {
   constructor(message: string) {
     super('bad_client', message);

@@ -21,7 +21,10 @@ const schema = z.strictObject({
   key: z.unknown().optional(),
 });
 
-/** Parses the answer to `request`. If the line is not a valid answer, the error's message continues "the client …". */
+/**
+ * Parses the answer to `request`. If the line is not a valid answer, throws an error whose message completes the
+ * sentence "the client …".
+ */
 export function parseAnswer(line: string, request: ProgramRequest): Outcome {
   const parsed = schema.safeParse(parseJson(line));
   if (!parsed.success) {
@@ -59,7 +62,10 @@ function parseJson(line: string): unknown {
   }
 }
 
-/** Two 64-bit ids that are rounded to one number would count as a duplicate. */
+/**
+ * Refuses numbers that have lost digits. Two different 64-bit ids could otherwise be rounded to the same number, and be
+ * reported as a duplicate.
+ */
 function refuseRounded(_: string, value: unknown): unknown {
   if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
     throw new RangeError('a number beyond 2^53 loses digits, so send it as a string');

@@ -91,7 +91,7 @@ describe.skipIf(process.platform !== 'linux')('a client program', () => {
     expect(await add()).toEqual({ type: 'ok' });
   });
 
-  it('is given time to start before its first operation', async () => {
+  it('is given time to start up before it gets its first operation', async () => {
     const { log } = await start('i=0; while [ $i -lt 30000 ]; do i=$((i+1)); done; echo ready >&2; cat');
     expect(readFileSync(log, 'utf8')).toBe('process 4 (n1): ready\n');
   });

@@ -11,7 +11,10 @@ import { ProgramConnection, type ProgramLaunch } from './program-connection.ts';
 import { ProgramHealth } from './program-health.ts';
 import { ProgramLog } from './program-log.ts';
 
-/** The runner cannot see when a program in a container has started, and the first operation must not time out for that. */
+/**
+ * The time that a program in a container is given to start. The runner cannot see when such a program is ready, and the
+ * first operation must not time out because of the start-up.
+ */
 const SERVICE_START_MS = 3000;
 
 /** What the programs of one run share. */
@@ -21,8 +24,9 @@ interface RunState {
 }
 
 /**
- * A client in any language: a program that reads one line of JSON for each operation, and answers with one. `command` is its
- * path, or a list of a program and its arguments. Throws `bad_arguments` if it cannot be started.
+ * A client in any language: a program that reads one line of JSON for each operation, and answers with one line of
+ * JSON. `command` is its path, or a list of a program and its arguments. Throws `bad_arguments` if it cannot be
+ * started.
  */
 export function programClient(command: string | readonly string[]): Client {
   const argv = programCommand(command);

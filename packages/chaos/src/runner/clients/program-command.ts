@@ -31,7 +31,7 @@ export function programCommand(
   const refuse = (why: string): never => {
     throw new ChaosError('bad_arguments', `${subject} ${program} ${why}`);
   };
-  // As in a shell, the bare name at the head of a command line is that of an installed program.
+  // As in a shell, a first word without a path names an installed program.
   const installed = findOnPath(program);
   if (installed !== undefined && (args.length > 0 || !isFile(program))) return [installed, ...args];
   const path = resolve(program);
@@ -41,7 +41,8 @@ export function programCommand(
   const known = INTERPRETERS[extname(path)];
   if (shebang === null && known === undefined)
     return isExecutable(path) ? [path, ...args] : refuse(`is not executable; run chmod +x ${program}`);
-  // The first line is read here and not by the kernel, so the script needs no permission to execute, and may have CRLF.
+  // The shebang line is interpreted here and not by the kernel, so the script need not be executable, and may have CRLF
+  // line ends.
   const [, named = known ?? '', rest = ''] = shebang ?? [];
   const line = [named, ...rest.split(/\s+/).filter((word) => word !== '')];
   const isPlainEnv = named.endsWith('/env') && /^[^-=][^=]*$/.test(line[1] ?? '');

@@ -23,7 +23,9 @@ export interface ProgramConnectionOptions extends ProgramLaunch {
   readonly log: (text: string) => void;
 }
 
-/** The connection of one client process: a program that reads a line for each operation, and prints one. */
+/**
+ * The connection of one client process: a program that reads one line for each operation, and prints one line in reply.
+ */
 export class ProgramConnection implements Connection {
   readonly #options: ProgramConnectionOptions;
   #program: ProgramProcess;
@@ -83,7 +85,10 @@ export class ProgramConnection implements Connection {
     this.#options.health.throwIfBroken();
   }
 
-  /** Reads the program's output to its end: a line too many means that answers went to the wrong operations. */
+  /**
+   * Reads the program's output to its end, because an extra line means that answers were matched to the wrong
+   * operations.
+   */
   async close(): Promise<void> {
     if (this.#pending !== undefined) this.#abandon();
     await this.#program.stop(EXIT_MS);

@@ -12,7 +12,7 @@ const CRASHES = 3;
 export interface Silence {
   readonly f: string;
   readonly isCrash: boolean;
-  /** Continues "the client …". */
+  /** Completes the sentence "the client …". */
   readonly what: string;
   readonly stderr: string;
 }
@@ -46,14 +46,17 @@ export class ProgramHealth {
     if (nowMs - this.#firstSilenceAt >= FIRST_ANSWER_MS) this.#expectAnyAnswer();
   }
 
-  /** `what` continues "the client …". Only the first mistake is kept: later ones may follow from it. */
+  /**
+   * `what` completes the sentence "the client …". Only the first mistake is kept, since later mistakes may be its
+   * consequences.
+   */
   noteMistake(what: string, stderr: string, hasMixedUp = false): void {
     const quoted = stderr === '' ? '' : `\nIts standard error ends with:\n${stderr}`;
     const message = `the client ${this.#name} ${what}${quoted}`.replace(/[^\P{Cc}\n\t]/gu, '');
     this.#mistake ??= hasMixedUp ? new MixedUpAnswers(message) : new ChaosError('bad_client', message);
   }
 
-  /** After the last operation, a missing answer can no longer come. */
+  /** Called after the last operation, when no further answers can arrive. */
   noteEnd(): void {
     this.#expectAnyAnswer();
     for (const [f, { count, last }] of this.#crashes) {

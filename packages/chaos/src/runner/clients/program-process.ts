@@ -15,15 +15,18 @@ const KILL_MS = 5000;
 /** A process that escaped the kill may keep the pipes open for ever. */
 const DRAIN_MS = 1000;
 
-/** A longer line is passed on in pieces, since the log would drop it whole if it exceeded the room there. */
+/**
+ * A longer line is passed on in pieces, because the log would drop the whole line if it exceeded the space left in the
+ * log.
+ */
 const MAX_STDERR_LINE = 1024 * 1024;
 
 export interface ProgramListener {
   /** A line of standard output that is not blank, trimmed. */
   onLine(line: string): void;
-  /** The program breaks the protocol; `what` continues "the client …". */
+  /** Called if the program violates the protocol. `what` completes the sentence "the client …". */
   onMistake(what: string): void;
-  /** Gets whole lines, and the rest at the end. */
+  /** Called with complete lines of standard error, and with any unfinished line when the program ends. */
   onStderr(text: string): void;
 }
 
@@ -40,7 +43,7 @@ export class ProgramProcess {
   constructor(argv: readonly string[], env: NodeJS.ProcessEnv, listener: ProgramListener) {
     const marker = newMarker();
     const launch = withMarker({ program: argv[0] ?? '', args: argv.slice(1), env }, marker);
-    // Before the spawn, since the runner may be killed right after it.
+    // Register the cleanup before spawning, since the runner may be killed right after the spawn.
     const cancelRemoval = removeAtExit({ kind: 'processes', tree: { marker, since: 0, members: [] } });
     const child = new Child([launch.program, ...launch.args], {
       env: launch.env,
@@ -49,7 +52,7 @@ export class ProgramProcess {
     this.#child = child;
     this.#listener = listener;
     this.#tree = child.pid === undefined ? undefined : ProcessTree.of(child.pid, marker);
-    // Without `/proc` the marker cannot be read.
+    // Also register the process by its id, because the marker cannot be read on a system without `/proc`.
     const cancelRoot = this.#tree && removeAtExit({ kind: 'processes', tree: this.#tree.record });
     child.onOutput((text) => this.#read(text));
     child.process.stderr?.on('data', (text: string) => this.#readStderr(text));
@@ -73,7 +76,10 @@ export class ProgramProcess {
     return this.#child.stderr;
   }
 
-  /** Resolves when it first waits for something, so that its start does not count against the timeout of an operation. */
+  /**
+   * Resolves when the program first becomes idle, so that its start-up time does not count against the timeout of an
+   * operation.
+   */
   async started(): Promise<void> {
     let idleLooks = 0;
     const isWaiting = (attempt: number): boolean => {

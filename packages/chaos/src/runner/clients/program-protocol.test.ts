@@ -11,13 +11,13 @@ import { ProgramHealth, type Silence } from './program-health.ts';
 describe('the answer of a client program', () => {
   const request = { id: 7, f: 'read', key: 'k' };
 
-  it('may repeat the operation, and may have null in optional fields', () => {
+  it('may repeat the fields of the operation, and may have null in optional fields', () => {
     const line = '{"id":7,"f":"read","key":"k","type":"ok","value":null,"error":null,"node":null}';
     expect(parseAnswer(line, request)).toEqual({ type: 'ok', value: null });
     expect(parseAnswer('{"type":"info","error":"lost"}', request)).toEqual({ type: 'info', error: 'lost' });
   });
 
-  it('may tell its place in the commit order', () => {
+  it("may give the operation's position in the commit order", () => {
     expect(parseAnswer('{"type":"ok","commit":"12"}', request)).toEqual({ type: 'ok', commit: '12' });
   });
 
@@ -29,7 +29,7 @@ describe('the answer of a client program', () => {
     ['{"type":"ok","id":6}', /whose id differs/],
     ['{"type":"ok","f":"add"}', /whose f differs/],
     ['{"type":"ok","value":[9007199254740993]}', /send it as a string/],
-  ])('is refused as %s', (line, message) => {
+  ])('is refused if it is %s', (line, message) => {
     expect(() => parseAnswer(line, request)).toThrow(message);
   });
 });
@@ -42,7 +42,7 @@ describe('the command of a client program', () => {
     return join(folder, name);
   }
 
-  it('gets the interpreter of its first line or its extension, without permission to execute', () => {
+  it('runs a script that is not executable with the interpreter that its shebang line or its extension names', () => {
     const [plain, windows] = [script('a.mjs', ''), script('a', '#!/usr/bin/env sh\r\n')];
     expect(programCommand([plain, 'x y'])).toEqual([process.execPath, plain, 'x y']);
     expect(programCommand(windows)).toEqual([expect.stringMatching(/\/sh$/), windows]);
@@ -59,7 +59,7 @@ describe('the command of a client program', () => {
 describe('the health of a client program', () => {
   const crash: Silence = { f: 'add', isCrash: true, what: 'exited with code 1', stderr: 'refused' };
 
-  it('allows crashes while the cluster starts, and after any answer', () => {
+  it('stays good if the program crashes while the cluster starts, or after it has answered once', () => {
     const health = new ProgramHealth('c');
     for (const ms of [0, 10_000, 29_000]) health.noteSilence(crash, ms);
     health.noteAnswer('add');
@@ -68,7 +68,7 @@ describe('the health of a client program', () => {
     expect(() => health.throwIfBroken()).not.toThrow();
   });
 
-  it('gives up without any answer after half a minute, or at the end', () => {
+  it('is bad if the program has given no answer after half a minute, or by the end of the run', () => {
     const [long, short] = [new ProgramHealth('c'), new ProgramHealth('c')];
     for (const ms of [0, 30_000]) long.noteSilence(crash, ms);
     expect(() => long.throwIfBroken()).toThrow(
@@ -79,7 +79,7 @@ describe('the health of a client program', () => {
     expect(() => short.throwIfBroken()).toThrow(/flush/);
   });
 
-  it('names a function on which the program always crashes', () => {
+  it('is bad if the program always crashes on one function, and the error names that function', () => {
     const health = new ProgramHealth('c');
     health.noteAnswer('read');
     for (const ms of [0, 1, 2]) health.noteSilence(crash, ms);

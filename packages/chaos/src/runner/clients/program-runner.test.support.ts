@@ -1,4 +1,5 @@
-// A runner to be killed: it starts a client program that ignores the end of its input, and prints the program's process id.
+// A runner for a test to kill. It starts a client program that ignores the end of its input, and prints the program's
+// process id.
 import { endpointOf } from '../environment/endpoint.ts';
 import { programClient } from './program-client.ts';
 

@@ -8,7 +8,7 @@ export interface TextStore {
   put(key: string, text: string): void;
 }
 
-/** The store's key for that of a step. No other workload uses this prefix. */
+/** The key in the store that corresponds to the key of a step. No other workload uses this prefix. */
 export function storedKey(key: Scalar): string {
   return `txn/${String(key)}`;
 }
@@ -18,13 +18,16 @@ export function textAfter([f, , value]: Step, before = ''): string {
   return f === 'append' ? `${before}${JSON.stringify(value)}\n` : JSON.stringify(value);
 }
 
-/** The step that read this text from the key. */
+/** The read step whose result is `text`, the stored value of the key. */
 export function readStep(model: TransactionModel, key: Scalar, text: string | undefined): Step {
   if (text === undefined) return ['r', key, null];
   return ['r', key, model === 'list-append' ? text.replace(/\n$/, '').split('\n').map(parse) : parse(text)];
 }
 
-/** Performs the steps in their order, an append as a read and a write, and returns them with what they read. */
+/**
+ * Performs the steps in order, and returns them with the values that they read. An append is performed as a read
+ * followed by a write.
+ */
 export async function performSteps({ model, steps }: StoreTransaction, store: TextStore): Promise<Step[]> {
   const performed: Step[] = [];
   for (const step of steps) {

@@ -20,7 +20,7 @@ function outcomes(lines: readonly Line[]): string[] {
 }
 
 describe('a planned nemesis', () => {
-  it('demands what was asked for and did not fit, also through a copy of the plan', () => {
+  it('still requires the requested kinds that did not fit into the plan, even if the plan is copied', () => {
     const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warning.mockRestore());
     const kinds: FaultKind[] = ['kill', 'pause', 'partition-one'];
@@ -34,7 +34,7 @@ describe('a planned nemesis', () => {
     ]);
   });
 
-  it('demands only what the environment supports if no kinds were asked for', async () => {
+  it('requires only the kinds that the environment supports if no kinds were requested', async () => {
     const environment = new ScriptedEnvironment();
     const namesIn = async (durationMs: number): Promise<string[] | undefined> =>
       (await plannedNemesis(planFaults({ seed: 1, nodes, durationMs })).namesIn?.(environment))?.toSorted();
@@ -43,11 +43,11 @@ describe('a planned nemesis', () => {
     expect(await namesIn(90_000)).toEqual(['clock-jump', ...others]);
     environment.readClock = () => Promise.reject(new ChaosError('fault_unsupported', 'no clock'));
     expect(await namesIn(90_000)).toEqual(others);
-    // The time of the clock jump goes to the next kind.
+    // The time slot of the unsupported clock jump is given to the next kind.
     expect(await namesIn(14_000)).toEqual(['kill', 'partition-leader']);
   });
 
-  it('refuses a plan by hand with an unknown kind', () => {
+  it('refuses a hand-written plan that has an unknown kind', () => {
     const plan = one({ kind: 'puase' as 'pause', target: LEADER });
     expect(() => plannedNemesis(plan)).toThrow('the nearest known one is "pause"');
   });
@@ -68,7 +68,7 @@ describe('a nemesis that may repeat', () => {
     expect(await repeating(admin, plan, relent)).toEqual(['f1 skipped', 'f1.2 installed']);
   });
 
-  it('gives up on a kind that leaves no evidence', async () => {
+  it('gives up on a kind of fault whose effect can never be confirmed', async () => {
     const admin = new ScriptedMembers();
     admin.filesLeft = 1;
     expect(await repeating(admin, one({ kind: 'member-empty', target: LEADER }))).toEqual([
@@ -78,7 +78,7 @@ describe('a nemesis that may repeat', () => {
     ]);
   });
 
-  it('does not repeat what cannot be injected here', async () => {
+  it('does not repeat a fault that the environment cannot inject', async () => {
     const environment = new ScriptedEnvironment();
     environment.unavailable.add('pause');
     expect(await repeating(environment, one({ kind: 'pause', target: LEADER }))).toEqual(['f1 skipped']);

@@ -8,14 +8,17 @@ import { planByRank } from './ranked-planner.ts';
 import { requestOf, type PlannedFault } from './schedule.ts';
 
 export interface PlannedNemesisOptions {
-  /** How often a kind of fault that was refused or left no evidence is tried again after the plan. Default 2. */
+  /**
+   * The number of extra attempts, after the plan has ended, for a kind of fault that was refused or whose effect was
+   * not confirmed. Default 2.
+   */
   readonly repeats?: number;
 }
 
 /**
- * Makes a nemesis from a plan. It requires every kind in the plan, and every kind requested from
- * `planFaults`, to take effect. If no kinds were requested, it plans again with those that the environment
- * and the system support.
+ * Makes a nemesis from a plan. Every kind of fault in the plan, and every kind that was requested from `planFaults`,
+ * must take effect. If no kinds were requested, the nemesis makes a new plan with the kinds that the environment and
+ * the system support.
  */
 export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNemesisOptions = {}): Nemesis {
   const { repeats = 2 } = options;
@@ -32,7 +35,8 @@ export function plannedNemesis(plan: readonly PlannedFault[], options: PlannedNe
     faults: FAULTS.map(({ fault }) => fault),
     repeats,
     reacts: false,
-    // A program that is not for Node.js may not start with the library that sets its clocks; `nemesis()` can ask for that.
+    // The clock library is not requested here, because a program that does not run on Node.js may fail to start with
+    // it. A test can request it through `nemesis()`.
     facilities: [...new Set(facilities)].filter((facility) => facility !== 'clock'),
     plan: async (environment, run) => {
       const planner = defaults?.();

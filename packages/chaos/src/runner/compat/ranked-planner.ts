@@ -33,7 +33,7 @@ const CORE: readonly { readonly kind: string; readonly preset?: PlanContext['pre
   { kind: 'member-add' },
 ];
 
-/** Which of these faults to inject when; the same options give the same schedule. */
+/** Decides which faults of `among` to inject, and when. The same options always give the same schedule. */
 export function planByRank(among: readonly Fault[], options: TimetableOptions): ScheduledFault[] {
   const random = new SeededRandom(options.seed);
   const faults = among.filter((fault) => hasNodesFor(fault, options));

@@ -40,21 +40,21 @@ describe('a plan', () => {
     );
   });
 
-  it('has no time for everything when it is short, and can tell how much it would take', () => {
+  it('reports which kinds do not fit if it is too short, and how long it would have to be', () => {
     const options = { seed: 3, nodes: NODES, durationMs: 10_000 };
     const kinds = ['kill', 'pause', 'partition-halves'] as const;
     const { kinds: missing, neededMs } = withoutTime(kinds, options);
     expect(missing).toEqual(['pause', 'partition-halves']);
     expect(withoutTime(kinds, { ...options, durationMs: neededMs }).kinds).toEqual([]);
     expect(withoutTime(kinds, { ...options, durationMs: neededMs - 1_000 }).kinds).not.toEqual([]);
-    // Time is not what a cluster of one node lacks for a partition.
+    // A cluster of one node cannot be partitioned, so the partition is not reported as lacking time.
     expect(withoutTime(['partition-one'], { ...options, nodes: ['n1'] })).toEqual({
       kinds: [],
       neededMs: 10_000,
     });
   });
 
-  it('has one fault at a time, long enough to matter, with quiet between and at both ends', () => {
+  it('has one fault at a time, each long enough to matter, with quiet periods between the faults and at both ends', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 20_000, max: 600_000 }), (seed, durationMs) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs });
@@ -71,7 +71,7 @@ describe('a plan', () => {
     );
   });
 
-  it('contains only what was asked for, and only what a cluster of that size can suffer', () => {
+  it('contains only the requested kinds, and only those that are possible in a cluster of that size', () => {
     const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warning.mockRestore());
     const asked = fc.subarray([...FAULT_KINDS], { minLength: 1 });
@@ -91,12 +91,12 @@ describe('a plan', () => {
     expect(new Set(kindsOf(plan))).toEqual(new Set(kinds));
   });
 
-  it('gives no kind a second turn in the place of another that was asked for', () => {
+  it('does not repeat a kind if that would displace another requested kind', () => {
     const kinds: FaultKind[] = ['clock-jump', 'partition-halves'];
     expect(kindsOf(planFaults({ seed: 3, nodes: NODES, durationMs: 14_000, kinds })).sort()).toEqual(kinds);
   });
 
-  it.each([1, 2, 3, 4, 5])('has every kind in 90 s, and time for changes of members: seed %i', (seed) => {
+  it.each([1, 2, 3, 4, 5])('has every kind within 90 s, and leaves extra time for membership changes (seed %i)', (seed) => {
     const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000 });
     expect(new Set(kindsOf(plan))).toEqual(new Set(FAULT_KINDS));
     for (const [at, { action, startMs }] of plan.entries()) {
@@ -105,7 +105,7 @@ describe('a plan', () => {
     }
   });
 
-  it('takes groups, and refuses an unknown kind with the name of the nearest', () => {
+  it('accepts groups of kinds, and refuses an unknown kind with a suggestion of the nearest name', () => {
     const plan = (...kinds: string[]): PlannedFault[] =>
       planFaults({ seed: 1, nodes: NODES, durationMs: 30_000, kinds: kinds as FaultKind[] });
     expect(new Set(kindsOf(plan('membership'))).size).toBe(4);

@@ -49,16 +49,22 @@ export interface PlanOptions {
 export interface PlanRequest {
   /** The kinds that were asked for and did not fit, each with the reason. */
   readonly unplanned: readonly LeftOutFault[];
-  /** Set if no kinds were requested and the plan was not edited: a run plans again with these for its environment. */
+  /**
+   * Set if no kinds were requested. Unless the plan was edited, it returns the options with which a run plans again for
+   * its environment.
+   */
   readonly defaults?: () => TimetableOptions | undefined;
 }
 
-/** By plan, and by each of its actions, so that a plan that was copied or joined with another one still demands what did not fit. */
+/**
+ * The request behind each plan. It is also stored under each action of the plan, so that the kinds that did not fit are
+ * still required after the plan has been copied or joined with another plan.
+ */
 const requests = new WeakMap<object, PlanRequest>();
 
 /**
- * Which faults to inject when; the same options give the same plan. Faults do not overlap. Throws `bad_arguments` for an unknown kind,
- * and warns of one that does not fit.
+ * Decides which faults to inject, and when. The same options always give the same plan. Faults do not overlap. Throws
+ * `bad_arguments` for an unknown kind, and warns if a requested kind does not fit.
  */
 export function planFaults(options: PlanOptions): PlannedFault[] {
   warnOfUnknownOptions('planFaults', options, {

@@ -1,10 +1,13 @@
 import type { FaultFindings, FaultRecord, HistoryEvent, NoteRecord } from '../history/event.ts';
 import { noteOf, PHASES } from '../history/run-notes.ts';
 
-/** By the id of a fault: whether its start has stated its findings, or they were taken from what it measured. */
+/**
+ * Where the findings of each fault come from, by fault id: its record has stated them, or they were derived from its
+ * `measured` field.
+ */
 type Sources = Map<string, 'stated' | 'measured'>;
 
-/** Returns a function that gives each event of one history as this release would have recorded it. */
+/** Returns a function that converts each event of one history into the form that this release records. */
 export function eventUpgrader(): (event: HistoryEvent) => HistoryEvent {
   const sources: Sources = new Map();
   return (event) => {
@@ -34,7 +37,10 @@ const FINDINGS: readonly string[] = [
   'killedNodes',
 ] satisfies (keyof FaultFindings)[];
 
-/** Records of 0.3.0 and earlier have their findings among what was measured. Those of a stop replace those of its start. */
+/**
+ * Releases up to 0.3.0 stored the findings of a fault in `measured`. The findings in a stop event replace the findings
+ * in the start event.
+ */
 function withFindings(fault: FaultRecord, sources: Sources): FaultRecord {
   const { id, findings, measured } = fault;
   if (findings !== undefined) sources.set(id, 'stated');

@@ -11,7 +11,7 @@ interface RenamedFields {
   readonly leaderTimeoutMs?: number;
 }
 
-/** The experiment with the values of its fields' former names under the current ones. */
+/** Returns the experiment with the values of its deprecated fields moved to the fields that have replaced them. */
 export function upgradeExperiment<Experiment extends RenamedFields>(experiment: Experiment): Experiment {
   if (experiment.besides === undefined && experiment.leaderTimeoutMs === undefined) return experiment;
   const { startTimeoutMs, leaderTimeoutMs = startTimeoutMs } = experiment;

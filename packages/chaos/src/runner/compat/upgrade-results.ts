@@ -4,7 +4,7 @@ import type { FaultWindow } from '../view/fault-windows.ts';
 const UNIT_NS: Readonly<Record<string, number>> = { ms: 1e6, s: 1e9, min: 60e9, h: 3600e9 };
 const STEP = /^at ((?:[\d.]+ (?:ms|s|min|h) )+)(.+)$/;
 
-/** The results with the steps of each fault. */
+/** Returns the results with `steps` filled in for each fault. */
 export function upgradeResults<
   Results extends { readonly faults: { readonly windows: readonly FaultWindow[] } },
 >(results: Results): Results {
@@ -12,7 +12,10 @@ export function upgradeResults<
   return { ...results, faults: { ...results.faults, windows } };
 }
 
-/** The steps of a sequence. Older releases listed them only in its evidence, with rounded times since its start. */
+/**
+ * The steps of a fault sequence. Older releases listed them only in the text of `evidence`, with rounded times relative
+ * to the start of the sequence.
+ */
 function stepsOfFault({ steps, evidence = '', measured, from, to }: FaultWindow): readonly FaultStep[] {
   if (steps !== undefined || measured?.['steps'] === undefined) return steps ?? [];
   return evidence.split('; ').flatMap((text) => {

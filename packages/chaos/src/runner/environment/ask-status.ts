@@ -26,7 +26,7 @@ export function guessesLeader({ relay }: Pick<Environment, 'relay'>): boolean {
   return relay?.leadsSince !== undefined;
 }
 
-/** Whether the system's `status` asks this node. */
+/** Whether the system's `status` function can be used for this node. */
 export function hasStatus(system: SystemUnderTest, node: NodeAddress | undefined): boolean {
   return system.hasStatus !== false && system.rolesWithoutStatus?.includes(node?.role ?? '') !== true;
 }

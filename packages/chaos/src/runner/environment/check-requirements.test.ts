@@ -6,7 +6,7 @@ import { temporaryFolder } from './process/cleanup/temporary-folder.ts';
 import { defineSystem } from './define-system.ts';
 import { LOCAL_SHELL } from './shell.ts';
 
-it('names a missing program on a computer without sh', async () => {
+it('checkRequirements names a missing program even on a computer without sh', async () => {
   vi.stubEnv('PATH', '/nowhere');
   onTestFinished(() => void vi.unstubAllEnvs());
   const requires = [process.execPath, 'no-such-store'].map((program) => ({ program, install: 'get it' }));
@@ -16,7 +16,7 @@ it('names a missing program on a computer without sh', async () => {
 });
 
 it.each([{}, { setUp: vi.fn() }])(
-  'refuses proxies for nodes that need addresses of their own',
+  'the environment `proxies` refuses a system whose nodes need addresses of their own',
   async (more) => {
     const folder = await temporaryFolder('seaworthy-');
     const command = vi.fn(() => [process.execPath, '--version']);

@@ -49,12 +49,12 @@ describe('without an engine', () => {
     });
   });
 
-  it('keeps a system without `ports` behind proxies', async () => {
+  it('the runner puts a system without `ports` behind proxies', async () => {
     made = await chooseEnvironment('local', options());
     expect(made.description).toBe('local: 1 process on this computer behind proxies, as asked');
   });
 
-  it('falls back from namespaces to proxies, and says why', async () => {
+  it('the runner falls back from namespaces to proxies, and says why', async () => {
     const platform = vi.spyOn(process, 'platform', 'get').mockReturnValue('darwin');
     onTestFinished(() => platform.mockRestore());
     const described = { ...options(), system: defineSystem({ name: 'db', ports: { client: 5432 } }) };
@@ -78,7 +78,7 @@ describe('without an engine', () => {
           ] as const,
         ]
       : []),
-  ])('names what a system lacks', async (needs, message) => {
+  ])('the runner names the requirement of the system that this computer does not meet', async (needs, message) => {
     const system = defineSystem({ name: 'db', ports: { client: 5432 }, ...needs });
     await expect(chooseEnvironment('local', { ...options(), system })).rejects.toMatchObject({
       code: 'environment_unavailable',

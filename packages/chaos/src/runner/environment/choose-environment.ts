@@ -18,9 +18,11 @@ export interface ChooseEnvironmentOptions extends EnvironmentOptions {
 }
 
 /**
- * Creates an environment; its `description` says which and why. `auto` takes containers if an engine responds,
- * the image can be built and its ports can be reached, else `local`: processes, in `namespaces` or behind `proxies`. `docker` and `namespaces`
- * throw `environment_unavailable` where they do not work.
+ * Creates an environment, whose `description` says which kind was chosen and why.
+ *
+ * `auto` chooses containers if an engine responds, the image can be built, and its ports can be reached. Otherwise it
+ * chooses `local`, which runs the nodes as processes, either in `namespaces` or behind `proxies`. The choices `docker`
+ * and `namespaces` throw `environment_unavailable` if they do not work on this machine.
  */
 export async function chooseEnvironment(
   choice: EnvironmentChoice,
@@ -47,7 +49,7 @@ function networkFor({
   return prefersNamespaces ? 'best' : 'proxies';
 }
 
-/** Tests also come from JavaScript. */
+/** The options are validated at run time, since a test may be written in plain JavaScript. */
 function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptions): void {
   if (!ENVIRONMENT_CHOICES.includes(choice))
     throw new ChaosError(

@@ -41,7 +41,7 @@ export function maelstromClient(workload: string): Client {
 }
 
 function readReply(reply: Body, type: string, field = '', schema?: z.ZodType): unknown {
-  // Go's library leaves out the code 0.
+  // Maelstrom's Go library omits the field `code` if it is 0.
   const { code = 0, text } = reply;
   if (reply['type'] === 'error')
     throw typeof code === 'number'

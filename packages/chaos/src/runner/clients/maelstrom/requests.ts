@@ -29,7 +29,7 @@ const PRECONDITION_FAILED = 22;
 const integer = z.int('expected a whole number');
 const offset = z.union([integer, z.bigint()], 'expected a whole number');
 const present = z.custom((value) => value !== undefined, 'it is missing');
-/** Go prints an empty slice as `null`, which Maelstrom takes for a list. */
+/** Go encodes an empty slice as `null`, which Maelstrom accepts as an empty list. */
 const listOf = <Item>(item: z.ZodType<Item>): z.ZodType<Item[]> =>
   z
     .array(item, 'expected a list')

@@ -9,7 +9,7 @@ it.each([
   ['tree', 'bc ade a b b'],
   ['tree3', 'bcd ae a a b'],
   ['tree4', 'bcde a a a a'],
-] as const)('arranges five nodes as a %s', (topology, neighbours) => {
+] as const)('neighboursIn arranges five nodes in the topology %s', (topology, neighbours) => {
   const found = Object.values(neighboursIn(topology, ['a', 'b', 'c', 'd', 'e']));
   expect(found.map((nodes) => nodes.join('')).join(' ')).toBe(neighbours);
 });

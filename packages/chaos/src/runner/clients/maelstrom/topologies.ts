@@ -1,4 +1,4 @@
-/** Whether the nodes at two positions are neighbours; `a` is the smaller one. */
+/** Whether the nodes at the positions `a` and `b` are neighbours. `a` is less than `b`. */
 type AreNeighbours = (a: number, b: number, count: number) => boolean;
 
 function tree(children: number): AreNeighbours {
@@ -21,7 +21,7 @@ const TOPOLOGIES = {
 export type Topology = keyof typeof TOPOLOGIES;
 export const TOPOLOGY_NAMES = Object.keys(TOPOLOGIES) as [Topology, ...Topology[]];
 
-/** The neighbours that are suggested to each node. Messages may take any link all the same. */
+/** The neighbours that are suggested to each node. A node may still send messages to any other node. */
 export function neighboursIn(topology: Topology, nodes: readonly string[]): Record<string, string[]> {
   const areNeighbours: AreNeighbours = TOPOLOGIES[topology];
   return Object.fromEntries(

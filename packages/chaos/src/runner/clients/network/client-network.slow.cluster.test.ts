@@ -17,7 +17,7 @@ describe.runIf(hasNamespaces() && HAS_PYTHON)('clients that follow advertised ad
     expect(runs.map(({ results }) => results.verdict)).toEqual(['valid', 'valid']);
   });
 
-  it('may be programs, whose links are cut and delayed', async () => {
+  it('can be external programs, and faults cut and delay their links', async () => {
     const nemesis = ['client-partition', 'client-latency', 'kill:db'];
     const { results } = await runShop({
       system,
@@ -29,7 +29,7 @@ describe.runIf(hasNamespaces() && HAS_PYTHON)('clients that follow advertised ad
     expect(results.verdict).toBe('valid');
   });
 
-  it('leave the namespace if they do not work in it', async () => {
+  it('are moved out of the network namespace if they fail inside it', async () => {
     const client = pythonClient(
       `assert os.readlink('/proc/self/ns/net') == '${readlinkSync('/proc/self/ns/net')}'`,
     );
@@ -46,7 +46,7 @@ describe.runIf(hasNamespaces() && HAS_PYTHON)('clients that follow advertised ad
   });
 });
 
-it('client-partition catches a client that takes a broken connection for a failure, also behind proxies', async () => {
+it('client-partition exposes a client that reports a broken connection as a definite failure, even behind proxies', async () => {
   const client: Client = async (node, context) => {
     const connection = await shopClient(node, context);
     return {
@@ -54,7 +54,8 @@ it('client-partition catches a client that takes a broken connection for a failu
         Promise.resolve(connection.invoke(operation, signal)).catch(() => ({ type: 'fail' })),
     };
   };
-  // A fault loses one response on each open connection, and that may be a read's. So the run goes on until a write's is lost.
+  // A fault loses one response on each open connection, and that response may belong to a read. The run therefore
+  // continues until the response to a write is lost.
   const { results } = await runShop(
     { client, env: 'proxies', nemesis: ['client-partition'], concurrency: 8, interval: 2, timeLimit: 45 },
     true,

@@ -1,6 +1,7 @@
-// How the clients of a run reach its nodes. An environment publishes each port of a node on this computer's loopback, which
-// works wherever the nodes run. A driver that discovers members uses the nodes' own addresses instead, and these routes lead
-// it to the same ports: by a hook in this process, and by a network namespace for programs.
+// How the clients of a run reach its nodes. An environment publishes each port of a node on this computer's loopback,
+// which works wherever the nodes run. However, a driver that discovers the cluster's members connects to the nodes' own
+// addresses. Routes redirect such connections to the published ports, through a hook for clients in this process, and
+// through a network namespace for client programs.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { Socket } from 'node:net';
 
@@ -17,7 +18,10 @@ import { ProgramNetwork } from './program-network.ts';
 import { LOOPBACK, routeHook } from './route-hook.ts';
 import { ADDRESS_REMEDY, UnreachableAddresses } from './unreachable-addresses.ts';
 
-/** A call of a client, with the addresses that it tried and that have no route. */
+/**
+ * One call into a client. `tried` holds the addresses without a route that the client tried to connect to during the
+ * call.
+ */
 interface Call {
   readonly network: ClientNetwork;
   readonly tried: Set<string>;
@@ -85,7 +89,7 @@ export class ClientNetwork {
     const owners = [...networks].filter((network) =>
       network.#routesTo(host).some(({ address }) => address !== LOOPBACK),
     );
-    // Several handles of one shared system have the same routes.
+    // Several handles to one shared system have the same routes, and so do not conflict.
     if (new Set(owners.map((network) => network.#routesTo(host)[0]?.published)).size < 2)
       return owners[0] ?? ClientNetwork.current;
     // `fetch` and other drivers share their connections by name, so operations could reach the nodes of another run.
@@ -97,7 +101,7 @@ export class ClientNetwork {
     throw conflict;
   }
 
-  /** The nodes that clients connect to, at the addresses that they are given. */
+  /** The nodes that clients connect to, with the addresses that the clients are given for them. */
   get nodes(): readonly NodeAddress[] {
     const nodes = this.environment.nodes.filter(
       ({ hasClients = true, ports }) => hasClients && (ports === undefined || Object.keys(ports).length > 0),
@@ -134,7 +138,7 @@ export class ClientNetwork {
 
   /** Wraps a connector so that its clients use this network. */
   attach(connector: Connector): Connector {
-    // Such a client is given all nodes, and chooses among those.
+    // A cluster-aware client is given the addresses of all nodes and uses only those, so it needs no routes.
     if (connector.isClusterAware) return connector;
     return {
       ...connector,
@@ -146,7 +150,7 @@ export class ClientNetwork {
   }
 
   #wrap(connection: Connection): Connection {
-    // The pool of connections reports this mistake.
+    // A connection without `invoke` is a mistake in the test, which the connection pool reports.
     if (typeof (connection as Partial<Connection> | undefined)?.invoke !== 'function') return connection;
     return {
       invoke: (operation, signal) =>
@@ -165,7 +169,7 @@ export class ClientNetwork {
 
   async #call<Result>(act: (tried: ReadonlySet<string>) => Result | Promise<Result>): Promise<Result> {
     if (this.#conflict !== undefined) throw this.#conflict;
-    // A driver that retries for ever reports no failure.
+    // Check on every call, because a driver that retries forever never reports a failure.
     this.#unreachable.checkStart(performance.now());
     const tried = new Set<string>();
     try {

@@ -46,12 +46,12 @@ async function forward(
   return { forwarder, ending };
 }
 
-it.each([undefined, 'request'])('resets a connection that a relay closes unread: %s', async (request) => {
+it.each([undefined, 'request'])('the forwarder resets a connection that a relay closes without reading (client sends: %s)', async (request) => {
   const { ending } = await forward((socket) => socket.destroy(), true);
   expect([await ending(request), await ending(request)]).toEqual(['ECONNRESET', 'ECONNRESET']);
 });
 
-it('also resets a connection that a relay closes unread if the link has delayed the dial', async () => {
+it('the forwarder resets a connection that a relay closes without reading, even if the link delayed the connection attempt', async () => {
   const { ending } = await forward(
     (socket) => socket.destroy(),
     true,
@@ -64,12 +64,12 @@ it.each<[string, (socket: Socket) => unknown, boolean, string?]>([
   ['at once, if it is no relay', (socket) => socket.end(), false],
   ['after a greeting', (socket) => socket.end('busy'), true],
   ['after it has read a request', (socket) => socket.once('data', () => socket.destroy()), true, 'request'],
-])('passes the orderly close of a target that closes %s', async (_, serve, isRelay, request) => {
+])('the forwarder passes on an orderly close if the target closes %s', async (_, serve, isRelay, request) => {
   const { ending } = await forward(serve, isRelay);
   expect(await ending(request)).toBe('end');
 });
 
-it('refuses connections while the node behind a relay is stopped', async () => {
+it('the forwarder refuses connections while the node behind a relay is stopped', async () => {
   let isUp = false;
   const { forwarder, ending } = await forward(
     (socket) => (isUp ? socket.end('hello') : socket.destroy()),

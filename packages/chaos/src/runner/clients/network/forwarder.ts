@@ -15,7 +15,7 @@ export interface Target extends HostPort {
   readonly isRelay?: boolean;
 }
 
-/** What a fault or its heal has done to the node of a target. */
+/** What has happened to the target's node: a fault has stopped it, or the end of the fault has restarted it. */
 export type NodeChange = 'stopped' | 'restarted';
 
 /** Joins a client to a socket that `dial` connects to the target. */
@@ -60,7 +60,8 @@ export class Forwarder {
   }
 
   /**
-   * Probes the target now if its node has stopped or has been refusing connections, and listens only if the node does.
+   * Probes the target now if its node has stopped or has been refusing connections. Afterwards the forwarder listens
+   * only if the node is listening.
    */
   async follow(change?: NodeChange): Promise<void> {
     if (change === 'stopped' && this.#target.isRelay === true) this.#outage ??= new AbortController();
@@ -131,7 +132,8 @@ export class Forwarder {
     if (isRelay) failIfClosedUnread(socket);
     return socket
       .once('error', ({ code }: NodeJS.ErrnoException) => {
-        // Outside an outage, a node that is up may have closed the connection itself, and may accept the next one.
+        // Unless a fault has stopped the node, an error other than a refusal does not mean that the node is down. The
+        // node may have closed this connection itself, and may accept the next one.
         if (code === 'ECONNREFUSED' || (this.#outage !== undefined && socket.bytesRead === 0))
           this.#refuseUntilBack();
       })
@@ -158,7 +160,8 @@ function failIfClosedUnread(socket: Socket): void {
   socket.prependOnceListener('end', () => {
     if (socket.bytesRead > 0 || !socket.writable || performance.now() - dialledAt > RELAY_MS) return;
     if (socket.bytesWritten === 0) socket.destroy(new Error('the relay has closed the connection'));
-    // The relay's kernel has answered unread bytes with a reset, which after the end of the stream only a write reports.
+    // The relay's kernel has answered the unread bytes with a reset. After the end of the stream, only a write reveals
+    // that reset.
     else socket.write('');
   });
 }

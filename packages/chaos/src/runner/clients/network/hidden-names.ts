@@ -19,7 +19,7 @@ export class HiddenNames {
     this.#entries.delete(id);
   }
 
-  /** Throws the error of `dns.lookup` for an unknown name, if this one is hidden. */
+  /** If `hostname` is hidden, throws the error that `dns.lookup` gives for an unknown name. */
   check(hostname: string): void {
     const name = String(hostname).toLowerCase().replace(/\.$/, '');
     const hiding = [...this.#entries.values()].filter(({ names }) => names.includes(name));

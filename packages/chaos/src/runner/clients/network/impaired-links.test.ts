@@ -10,7 +10,7 @@ const DOWN = { from: 'db', to: '@test', port: 1 };
 /** 100 KB/s. */
 const NARROW = { bitsPerSecond: 800_000 };
 
-/** The proxy's socket to one end of a connection. `push` is what that end sends. */
+/** The proxy's socket to the client or to the node. Calling `push` simulates data from that peer. */
 class End extends Duplex {
   received = 0;
 
@@ -41,7 +41,7 @@ function open(): { client: End; node: End; dial: () => void } {
   return { client, node, dial };
 }
 
-it.each(['client', 'node'] as const)('frees the bandwidth of a download whose %s has gone', async (end) => {
+it.each(['client', 'node'] as const)('a narrow link frees the bandwidth of a download whose %s has disconnected', async (end) => {
   links.shape('narrow', [DOWN], NARROW);
   const [first, second] = [open(), open()];
   first.node.push(Buffer.alloc(1_000_000));
@@ -53,7 +53,7 @@ it.each(['client', 'node'] as const)('frees the bandwidth of a download whose %s
   expect([first.client.destroyed, first.node.destroyed]).toEqual([true, true]);
 });
 
-it('keeps the bandwidth of a slow link that another connection hardly uses', async () => {
+it('a download keeps the bandwidth of a slow link while other connections send very little', async () => {
   links.shape('narrow', [DOWN], NARROW);
   links.shape('latency', [DOWN], { delayMs: 300 });
   const download = open();
@@ -65,7 +65,7 @@ it('keeps the bandwidth of a slow link that another connection hardly uses', asy
   expect(download.client.received).toBe(100_000);
 });
 
-it('delays the bytes that a cut held back by the latencies that are still in force', async () => {
+it('after a cut has healed, the bytes that it held back are delayed by the latencies that are still in force', async () => {
   for (const delayMs of [100, 200, 400]) links.shape(String(delayMs), [DOWN], { delayMs });
   links.addRule('cut', { action: 'drop', links: [DOWN] });
   const { client, node } = open();
@@ -79,7 +79,7 @@ it('delays the bytes that a cut held back by the latencies that are still in for
   expect(client.received).toBe(1);
 });
 
-it('lets no new connection reach the node through a cut', () => {
+it('a new connection does not reach the node until the cut has healed', () => {
   links.addRule('cut', { action: 'drop', links: [UP] });
   const { dial } = open();
   expect(dial).not.toHaveBeenCalled();
@@ -87,7 +87,7 @@ it('lets no new connection reach the node through a cut', () => {
   expect(dial).toHaveBeenCalledOnce();
 });
 
-it.each([UP, DOWN])('resets a new connection only when the cut from $from has healed', async (link) => {
+it.each([UP, DOWN])('a reset rule resets a new connection only after the cut from $from has healed', async (link) => {
   links.addRule('cut', { action: 'drop', links: [link] });
   links.addRule('reset', { action: 'reset', links: [UP] });
   const { client } = open();

@@ -46,11 +46,14 @@ export class ImpairedLinks {
   readonly #shapes = new Map<string, ShapeEntry>();
   readonly #connections = new Set<Carried>();
   readonly #bytes = new Map<string, Record<keyof ClientBytes, number>>();
-  /** The node's end of each connection that loses its next response. */
+  /** The node-side sockets of the connections whose next response will be lost. */
   #breaking = new WeakSet<Socket>();
   #changedAt = 0;
 
-  /** `link` leads from the test to the port at which the node listens. `dial` connects `node` to that. */
+  /**
+   * Carries one connection. `link` leads from the test to the port on which the node listens. `dial` connects the
+   * socket `node` to that port.
+   */
   carry(link: PortLink, client: Socket, node: Socket, dial: () => void): void {
     const dialOrReset = (): void => {
       const resets = [...this.#rules.values()].filter(
@@ -74,7 +77,7 @@ export class ImpairedLinks {
       );
   }
 
-  /** Whether either direction lets nothing through, so that an attempt to connect gets no answer. */
+  /** Whether the link is blocked in either direction, so that an attempt to connect gets no answer. */
   isCut(link: PortLink): boolean {
     return this.#isBlocked(link) || this.#isBlocked(reverse(link));
   }

@@ -45,7 +45,10 @@ export class LinkProxies implements ClientLinks {
     unshape: async (id) => await this.#process?.call('unshape', id),
   };
   readonly #plans: ProxyPlan[] = [];
-  /** A node may also advertise the very address that clients would use without proxies. */
+  /**
+   * Routes for the addresses that clients would use without proxies, since a node may advertise exactly such an
+   * address.
+   */
   readonly #direct: Route[] = [];
   #process: ProxyProcess | undefined;
 
@@ -89,7 +92,10 @@ export class LinkProxies implements ClientLinks {
     await this.#process?.call('breakConnections', node);
   }
 
-  /** A proxy otherwise learns from the next connection that its node has stopped, and by a poll that it is back. */
+  /**
+   * Tells the proxies at once that nodes have stopped or restarted. Without this call, a proxy would notice a stop only
+   * at the next connection, and a restart only by polling.
+   */
   async follow(nodes: readonly string[], change: NodeChange): Promise<void> {
     await this.#process?.call('follow', nodes, change);
   }
@@ -97,7 +103,8 @@ export class LinkProxies implements ClientLinks {
   /** Where clients reach a node. */
   addressOf(node: NodeAddress): NodeAddress {
     const { id, host, port, ports, peerHost } = endpointOf(node);
-    // All ports of a node share one host, and a first port for UDP stays where it is.
+    // All ports of a node must share one host. If the node's first port has no proxy, as with UDP, and is not on
+    // loopback, the node keeps its own address.
     if (host !== LOOPBACK && this.#through(id, port) === port) return node;
     const through = Object.entries(ports).map(([name, each]) => [name, this.#through(id, each)] as const);
     const clientUrl = node.clientUrl.replace(/\/\/[^/]*/, `//${LOOPBACK}:${this.#through(id, port)}`);

@@ -1,5 +1,6 @@
-// The process that holds the network namespace of the client programs. A socket stays in the network in which it was made:
-// this process listens at the nodes' addresses and sends the sockets to the runner, which connects from this computer.
+// The process that holds the network namespace of the client programs. A socket stays in the namespace in which it was
+// created. This process therefore listens at the nodes' addresses, and sends the listening sockets to the runner. The
+// runner connects to the nodes from outside the namespace.
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 
@@ -7,7 +8,10 @@ import type { Route } from '../../environment/environment.ts';
 
 export type ListenRequest = Pick<Route, 'address' | 'port' | 'protocol'>;
 
-/** Answers the start of the process, and then each request: with the socket, or with an `error`. */
+/**
+ * Sent once when the process has started, and then in reply to each request. A reply carries either the socket or an
+ * `error`.
+ */
 export interface ListenReport {
   readonly error?: string;
 }

@@ -1,5 +1,5 @@
-// One direction of a connection through a proxy. A cut holds the bytes and drops none, since TCP would send them again until
-// the link has healed.
+// One direction of a connection through a proxy. During a cut, bytes are held back and not dropped, because TCP would
+// retransmit them until the link has healed.
 import type { Socket } from 'node:net';
 
 import { resetAfterWrites } from '../../environment/local/proxy/connection.ts';
@@ -16,13 +16,16 @@ export interface Packet {
   readonly length: number;
 }
 
-/** What the link does to the packets of a pipe. Times are those of `performance.now()`, and `Infinity` holds a packet. */
+/**
+ * How the link affects the packets of a pipe. Times are on the clock of `performance.now()`. A time of `Infinity` holds
+ * a packet back.
+ */
 export interface Conditions {
-  /** Cuts what was read into packets. */
+  /** Splits a chunk of data into packets. */
   split(chunk: Buffer): readonly Buffer[];
   /** The time at which the link finishes taking the next packet from its sender. */
   leavesAt(packet: Packet): number;
-  /** When the next packet arrives, if it left at that time. */
+  /** The time at which the next packet arrives, given that it left at `leftAt`. */
   arrivesAt(leftAt: number): number;
   onDelivered?(packet: Packet): void;
 }
@@ -40,7 +43,9 @@ export class Pipe {
   readonly #inFlight: TimedQueue<readonly [packet: Held, leftAt: number]>;
   #heldBytes = 0;
 
-  /** `dial` opens `to`. It is called when a first packet has crossed the link, as a SYN must. */
+  /**
+   * `dial` connects the socket `to`. It is called once a first packet, which simulates the SYN, has crossed the link.
+   */
   constructor(from: Socket, to: Socket, conditions: Conditions = UNIMPAIRED, dial?: () => void) {
     this.#from = from;
     this.#to = to;
@@ -63,7 +68,7 @@ export class Pipe {
         this.#send(bytes.length, () => to.writable && to.write(bytes));
     });
     from.once('end', () => {
-      // A socket that has failed is passed on as a reset, which an orderly close must not precede.
+      // The failure of a socket is passed on as a reset, so no orderly close may be sent before it.
       if (from.errored === null) this.#send(0, () => to.end());
     });
     from.once('close', () => {

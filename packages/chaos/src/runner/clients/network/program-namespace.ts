@@ -35,7 +35,7 @@ export class ProgramNamespace {
   #folder: TemporaryFolder | undefined;
   #lastRequest: Promise<unknown> = Promise.resolve();
 
-  /** Rejects with the reason where namespaces cannot be made. */
+  /** Rejects with the reason if namespaces cannot be created on this machine. */
   static async create(routes: readonly Route[]): Promise<ProgramNamespace> {
     if (process.platform !== 'linux') throw new Error('network namespaces exist only on Linux');
     const namespace = new ProgramNamespace();
@@ -88,7 +88,7 @@ export class ProgramNamespace {
       ...listening.map(({ localPort }) => ({ protocol: 'tcp' as const, published: localPort })),
       ...routes,
     ];
-    // A route comes last, and so takes the place of a server of this computer on the same port.
+    // The routes come last in the list, so a route replaces a local server that has the same address and port.
     const all = [...local.map((each) => ({ ...each, address: LOOPBACK, port: each.published })), ...routes];
     for (const each of new Map(
       all.map((one) => [`${one.address}:${one.port}/${one.protocol}`, one]),
@@ -120,7 +120,7 @@ export class ProgramNamespace {
 
   #listen(request: ListenRequest): Promise<unknown> {
     const listener = this.#lastRequest.then(() => {
-      // A request that cannot be sent fails through the end of the holder.
+      // A failure to send is ignored here, because the request then fails when the holder process exits.
       this.#holder.child.process.send(request, () => undefined);
       return this.#report();
     });

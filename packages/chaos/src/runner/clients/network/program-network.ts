@@ -9,7 +9,7 @@ import { ROUTE_HOOK } from './route-hook.ts';
 
 const STDERR_CHARACTERS = 8000;
 
-/** Starts the client programs of a run where they find the nodes' own names and addresses. */
+/** Starts the client programs of a run in a place where the nodes' own names and addresses are reachable. */
 export class ProgramNetwork {
   readonly #routes: readonly Route[];
   #namespace: ProgramNamespace | undefined;

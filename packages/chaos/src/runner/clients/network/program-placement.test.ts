@@ -10,7 +10,10 @@ function afterSuccess(hasMisses: boolean, stderr = ''): ProgramPlacement {
   return placement;
 }
 
-/** Lets a program time out once a second, and log the cause only in the namespace. Returns where it ran. */
+/**
+ * Simulates a program that times out once a second, and that logs the cause only while it is in the namespace. Returns
+ * the places where it ran.
+ */
 function timeOut(placement: ProgramPlacement): Place[] {
   const places = Array.from({ length: 12 }, (_, second) => {
     const stderr = placement.place === 'namespace' ? `Traceback\n${NO_NAME}\n` : '';
@@ -20,8 +23,8 @@ function timeOut(placement: ProgramPlacement): Place[] {
   return [...new Set(places)];
 }
 
-describe('a program that logs a missing name', () => {
-  it('ends the run, though some of its operations succeed', () => {
+describe('a program that logs a failed name lookup', () => {
+  it('ends the run, even though some of its operations succeed', () => {
     expect(() => timeOut(afterSuccess(true))).toThrow(`cannot reach an address (${NO_NAME})`);
   });
 
@@ -29,7 +32,7 @@ describe('a program that logs a missing name', () => {
     expect(timeOut(afterSuccess(false))).toEqual(['namespace']);
   });
 
-  it('stays in the namespace if it logs the same when it succeeds', () => {
+  it('stays in the namespace if it logs the same error for operations that succeed', () => {
     expect(timeOut(afterSuccess(true, NO_NAME))).toEqual(['namespace']);
   });
 });

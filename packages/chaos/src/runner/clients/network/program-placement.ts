@@ -15,12 +15,12 @@ export type Place = 'namespace' | 'computer';
 export interface ProgramFailure {
   readonly kind: 'answer' | 'crash' | 'timeout';
   readonly error: string;
-  /** A driver that retries may only log the cause. */
+  /** The program's standard error. A driver that retries may report the cause only in this log. */
   readonly stderr: string;
 }
 
 export interface PlacementOptions {
-  /** Missing if there is none. */
+  /** Undefined if no namespace could be created. */
   readonly namespace?: { readonly hasMisses: boolean };
   /** Why there is no namespace. */
   readonly obstacle?: string;
@@ -50,7 +50,7 @@ export class ProgramPlacement {
     this.place = options.namespace === undefined ? 'computer' : 'namespace';
   }
 
-  /** The first success shows where programs work, even if another one has just failed there. */
+  /** The first success decides where programs run, even if another program has just failed in the same place. */
   noteSuccess(place: Place, stderr: string): void {
     this.#logsInVain ||= NO_SUCH_ADDRESS.test(stderr);
     if (this.#hasSucceeded) return;
@@ -70,7 +70,8 @@ export class ProgramPlacement {
     const { namespace, obstacle } = this.#options;
     const cause = this.#findCause(failure);
     if (cause === undefined && !this.#mayBeDueToPlace(failure, nowMs)) return;
-    // Outside the namespace the nodes' own addresses are missing too, and would hide the one that matters.
+    // Outside the namespace, the nodes' own addresses are unreachable too. An error about those would hide the address
+    // that is the real problem.
     if (this.place === 'namespace' || namespace === undefined) this.#cause = cause ?? this.#cause;
     // Move at once, since a short run has no time to lose. A timeout is the exception, as the program may just be slow
     // to start.

@@ -12,7 +12,7 @@ const SUBJECT = 'the proxy between the test and the nodes';
 /** The runner's side of `proxy-program.ts`. */
 export class ProxyProcess {
   readonly #child = new Child(nodeProgram('./proxy-program', import.meta.url), {
-    // `--import tsx` is looked up from here.
+    // Node.js resolves `--import tsx` relative to this directory.
     cwd: PACKAGE,
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     env: { ...process.env, NODE_OPTIONS: '' },
@@ -40,7 +40,7 @@ export class ProxyProcess {
     const response = new Promise<Omit<ProxyResponse, 'id'>>((resolve) => {
       if (this.#endReason !== undefined) return resolve({ error: this.#endReason });
       this.#pending.set(request.id, resolve);
-      // A request that cannot be sent fails through the end of the process.
+      // A failure to send is ignored here, because the request then fails when the process exits.
       this.#child.process.send(request, () => undefined);
     });
     const { result, error } = await keepAliveUntil(response);

@@ -1,5 +1,6 @@
-// The process that holds the proxies between the test and the nodes. In the test's own process they would stall whenever the test
-// blocks, as in `execSync('psql …')`, or fakes its timers. It ends with the runner, as the kernel then closes their channel.
+// The process that runs the proxies between the test and the nodes. In the test's own process, the proxies would stall
+// whenever the test blocks, as in `execSync('psql …')`, or uses fake timers. This process exits with the runner,
+// because the kernel then closes the IPC channel between them.
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
@@ -11,7 +12,7 @@ import { ImpairedLinks } from './impaired-links.ts';
 
 export interface ProxyPlan {
   readonly node: string;
-  /** Where the node listens, which is how faults name the port. */
+  /** The port on which the node listens. Faults identify the port by this number. */
   readonly port: number;
   readonly listenAt: HostPort;
   readonly target: Target;
@@ -33,7 +34,10 @@ class Proxies extends ImpairedLinks {
     }
   }
 
-  /** Lets the ports of these nodes refuse connections if the nodes do, and opens those whose nodes are back. */
+  /**
+   * Makes the proxies of these nodes refuse connections if the nodes refuse them, and reopens the proxies whose nodes
+   * are back.
+   */
   async follow(nodes: readonly string[], change: NodeChange): Promise<void> {
     await Promise.all(
       [...this.#forwarders].map(([forwarder, { to }]) =>

@@ -1,14 +1,15 @@
 'use strict';
 /* global __filename */
-// Leads the TCP connections of a Node.js process to the nodes of a run, under the names and addresses that these
-// advertise. Every driver that is written in JavaScript connects through `Socket.prototype.connect`, with or without TLS.
-// The runner installs the hook in its own process. A client program preloads this file, with the routes in CHAOS_ROUTES.
+// Redirects the TCP connections of a Node.js process to the nodes of a run, when the process connects to a name or
+// address that a node advertises. Every driver that is written in JavaScript connects through
+// `Socket.prototype.connect`, with or without TLS. The runner installs the hook in its own process. A client program
+// preloads this file, with the routes in CHAOS_ROUTES.
 const dns = require('node:dns');
 const { syncBuiltinESMExports } = require('node:module');
 const { isIP, Socket } = require('node:net');
 const threads = require('node:worker_threads');
 
-/** Under this name, worker threads inherit how to ask the thread that knows the routes. */
+/** The key of the environment data that tells worker threads how to contact the thread that knows the routes. */
 const INHERITED = 'seaworthy.routes';
 const ANSWER = { bytes: 65_536, withinMs: 5000 };
 
@@ -21,9 +22,12 @@ function routesTo(routes, host) {
 }
 
 /**
- * `find(host)` gives the routes of a host; if it throws, the connection fails with that error. `onConnect(socket, host,
- * port, route)` is told of each connection, and of its route if it has one. For a worker thread, `find` gets `true` as well.
- * Returns a function that says whether there are any routes, so that threads need not ask while there are none.
+ * Installs the hook. `find(host)` returns the routes of a host; if it throws, the connection fails with that error. For
+ * a lookup by a worker thread, `find` gets `true` as a second argument. `onConnect(socket, host, port, route)` is
+ * called for each connection, with its route if it has one.
+ *
+ * Returns a function with which the caller announces whether any routes exist, so that worker threads can skip the
+ * lookup while there are none.
  */
 function install(find, onConnect) {
   const hasRoutes = new Int32Array(new SharedArrayBuffer(4)).fill(1);
@@ -53,7 +57,7 @@ function askForRoutes({ name, hasRoutes }, host) {
   const channel = new threads.BroadcastChannel(name);
   channel.postMessage({ host, shared });
   channel.close();
-  // A synchronous driver blocks the other thread meanwhile.
+  // The wait times out if a synchronous driver is blocking the thread that should answer.
   if (Atomics.wait(length, 0, 0, ANSWER.withinMs) === 'timed-out') return [];
   const { routes, error } = JSON.parse(Buffer.from(shared, 4, length[0]).toString());
   if (error !== undefined) throw Object.assign(new Error(error.message), error);
@@ -74,7 +78,8 @@ function preloadInThreads() {
         return start(process.execArgv);
       } catch (error) {
         if (error.code !== 'ERR_WORKER_INVALID_EXEC_ARGV') throw error;
-        // The error lists the flags that hold for the whole process, and so must not be repeated.
+        // The error lists the flags that apply to the whole process and that a worker must not be given. Retry without
+        // them.
         return start(process.execArgv.filter((flag) => !error.message.split(/,? /).includes(flag)));
       }
     },
@@ -97,9 +102,10 @@ function redirect(find, onConnect) {
     }
     onConnect?.(this, host, port, route);
     if (route === undefined) return connect.apply(this, args);
-    // The options are copied, since TLS checks the certificate against the host in the caller's.
+    // The options are copied, because TLS checks the certificate against the `host` in the caller's options.
     connect.call(this, { ...given, host: '127.0.0.1', port: route.published }, listener);
-    // Node.js notes the name here, and checks the certificate against it when the socket is upgraded, as by STARTTLS.
+    // Node.js stores the host name in `_host`, and checks the certificate against it if the socket is later upgraded to
+    // TLS, as with STARTTLS.
     if (!isIP(host)) this._host = host;
     return this;
   };
@@ -126,7 +132,9 @@ function resolve(find, host) {
   }
 }
 
-/** The options and the listener. `net.connect` passes these on as a list. */
+/**
+ * Returns the options and the listener from the arguments of `connect`. `net.connect` passes both in a single array.
+ */
 function readArguments(args) {
   const [first, second] = args;
   if (Array.isArray(first)) return first;

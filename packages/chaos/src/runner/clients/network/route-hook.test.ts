@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from '../../environment/process/run-command.ts';
 import { ROUTE_HOOK } from './route-hook.ts';
 
-it('leads a Node.js program to a node by its name and by its address', async () => {
+it("the route hook connects a Node.js program to a node by the node's name and by its address", async () => {
   const server = createServer(({ headers }, response) => response.end(headers.host)).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
@@ -25,7 +25,7 @@ it('leads a Node.js program to a node by its name and by its address', async () 
   expect(stdout.trim().split('\n')).toEqual(['db.localhost', '127.7.7.7', '127.7.7.7', 'connected']);
 });
 
-it('leads worker threads there too, and keeps the name for an upgrade to TLS', async () => {
+it('the route hook also redirects worker threads, and keeps the host name for an upgrade to TLS', async () => {
   const server = createServer((_, response) => response.end('reached')).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');

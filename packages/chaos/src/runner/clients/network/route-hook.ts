@@ -6,12 +6,12 @@ import type { Route } from '../../environment/environment.ts';
 
 export const LOOPBACK = '127.0.0.1';
 
-/** `src` is published beside `dist`, and holds the only copy. */
+/** The file exists only in `src`, which is published beside `dist`. */
 export const ROUTE_HOOK: string = fileURLToPath(
   new URL('../../../../src/runner/clients/network/route-hook.cjs', import.meta.url),
 );
 
-/** What `route-hook.cjs` exports, and documents. */
+/** The exports of `route-hook.cjs`, which are documented in that file. */
 interface RouteHook {
   routesTo(routes: readonly Route[], host: string): Route[];
   install(

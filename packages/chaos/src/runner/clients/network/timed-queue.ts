@@ -7,7 +7,10 @@ export class TimedQueue<Item> {
   #dueAt: number | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  /** `schedule` tells when the item that has become the first is due, by `performance.now()`; `Infinity` holds it. */
+  /**
+   * `schedule` is called when an item becomes the first in the queue. It returns when that item is due, on the clock of
+   * `performance.now()`. `Infinity` holds the item back.
+   */
   constructor(schedule: (item: Item) => number, pass: (item: Item) => void) {
     this.#schedule = schedule;
     this.#pass = pass;

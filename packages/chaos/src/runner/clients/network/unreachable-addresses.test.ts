@@ -18,7 +18,7 @@ function afterAttempt(): {
 }
 
 describe('an address that was never reached', () => {
-  it('ends the run once failures name it, though other nodes have served the client', () => {
+  it('ends the run once errors mention it, even though other nodes have served the client', () => {
     const { addresses, fail } = afterAttempt();
     addresses.noteSuccess(NONE);
     fail(NONE, 'timeout');

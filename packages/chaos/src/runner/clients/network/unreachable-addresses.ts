@@ -14,13 +14,13 @@ interface Address {
   readonly since: number;
   cause: string;
   failures: number;
-  /** Set once it was reached, or an operation that tried it has succeeded all the same. */
+  /** Set once the address was reached, or once an operation that tried it has succeeded anyway. */
   isHarmless: boolean;
 }
 
 /**
- * Finds an address that a client needs, that no route leads to, and that was never reached. The operations that fail on it
- * say nothing about the system, so the run must end without a verdict.
+ * Detects an address that a client needs, but that has no route and was never reached. Operations that fail because of
+ * such an address say nothing about the system, so the run must end without a verdict.
  */
 export class UnreachableAddresses {
   readonly #addresses = new Map<string, Address>();
@@ -34,7 +34,7 @@ export class UnreachableAddresses {
     return name;
   }
 
-  /** Without an `error`, the connection was made. */
+  /** Records the result of a connection attempt. If `error` is undefined, the attempt succeeded. */
   noteResult(name: string, error?: string): void {
     const address = this.#addresses.get(name) as Address;
     if (error === undefined) address.isHarmless = true;

@@ -46,7 +46,7 @@ export class Container {
     this.servers = new ServerWatch(watched, reporter);
   }
 
-  /** Runs `act` after all that were queued before, since the operators and the nemesis may act at the same time. */
+  /** Runs `act` after all previously queued actions, since the operators and the nemesis may act at the same time. */
   enqueue<Result>(act: () => Promise<Result>): Promise<Result> {
     const done = this.#queue.then(act);
     this.#queue = done.catch(() => undefined);
@@ -57,7 +57,9 @@ export class Container {
     return await containerState(this.name);
   }
 
-  /** Its processes, by their ids on the engine's machine; none if it does not run. */
+  /**
+   * The ids of the container's processes on the engine's machine. The list is empty if the container is not running.
+   */
   async pids(): Promise<readonly number[]> {
     // Podman's `pid` is the id inside the container, which belongs to a different process on this computer.
     const column = this.#isPodman ? ['hpid'] : ['-o', 'pid'];
@@ -80,7 +82,10 @@ export class Container {
     return await this.change(['kill', '--signal', 'KILL'], isStopped);
   }
 
-  /** Sends the container's own stop signal. The engine kills it after the grace period, and its restart policy does not apply. */
+  /**
+   * Sends the container its configured stop signal. The engine kills the container after the grace period, and does not
+   * apply its restart policy.
+   */
   async stop(graceMs: number, signal?: AbortSignal): Promise<Shutdown> {
     const seconds = Math.ceil(graceMs / 1000);
     await docker(['stop', '-t', String(seconds), this.name], { timeoutMs: graceMs + KILL_MS, signal }).catch(
@@ -99,7 +104,8 @@ export class Container {
       return true;
     } catch (error) {
       if (!isDone(await this.state())) throw error;
-      // The engine delays the kill of a paused container until a health check that was starting has timed out.
+      // A command without an answer may still have caused the change. For example, the engine delays the kill of a
+      // paused container until a health check that was just starting has timed out.
       return error instanceof UnansweredError;
     }
   }

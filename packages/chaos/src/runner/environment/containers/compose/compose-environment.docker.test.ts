@@ -76,8 +76,9 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
     await docker(['volume', 'rm', OWN]);
   });
 
-  it("runs beside the user's own project, gets faults from outside its containers, and leaves nothing behind", async () => {
-    // The example's test enters the namespaces without a helper.
+  it("runs beside the user's own project, has faults injected from outside its containers, and leaves nothing behind", async () => {
+    // This test uses the helper container, because the test of the example already covers entering the namespaces
+    // directly.
     const environment = await create(FILE, { nodes: ['a', 'b'], useHelper: true, keepData: true });
     const call = async (node: number, method: string): Promise<string> => {
       const request = { method: 'POST', body: '{"key":"aw=="}', signal: AbortSignal.timeout(2000) };
@@ -103,7 +104,7 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
       await environment.restart('b');
       expect(await isCut()).toBe(true);
 
-      // As after a crash, the engine starts it again without the runner.
+      // Restart the container without the runner's knowledge, as the engine would after a crash.
       const b = await docker(['ps', '-q', '--filter', `name=seaworthy-${runId}[-_]b`]);
       await docker(['restart', '-t', '0', b]);
       await until('the cut after the restart', isCut, RETRY);

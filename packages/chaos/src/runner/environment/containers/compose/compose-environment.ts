@@ -166,7 +166,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   readonly #outages = new Outages();
   readonly #restarts = new Restarts(this.#outages, (node) => this.#dependenciesOf(node));
   readonly #volumes: Map<string, readonly Mount[]>;
-  /** The ports of each node. The start removes the nodes that turn out to be one-time jobs. */
+  /** The ports of each node. Nodes that turn out to be one-time jobs are removed from this map during the start. */
   readonly #ports: Map<string, NodePorts>;
   readonly #parts: Parts;
   readonly #project: ComposeProject;
@@ -175,7 +175,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   readonly #caveats = new Map<string, Caveat>();
   #reportLastExits = (): Promise<void> => Promise.resolve();
   #nodes: readonly ComposeNode[] = [];
-  /** The containers that ran when the start ended. */
+  /** The containers that were running when the start had completed. */
   #running: readonly ServiceContainer[] = [];
   #logClock: (() => number) | undefined;
 

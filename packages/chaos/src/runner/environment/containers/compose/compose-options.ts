@@ -18,7 +18,10 @@ export interface ComposeOptions extends Omit<EnvironmentOptions, 'system'> {
   readonly port?: number | undefined;
   /** @internal The nodes to which `port` applies. Default: all. */
   readonly clientNodes?: readonly string[];
-  /** The services that may reach outside the run: by the network, sockets, devices and privileges. Default: none. */
+  /**
+   * The services that may reach outside the run, whether through the network, sockets, devices or privileges. Default:
+   * none.
+   */
   readonly allowOutside?: readonly string[] | undefined;
   /** The services that prepare the system and then exit. All others are expected to keep running. Default: a guess. */
   readonly setUpServices?: readonly string[] | undefined;

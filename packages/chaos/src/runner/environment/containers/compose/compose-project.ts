@@ -36,7 +36,10 @@ import { createFolderVolume, describeOldData, type FolderVolume } from './storag
 import { isolateMounts } from './storage/isolate-mounts.ts';
 import { numericUser } from './storage/numeric-user.ts';
 
-/** Podman removes a container only after those in its namespaces: a sidecar, then its service, then the holder. */
+/**
+ * Podman removes a container only after all containers that share its namespaces. It therefore takes several rounds to
+ * remove a sidecar, then its service, and then the holder.
+ */
 const PODMAN_REMOVAL_ROUNDS = 4;
 
 export interface ProjectOptions extends Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
@@ -186,12 +189,15 @@ export class ComposeProject {
     return this.#options.nodes.flatMap((name) => ids.filter((id) => this.replicaOf(id).service === name));
   }
 
-  /** The service of the user's file, and the replica of it, that a service of the model stands for. */
+  /** Maps a service of the model to the service in the user's file and to its replica number. */
   replicaOf(service: string): Replica {
     return this.#replicas.get(service) ?? { service, number: 1, count: 1 };
   }
 
-  /** The service of the model that a name of the user's file stands for. Throws `bad_arguments` if there is none. */
+  /**
+   * The service of the model that is the first replica of the service `name` in the user's file. Throws `bad_arguments`
+   * if there is none.
+   */
   firstReplicaOf(name: string): string {
     const ids = Object.keys(this.model.services);
     const id = ids.find((each) => each === name || this.replicaOf(each).service === name);
@@ -226,7 +232,7 @@ export class ComposeProject {
     this.#subnets = await createNetworks(this.model, this.nodes, runId);
   }
 
-  /** Starts the holders, confines them, and then starts all services, each when those that it depends on are ready. */
+  /** Starts the holders and installs their egress filters. Then starts each service once its dependencies are ready. */
   async up(signal: AbortSignal): Promise<void> {
     const { runId, allowOutside, onWaiting } = this.#options;
     const start = async (name: string, model: ComposeModel): Promise<void> => {

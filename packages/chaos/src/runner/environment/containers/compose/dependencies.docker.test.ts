@@ -71,7 +71,8 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
         },
         migrate: {
           image,
-          // The engine reads the two streams separately, so only lines that are apart have an order.
+          // The engine reads stdout and stderr separately, so it keeps the order of lines only if some time passes
+          // between them.
           entrypoint: ['sh', '-c', 'echo one; sleep 0.1; echo two >&2; sleep 0.1; echo three'],
           depends_on: { db: { condition: 'service_healthy' } },
         },
@@ -102,14 +103,14 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(await environment.readLog?.('migrate')).toBe('one\ntwo\nthree\n');
     });
 
-    it("stops waiting for the image's port only on the worker, and warns about it", () => {
+    it("gives up waiting for the image's port only on the worker, and warns about that", () => {
       expect([node('worker').ports, Object.keys(node('db').ports ?? {})]).toEqual([{}, ['client']]);
       expect(environment.caveats?.map(({ text: said }) => said).join()).toContain(
         'worker does not listen on port 7000',
       );
     });
 
-    it('restarts a node after its dependency, and excuses the exits of a node that declares no dependency', async () => {
+    it('restarts a node after its dependency, and excuses the exits of a node that needs that dependency without declaring it', async () => {
       const ids = environment.nodes.map(({ id }) => id);
       await run('db', ['touch', '/closed']);
       await Promise.all(ids.map((id) => environment.kill(id)));
@@ -126,7 +127,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(monitor.said()).toEqual(crashes);
     });
 
-    it('moves a node to new addresses, and its names, ports and cuts follow it', async () => {
+    it("moves a node to new addresses, and the node's names, ports and cuts still apply", async () => {
       const before = node('db');
       const devices = (): Promise<string> => run('db', ['ls', '/sys/class/net']);
       const [names, left] = [await devices(), new Set<string>()];

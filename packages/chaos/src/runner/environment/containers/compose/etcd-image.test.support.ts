@@ -8,7 +8,10 @@ const ETCD = spawnSync('sh', ['-c', 'command -v etcd'], { encoding: 'utf8' }).st
 
 export const CAN_RUN_ETCD: boolean = process.env['SEAWORTHY_TEST_DOCKER'] === '1' && ETCD !== '';
 
-/** Writes the context of an image that has this computer's etcd and nothing else: no shell, no root. It needs no registry. */
+/**
+ * Writes the build context of an image that contains only this computer's etcd. The image has no shell, does not run as
+ * root, and needs no registry.
+ */
 export function writeEtcdImage(context: string): void {
   const libraries = spawnSync('ldd', [ETCD], { encoding: 'utf8' }).stdout.match(/\/\S+/g) ?? [];
   mkdirSync(join(context, 'data'), { recursive: true });

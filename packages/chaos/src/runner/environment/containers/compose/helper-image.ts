@@ -9,7 +9,10 @@ const FOLDER = fileURLToPath(
 
 let built: string | undefined;
 
-/** An image with a shell, `iptables` and `ip`, which the user's images need not have. It is built on first use, and kept for this process. */
+/**
+ * An image with a shell, `iptables` and `ip`, since the user's images may lack these tools. It is built on first use,
+ * and kept until this process exits.
+ */
 export async function helperImage(): Promise<string> {
   built ??= await prepareImage({
     dockerfile: `${FOLDER}/Dockerfile`,

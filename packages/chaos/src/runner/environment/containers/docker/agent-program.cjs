@@ -1,7 +1,7 @@
 'use strict';
-// Runs inside a container, as root, next to the node under test, for as long as its standard input is open.
-// This saves a `docker exec` per fault. It answers each line of JSON with another, in order, and ends the answer as
-// `line-session.ts` expects, with the word that is its argument.
+// Runs inside a container, as root, next to the node under test, for as long as its standard input is open. This saves
+// a `docker exec` per fault. It answers each line of JSON with a line of JSON, in order. As `line-session.ts` expects,
+// each answer ends with a marker, which is passed to this program as its argument.
 const { readdirSync, readFileSync, renameSync, writeFileSync, existsSync } = require('node:fs');
 const { createInterface } = require('node:readline');
 const { setTimeout } = require('node:timers');
@@ -18,7 +18,10 @@ function readProc(path, read = (file) => readFileSync(file, 'latin1')) {
   }
 }
 
-/** The fields after the name of the program, which may contain anything: state, parent, and so on. */
+/**
+ * The fields of a `stat` file that follow the program's name: state, parent, and so on. The name itself may contain any
+ * character.
+ */
 function statFields(path) {
   const stat = readProc(`${path}/stat`);
   return stat === '' ? ['X'] : stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -27,7 +30,10 @@ function statFields(path) {
 const threadStates = (pid) =>
   [...readProc(`${pid}/task`, readdirSync)].map((thread) => statFields(`${pid}/task/${thread}`)[0]);
 
-/** The processes of the node, parents first: all that descend from the init, which adopts orphans. This program does not. */
+/**
+ * The processes of the node, parents first. These are all descendants of the container's init process, which also
+ * adopts orphans. This program is not among them, because it does not descend from init.
+ */
 function members() {
   const all = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const parents = all.map((pid) => statFields(pid)[1]);
@@ -36,7 +42,7 @@ function members() {
   return tree.slice(1).filter((pid) => threadStates(pid).some((state) => !'ZX'.includes(state)));
 }
 
-/** As `isStopped` of `process-table.ts`. */
+/** The same check as `isStopped` in `process-table.ts`. */
 function isStopped(pid) {
   const states = threadStates(pid);
   if (!states.every((state) => 'TtDZX'.includes(state))) return false;

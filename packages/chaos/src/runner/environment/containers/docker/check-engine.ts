@@ -27,8 +27,9 @@ const RETRY_MS = 50;
 const checked = new Set<string | undefined>();
 
 /**
- * Throws `environment_unavailable` unless the engine runs a container of `image`, which must contain Node.js, and this process
- * reaches it at the free `hostPort`. Access to the engine's socket does not imply that.
+ * Throws `environment_unavailable` unless the engine can run a container of `image`, and this process can reach that
+ * container at the free port `hostPort`. Access to the engine's socket guarantees neither. The image must contain
+ * Node.js.
  */
 export async function checkEngine(image: string, hostPort: number): Promise<void> {
   await checkPorts(() =>
@@ -42,7 +43,10 @@ export async function checkEngine(image: string, hostPort: number): Promise<void
   );
 }
 
-/** Throws `environment_unavailable` unless `reaches` gets through to a port that it has published. Asks once for each engine. */
+/**
+ * Throws `environment_unavailable` unless `reaches` reports that it could connect to a published port. Once an engine
+ * has passed, it is not checked again.
+ */
 export async function checkPorts(reaches: () => Promise<boolean>): Promise<void> {
   const engine = process.env['DOCKER_HOST'];
   if (checked.has(engine)) return;
@@ -54,7 +58,10 @@ export async function checkPorts(reaches: () => Promise<boolean>): Promise<void>
   checked.add(engine);
 }
 
-/** Why the engine cannot mount these paths of this computer; undefined if it can. `--volume` would make empty folders instead. */
+/**
+ * Returns the reason why the engine cannot mount these paths of this computer, or undefined if it can. The check uses
+ * `--mount`, because `--volume` would create empty folders instead of failing.
+ */
 export async function mountObstacle(image: string, ...paths: readonly string[]): Promise<string | undefined> {
   const mounts = paths.map(
     (path, at) => `--mount=type=bind,readonly,target=/mnt/${at},"source=${path.replaceAll('"', '""')}"`,

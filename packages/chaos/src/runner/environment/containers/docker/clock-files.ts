@@ -22,17 +22,18 @@ const SHIM = `${FOLDER}/clock-shim.cjs`;
 const SETTING = `${FOLDER}/setting.json`;
 const FAKETIME = `${FOLDER}/faketime`;
 /**
- * The path of the image's library with {@link WAITS} applied, and perhaps also {@link RENAMED}. Both variants have the
- * same path, because the environment variables of a container cannot change.
+ * The path of the image's libfaketime after it has been patched with {@link WAITS}, and perhaps also with {@link
+ * RENAMED}. Both variants have the same path, because the environment variables of a container cannot change.
  */
 const LIBFAKETIME = `${FOLDER}/libfaketime.so.1`;
 
 /**
  * How the clocks of one kind of program are set in a running container, from outside.
  *
- * Node.js programs preload the shim, which sets both clocks exactly. Other programs get libfaketime, for the
- * wall clock alone: a faked monotonic clock that is set back stops all timers until it has caught up, and a
- * rate cannot be changed together with an offset while the program runs.
+ * Node.js programs preload the shim, which sets both the wall clock and the monotonic clock exactly. Other programs get
+ * libfaketime, which is used only for the wall clock. There are two reasons for that limit. A faked monotonic clock
+ * that is set back stops all timers until it has caught up. Also, libfaketime cannot change a rate together with an
+ * offset while the program runs.
  */
 export interface ClockFiles {
   /** For the environment of the program. */
@@ -55,7 +56,10 @@ export function clockFiles(runtime: SystemUnderTest['runtime'], keepsClocks = fa
   return runtime === 'node' ? shimFiles : faketimeFiles;
 }
 
-/** A folder in `directory` with the files that a node finds when it starts: the host's time. */
+/**
+ * Creates a folder in `directory` with the clock files that a node finds when it starts. They set its clocks to the
+ * host's time.
+ */
 export async function stageClockFiles(directory: string): Promise<TemporaryFolder> {
   const folder = await temporaryFolder('clocks-', directory);
   const staged = (path: string): string => join(folder.path, basename(path));
@@ -67,7 +71,10 @@ export async function stageClockFiles(directory: string): Promise<TemporaryFolde
   return folder;
 }
 
-/** The variables of a node's program: those of the clocks, and its `own`. Under libfaketime, Python must load {@link SITECUSTOMIZE}. */
+/**
+ * The environment variables of a node's program: the variables for the clocks, and the node's `own` variables. Under
+ * libfaketime, Python must also load {@link SITECUSTOMIZE}.
+ */
 export async function variablesWith(
   clock: ClockFiles,
   image: string,
@@ -87,8 +94,8 @@ export async function variablesWith(
 }
 
 /**
- * Whether a container needs the library with {@link RENAMED}. Only for a container that has Python does the check wait
- * for `started`, since a script may run before the server.
+ * Whether a container needs the library that is patched with {@link RENAMED}. If the container has Python, the check
+ * first waits for `started`, since a script may run before the server. Otherwise it returns false at once.
  */
 export async function needsRenamedLibrary(shell: Shell, started: () => Promise<unknown>): Promise<boolean> {
   try {
@@ -96,7 +103,7 @@ export async function needsRenamedLibrary(shell: Shell, started: () => Promise<u
     await started();
     return await needsCopy(shell, FOLDER, 'all');
   } catch {
-    // It has no Python, or has ended.
+    // The container has no Python, or has exited.
     return false;
   }
 }

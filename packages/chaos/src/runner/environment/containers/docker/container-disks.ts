@@ -27,7 +27,10 @@ export function volumeOptions(directory: string): Readonly<Record<string, string
   return { type: 'none', o: 'bind', device: directory };
 }
 
-/** Runs programs as root in a container of their own, with the volumes of `container`, which may be down. */
+/**
+ * Returns a shell that runs programs as root in a separate container, which mounts the volumes of `container`. It works
+ * even while `container` is stopped.
+ */
 export function besideContainer(container: string, image: string, runId: string): Shell {
   return ([program = '', ...args]) => [
     ...['docker', 'run', '--rm', '-i', ...labelFlags(runId), '--network', 'none', '--user', '0:0'],

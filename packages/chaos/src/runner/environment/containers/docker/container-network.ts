@@ -35,7 +35,10 @@ export class ContainerNetwork {
     return this.#networks.peers.host(number);
   }
 
-  /** An address in the network of the clients, if this computer reaches that without a published port. */
+  /**
+   * An address in the clients' network, or undefined if this computer cannot reach that network without a published
+   * port.
+   */
   directAddress(number: number): string | undefined {
     const { clients } = this.#networks;
     return clients.isLocal ? clients.host(number) : undefined;

@@ -40,9 +40,9 @@ export interface ContainerPlan {
   readonly command: NodeCommand;
   /** The port of this computer at which clients reach it. */
   readonly hostPort: number;
-  /** Its fixed address in the network of the clients, if they use that instead. */
+  /** The node's fixed address in the clients' network, if clients connect to that address instead of `hostPort`. */
   readonly directAddress: string | undefined;
-  /** Set if a second container, which stays up, owns its network namespace. */
+  /** Set if a second container, which keeps running, owns the node's network namespace. */
   readonly hasInfraContainer: boolean;
   readonly networks: { readonly clients: string; readonly peers: string };
   /** The node's address in the peer network. */
@@ -62,7 +62,7 @@ export interface ContainerPlan {
   readonly hasRenamedLibrary: boolean;
   readonly logging: Logging;
   readonly logFile: string;
-  /** The clock of the history, once a run has asked for stamps. */
+  /** Returns the history's clock once a run has asked for timestamps on the logs, and undefined before that. */
   readonly logClock: () => (() => number) | undefined;
 }
 
@@ -73,7 +73,7 @@ export class ContainerNode {
   readonly hostPort: number;
   readonly logFile: string;
   readonly name: string;
-  /** Its `machine` and `pids` mean something only where the engine runs on this computer's kernel. */
+  /** The `machine` and `pids` of this host are meaningful only if the engine runs on this computer's kernel. */
   readonly host: NodeHost;
   readonly container: Container;
   /** The container that owns the node's network namespace, if that is not the node's own container. */
@@ -88,7 +88,7 @@ export class ContainerNode {
   #paused = false;
   /** True from a start until a kill, even if the container has exited on its own in the meantime. */
   #isStarted = false;
-  /** Set once the packet network has a namespace that restarts do not replace. */
+  /** Set once the packet network is attached to a namespace that survives restarts of the container. */
   #staysAttached = false;
 
   constructor(plan: ContainerPlan) {
@@ -114,7 +114,7 @@ export class ContainerNode {
       addresses: [plan.address],
       network: containerShell(this.#infra ?? this.name, AS_ROOT),
       machine: LOCAL_SHELL,
-      // No container has the name while the node is being replaced.
+      // While the node is being replaced, there is no container with this name.
       pids: () => this.container.pids().catch(() => []),
     };
   }
@@ -180,7 +180,7 @@ export class ContainerNode {
     await installClockFiles(clock, clockFolder, name, this.hasRenamedLibrary);
   }
 
-  /** `rest`: the further words of `docker create`. */
+  /** `rest`: the remaining arguments of `docker create`. */
   async #createInNetworks(name: string, rest: readonly string[]): Promise<void> {
     const { id, spec, hostPort, directAddress, networks, address, hosts } = this.#plan;
     await this.#createContainer(name, [
@@ -208,7 +208,10 @@ export class ContainerNode {
     return this.#plan.hasRenamedLibrary;
   }
 
-  /** Restarts it with the renamed library, if it needs that. `started` resolves once its server runs. */
+  /**
+   * Restarts the node with the patched libfaketime whose functions are renamed, if the node needs it. `started`
+   * resolves once the node's server is running.
+   */
   async chooseLibrary(started: () => Promise<unknown>): Promise<void> {
     if (!(await needsRenamedLibrary(this.container.shell(REAL_TIME), started))) return;
     this.#plan = { ...this.#plan, hasRenamedLibrary: true };
@@ -218,8 +221,9 @@ export class ContainerNode {
   }
 
   /**
-   * Resolves when the process runs and the cuts are in force, or when it has exited at once; {@link
-   * ContainerNode.status} distinguishes the two. `attaches`: false if the caller attaches it to the packet network.
+   * Resolves when the process runs and the cuts are in force, or when the process has exited immediately. {@link
+   * ContainerNode.status} distinguishes the two cases. Pass false for `attaches` if the caller attaches the node to the
+   * packet network itself.
    */
   async start(attaches = true): Promise<void> {
     if (this.running) return;
@@ -240,7 +244,7 @@ export class ContainerNode {
       this.#unwritten.clear();
       this.container.servers.begin();
     } catch (cause) {
-      // The helper ends with its container, a moment before the engine knows of it.
+      // The helper exits with its container, a moment before the engine notices the exit.
       await this.container.awaitExit(EXIT_MS).catch(() => {
         throw cause;
       });
@@ -294,7 +298,10 @@ export class ContainerNode {
     return runs ? { runs } : { runs, exitCode };
   }
 
-  /** The kernel ends all processes of a container with its init, so one that does not run has none. */
+  /**
+   * When a container's init process exits, the kernel ends all of its other processes. A stopped container therefore
+   * has no processes.
+   */
   async processes(): Promise<ProcessCount> {
     const count = await this.#live?.processes().catch(() => undefined);
     if (count !== undefined) return count;
@@ -322,7 +329,7 @@ export class ContainerNode {
     await this.#createWithDisk();
   }
 
-  /** Ends it by SIGTERM, and runs another container on its data. */
+  /** Stops the container with SIGTERM, and starts a new container on the same data. */
   async replace(command: NodeCommand): Promise<void> {
     const [former, next] = [`${this.name}-former`, `${this.name}-next`];
     this.#plan = { ...this.#plan, command };
@@ -351,7 +358,7 @@ export class ContainerNode {
     this.#paused = false;
   }
 
-  /** While the container does not run, this waits for it to be started. */
+  /** Writes a file in the container. If the container is not running, the write is deferred until its next start. */
   async write(path: string, text: string): Promise<void> {
     const agent = this.#live;
     if (agent === undefined) this.#unwritten.set(path, text);
@@ -363,7 +370,7 @@ export class ContainerNode {
     return await this.#live?.exists(paths).catch(() => undefined);
   }
 
-  /** What it has printed so far, also in the containers that it has replaced. */
+  /** Everything that the node has printed so far, including the output of its earlier containers. */
   async readLog(): Promise<string> {
     const unsaved = await readLogs(
       this.name,

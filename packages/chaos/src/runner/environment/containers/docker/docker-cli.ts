@@ -54,7 +54,10 @@ export async function isPodman(): Promise<boolean> {
   return (await dockerQuietly(['version'])).includes('Podman Engine');
 }
 
-/** The engine's version. Throws `environment_unavailable` unless one answers in time; a busy Podman takes seconds. */
+/**
+ * The engine's version. Throws `environment_unavailable` if no engine answers in time. A busy Podman can take seconds
+ * to answer.
+ */
 export async function engineVersion(timeoutMs = 15_000): Promise<string> {
   try {
     return await docker(['info', '--format', '{{.ServerVersion}}'], { timeoutMs }).catch((error: unknown) => {

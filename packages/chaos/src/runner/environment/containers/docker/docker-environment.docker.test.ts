@@ -18,7 +18,7 @@ import { createDockerEnvironment } from './docker-environment.ts';
 
 const run = promisify(execFile);
 
-/** The stand-in in the image of the server: its program travels on the command line. */
+/** The stand-in system, run in the server's image. Its program is passed on the command line. */
 async function standInContainer(): Promise<SystemUnderTest> {
   const { container } = seaworthyServer();
   if (container === undefined) throw new Error('expected the Dockerfile of the repository');
@@ -73,7 +73,8 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('Docker (SEAWORTHY
       expect(Math.abs(after.monotonicOffsetMs - before.monotonicOffsetMs)).toBeLessThan(
         50 + after.uncertaintyMs,
       );
-      // The image has no program that sleeps until a deadline of the wall clock, for which the library must keep these.
+      // The library must still intercept these two functions, for programs that sleep until a wall-clock deadline. The
+      // image has no such program, so the test searches the library for their names.
       const search = 'grep -c -e clock_nanosleep -e timerfd_settime "$LD_PRELOAD"; true';
       expect(await docker(['exec', `seaworthy-${runId}-native-n1`, 'sh', '-c', search])).toMatch(/^[1-9]/);
       await single.resetClock('n1');
@@ -136,7 +137,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('Docker (SEAWORTHY
     }
   });
 
-  it('keeps the network namespace of a node, and its cuts, over a restart and a loss of its data', async () => {
+  it("keeps a node's network namespace and its cuts across a restart and a loss of its data", async () => {
     const system = await standInContainer();
     const container = { ...(system.container as ContainerSpec), keepsNetwork: true };
     const options = { nodes: ['n1', 'n2'], runId: `${runId}-kept`, directory: join(directory, 'kept') };
@@ -178,7 +179,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('Docker (SEAWORTHY
   });
 
   it.runIf(process.platform === 'linux')(
-    'has its containers, networks and volumes removed after SIGKILL of the runner',
+    'removes the containers, networks and volumes of a run after the runner gets SIGKILL',
     async () => {
       const runner = await startRunner('docker');
       const ofRun = ['-q', '--filter', `label=seaworthy.chaos=${runner.runId}`];

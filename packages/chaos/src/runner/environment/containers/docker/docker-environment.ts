@@ -54,7 +54,10 @@ import { removeLeftovers, removeRun } from './labels.ts';
 import { networkNames } from './networks.ts';
 import { slotAt, type ClusterConfig, type NodeSlot } from './node-slot.ts';
 
-/** A busy engine answers slowly. The choice `auto` has made a quicker check before. */
+/**
+ * A busy engine answers slowly. If the environment was chosen by `auto`, a check with a shorter timeout has already
+ * been made.
+ */
 const ENGINE_MS = 30_000;
 const START_MS = 15_000;
 const POLL_MS = 100;
@@ -62,9 +65,9 @@ const POLL_MS = 100;
 const AVAILABLE: Capability = { available: true };
 
 /**
- * Containers on two networks: an internal one between the nodes, in which packet filters cut links, and one
- * on which clients reach them from this computer. Throws `environment_unavailable` if there is no engine or
- * no image, or if this process cannot reach the engine's containers.
+ * Runs the nodes in containers on two networks. An internal network connects the nodes, and packet filters cut links in
+ * it. On the other network, clients on this computer reach the nodes. Throws `environment_unavailable` if there is no
+ * engine or no image, or if this process cannot reach the engine's containers.
  */
 export async function createDockerEnvironment(
   options: EnvironmentOptions,
@@ -101,7 +104,7 @@ export async function createDockerEnvironment(
 }
 
 async function checkFolder(image: string, { folder }: ContainerSpec): Promise<void> {
-  // A test may name a volume, or make the folder later.
+  // Skip the check unless this is an existing folder. A test may name a volume instead, or create the folder later.
   if (folder === undefined || !isAbsolute(folder.here) || !existsSync(folder.here)) return;
   const obstacle = await mountObstacle(image, folder.here);
   if (obstacle === undefined) return;
@@ -376,14 +379,15 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     return this.#withDirectAddress(slotAt(id, this.#slots.length, port as number));
   }
 
-  /** Podman removes no container while another uses its network. */
+  /** Always false with Podman, which refuses to remove a container while another container uses its network. */
   get #keepsNetwork(): boolean {
     return this.#options.spec.keepsNetwork === true && this.#options.engine === 'Docker';
   }
 
   #withDirectAddress(slot: NodeSlot): NodeSlot {
     const { spec, facilities = [] } = this.#options;
-    // Faults of the clients' links work on the published ports.
+    // Faults on the clients' links act on the published ports, so with such faults clients must not use direct
+    // addresses.
     if (!this.#keepsNetwork || facilities.includes('clients')) return slot;
     const directAddress = this.#networks.directAddress(slot.number);
     if (directAddress === undefined) return slot;

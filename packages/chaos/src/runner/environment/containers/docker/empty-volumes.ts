@@ -4,7 +4,7 @@ import type { WipeResult } from '../../environment.ts';
 import { docker } from './docker-cli.ts';
 import { labelFlags } from './labels.ts';
 
-/** Runs in a container of its own, as the one whose data it deletes is down. */
+/** Runs in a separate container, because the container whose data it deletes is stopped. */
 const PROGRAM = `
 const { readdirSync, rmSync } = require('node:fs');
 const folder = process.argv[1];

@@ -1,5 +1,5 @@
-// The runner removes only tags of its own, and never an image by its id. The engine deletes an image with its last tag, so
-// one that the user or another run has also tagged stays.
+// The runner removes only its own tags, and never removes an image by its id. The engine deletes an image when its last
+// tag is removed, so an image that the user or another run has also tagged is kept.
 import { randomBytes } from 'node:crypto';
 
 import { dockerQuietly, lines } from './docker-cli.ts';

@@ -80,8 +80,8 @@ export async function baseImage(): Promise<string | undefined> {
 }
 
 /**
- * Without buildx, the classic builder has to be asked for, or the command complains. With Podman, buildx would build in a
- * container that sees none of the engine's images.
+ * Selects the classic builder in two cases. Without buildx, the docker command complains unless the classic builder is
+ * requested explicitly. With Podman, buildx would build in a container that sees none of the engine's images.
  */
 export async function builderSettings(): Promise<Record<string, string>> {
   const usesBuildx = (await dockerQuietly(['buildx', 'version'])) !== '' && !(await isPodman());

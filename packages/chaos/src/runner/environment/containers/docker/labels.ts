@@ -3,10 +3,16 @@ import { removeLeftoverTags } from './image-tags.ts';
 import { hasEnded, thisOwner } from './owner.ts';
 
 const RUN = 'seaworthy.chaos';
-/** `OWNER/RUN_ID`. Removal goes by this label, since two runners may be given the same run id. */
+/**
+ * The label whose value is `OWNER/RUN_ID`. Objects are removed by this label and not by the run id alone, since two
+ * runners may be given the same run id.
+ */
 const OWNER = 'seaworthy.chaos.owner';
 
-/** In a list of labels: `a=b,c=d` or, from Podman's own command, `map[a:b c:d]`. */
+/**
+ * Finds the values of the owner label in a list of labels. The list has the form `a=b,c=d`, or `map[a:b c:d]` if
+ * Podman's own command printed it.
+ */
 const OWNER_VALUES = /(?<=seaworthy\.chaos\.owner[=:])[^\s,\]]+/g;
 
 /** In the order of removal. */
@@ -65,7 +71,7 @@ export function projectName(runId: string): string {
   return `seaworthy-${runId.toLowerCase().replace(/[^a-z0-9-]/g, '-')}`;
 }
 
-/** The commands that list and remove what belongs to a run, in their order. */
+/** The commands that list and remove the objects of a run, in the order in which they must be run. */
 function removalsOf(runId: string, owner: string): Record<'list' | 'remove', readonly string[]>[] {
   const of = ({ list, remove }: (typeof KINDS)[number], ...labels: string[]) => ({
     list: [...list, '-q', ...labels.flatMap((label) => ['--filter', `label=${label}`])],

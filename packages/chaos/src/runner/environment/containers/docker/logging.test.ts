@@ -6,6 +6,6 @@ it.each([
   ['20.10.24+dfsg1', 'json-file'],
   ['5.4.2', 'json-file'],
   ['26.1.5', 'local'],
-])("overrides the daemon's driver and rotation on engine %s", (version, driver) => {
+])("the logging flags override the daemon's log driver and rotation on engine version %s", (version, driver) => {
   expect(loggingFlags(loggingFor(version))).toEqual([`--log-driver=${driver}`, '--log-opt=max-size=1000g']);
 });

@@ -12,7 +12,10 @@ export interface Subnet {
 }
 
 export interface Network extends Subnet {
-  /** Whether its bridge is a device of this computer. That of a rootless engine, or of one in a virtual machine, is not. */
+  /**
+   * Whether the network's bridge is a device of this computer. This is false for a rootless engine, and for an engine
+   * in a virtual machine.
+   */
   readonly isLocal: boolean;
 }
 
@@ -52,8 +55,8 @@ export async function createNetwork(name: string, runId: string, flags: readonly
       return { ...candidate, isLocal: existsSync(`/sys/class/net/br-${id.slice(0, 12)}`) };
     } catch (cause) {
       reason = messageOf(cause);
-      // On an overlap, try the next subnet: another process took this one first, or one of another size
-      // covers it.
+      // On an overlap, try the next subnet. Either another process has just taken this subnet, or a subnet of a
+      // different size covers it.
       if (!/overlap|subnet .* already used/i.test(reason)) break;
     }
   }

@@ -3,12 +3,17 @@ import type { NodeAddress } from '../../environment.ts';
 /** The first addresses of a network belong to the engine. */
 const FIRST_ADDRESS = 11;
 
-/** The addresses of a node name; they stay when the node is replaced by another of that name. */
+/**
+ * The addresses that belong to a node name. They stay the same when the node is replaced by a new node with the same
+ * name.
+ */
 export interface NodeSlot extends NodeAddress {
   readonly hostPort: number;
   /** The host part of the address in the peer network. */
   readonly number: number;
-  /** Set if `clientUrl` names this address of the container, which spares every request the engine's proxy. */
+  /**
+   * Set if `clientUrl` points directly at this address of the container, so that requests bypass the engine's proxy.
+   */
   readonly directAddress?: string;
 }
 

@@ -1,5 +1,7 @@
-// Another runner on the same engine. `leave ID IMAGE` leaves a volume, a tag and a network, and prints the first two. `clean ID`
-// removes leftovers and its own run of that id. `choose FOLDER` prints the environment that `auto` takes.
+// A second runner on the same engine, with three commands:
+// - `leave ID IMAGE` leaves a volume, a tag and a network behind, and prints the volume and the tag.
+// - `clean ID` removes leftovers, and removes its own run with that id.
+// - `choose FOLDER` prints the environment that `auto` chooses.
 import { docker } from './docker-cli.ts';
 import { ownedTag } from './image-tags.ts';
 import { labelFlags, removeLeftovers, removeRun } from './labels.ts';

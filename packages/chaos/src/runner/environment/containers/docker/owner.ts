@@ -9,12 +9,15 @@ const INITIAL_PID_NAMESPACE = 'pid:[4026531836]';
 
 let scope: string | undefined;
 
-/** Names this process among all that use an engine, in a form that fits labels and tags. */
+/** Identifies this process among all processes that use the same engine, in a form that is valid in labels and tags. */
 export function thisOwner(): string {
   return `${pidScope()}-${process.pid}`;
 }
 
-/** Whether the owner has certainly ended. A process id of another host or pid namespace proves nothing here. */
+/**
+ * Whether the owner process has certainly exited. This cannot be known for a process on another host or in another pid
+ * namespace.
+ */
 export function hasEnded(owner: string): boolean {
   const [, itsScope, pid] = /^(\w+)-(\d+)$/.exec(owner) ?? [];
   if (itsScope !== pidScope()) return false;
@@ -42,7 +45,8 @@ function pidScope(): string {
 function describeProcessTable(): readonly string[] | undefined {
   if (process.platform !== 'linux') return isEngineRemote() ? undefined : [];
   const namespace = tryRead('/proc/self/ns/pid', readlinkSync);
-  // The machine's id lets a run clean up after a reboot, but cloned machines and containers share it.
+  // The machine id lets a run clean up after a reboot. However, cloned machines and containers share that id, so it is
+  // used only on the engine's own host. Elsewhere the boot id is used.
   const isEngineHost = namespace === INITIAL_PID_NAMESPACE && !isEngineRemote();
   const machine = (isEngineHost && tryRead('/etc/machine-id')) || tryRead('/proc/sys/kernel/random/boot_id');
   return namespace === '' || machine === '' ? undefined : [machine, namespace];

@@ -11,7 +11,7 @@ import type { TrafficControl } from '../../controls/network/traffic.ts';
 import type { ContainerSpec } from '../../system.ts';
 import { createDockerEnvironment } from './docker-environment.ts';
 
-/** Listens for datagrams; all nodes but n1 send some to n1, by its name. */
+/** Every node listens for datagrams. All nodes except n1 also send datagrams to n1, which they address by name. */
 const PROGRAM = `
   const socket = dgram.createSocket('udp4').bind(7500);
   if (os.hostname() !== 'n1') setInterval(() => socket.send('beat', 7500, 'n1', () => undefined), 20);`;
@@ -45,7 +45,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
         retryOnError: true,
       });
 
-    it('count the datagrams of the nodes, and none of the probes', async () => {
+    it("count the datagrams that the nodes send, but not the runner's probes", async () => {
       await grows('n2>n1', 'arrived');
       await until('a probe to arrive', () => environment.probe({ from: 'n1', to: 'n2' }), {
         retryOnError: true,
@@ -76,14 +76,14 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       await traffic.unshape('slow');
     });
 
-    it("run a test's programs in a node's data directory", async () => {
+    it("leave a test able to run programs in a node's data directory", async () => {
       const output = await environment
         .actions?.('n2')
         .run(['sh', '-c', 'hostname; pwd; cat'], { input: '$x' });
       expect(output).toBe('n2\n/data\n$x');
     });
 
-    it('count for a node that was restarted, and for one that was added', async () => {
+    it('also count the traffic of a restarted node and of a newly added node', async () => {
       await environment.kill('n1');
       await environment.restart('n1');
       await grows('n2>n1', 'arrived');

@@ -8,9 +8,9 @@ import { runCommand } from '../../process/run-command.ts';
 import { temporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 
 export interface SaveOptions {
-  /** ISO 8601. By default everything is saved. */
+  /** Only output after this time, in ISO 8601, is saved. By default everything is saved. */
   readonly since?: string | undefined;
-  /** The clock of the history. With it, the log gets stamps. */
+  /** The history's clock. If it is given, the lines of the log get timestamps. */
   readonly now?: (() => number) | undefined;
 }
 
@@ -26,7 +26,7 @@ const READ_MS = 30_000;
 export async function readLogs(container: string, flags: readonly string[] = []): Promise<string> {
   const folder = await temporaryFolder('seaworthy-log-');
   try {
-    // Through a file, standard output and standard error keep their order.
+    // Write both streams to one file, so that standard output and standard error keep their relative order.
     const path = join(folder.path, 'log');
     const { failure } = await appendOutput([...flags, container], path, READ_MS);
     const text = await readFile(path, 'utf8');
@@ -78,7 +78,10 @@ async function appendOutput(
   }
 }
 
-/** Stamps the lines of `log` from the offset `start` on with the timestamps of those of `timed`. `originMs`: when the run began. */
+/**
+ * Gives each line of `log`, starting at the offset `start`, the timestamp of the corresponding line in `timed`.
+ * `originMs` is the time at which the run began.
+ */
 export async function copyStamps(timed: string, log: string, start: number, originMs: number): Promise<void> {
   const heads = scanLines(timed, 0);
   let pending: string[] = [];
@@ -96,7 +99,7 @@ export async function copyStamps(timed: string, log: string, start: number, orig
         if (second === undefined) continue;
         const time = (Date.parse(second + zone) - originMs) * 1e6 + Number(`0${fraction}`) * 1e9;
         const last = stamps.at(-1);
-        // Standard output and standard error are stamped apart, so times may go back a little.
+        // The engine timestamps standard output and standard error separately, so times may go backwards slightly.
         if (last !== undefined && time < last.time + RESOLUTION_NS)
           stamps[stamps.length - 1] = { time: last.time, size: end };
         else stamps.push({ time, size: end });
@@ -111,7 +114,10 @@ export async function copyStamps(timed: string, log: string, start: number, orig
   }
 }
 
-/** The beginning of each line and the offset of its end, a chunk of the file at a time. No line is held whole. */
+/**
+ * Yields the first bytes and the end offset of each line, for one chunk of the file at a time. No complete line is held
+ * in memory.
+ */
 async function* scanLines(
   path: string,
   start: number,

@@ -23,7 +23,7 @@ async function exists(kind: 'image' | 'volume' | 'network', name: string): Promi
   return (await dockerQuietly([kind, 'inspect', name])) !== '';
 }
 
-describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('an engine that others use too', () => {
+describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('on an engine that is shared with others, the runner', () => {
   let id: string;
   let folder: string;
 
@@ -63,7 +63,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('an engine that ot
     expect(await exists('image', usedId)).toBe(false);
   });
 
-  it("has a dead runner's leftovers removed, but nothing of a live run with the same id", async () => {
+  it('removes the leftovers of a dead runner, but nothing of a live run with the same id', async () => {
     const image = await build(1);
     const live = await docker(['volume', 'create', ...labelFlags(id)]);
     const [volume = '', tag = ''] = (await run(...RUNNER, 'leave', id, image)).split(' ');
@@ -77,7 +77,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('an engine that ot
   });
 
   it.runIf(canUnshare)(
-    'has nothing removed by a runner with the same host name and other process ids',
+    'removes nothing of a runner that has the same host name but is in another pid namespace',
     async () => {
       const live = await docker(['volume', 'create', ...labelFlags(id)]);
       await run('unshare', '--pid', '--fork', '--mount-proc', ...RUNNER, 'clean', id);
@@ -85,7 +85,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')('an engine that ot
     },
   );
 
-  it.runIf(canUnshare)('is not chosen by a runner that has only its socket', async () => {
+  it.runIf(canUnshare)("does not choose containers if it can reach the engine's socket but not its published ports", async () => {
     const apart = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
     expect(await run(...apart, ...RUNNER, 'choose', folder)).toMatch(
       /^local: .* publishes cannot be reached .*--network=host/,

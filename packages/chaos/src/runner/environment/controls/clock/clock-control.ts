@@ -18,7 +18,7 @@ export const CLOCK_SHIM: string = fileURLToPath(
 /** The module that sets the wall clock alone. It loads {@link CLOCK_SHIM} from its own folder. */
 export const WALL_CLOCK_SHIM: string = join(dirname(CLOCK_SHIM), 'wall-clock-shim.cjs');
 
-/** The content of a shim's file. */
+/** The content of the file from which the clock shim reads its setting. */
 export interface TakenSetting extends ClockSetting {
   readonly sequence: number;
   readonly sinceMs: number;
@@ -40,7 +40,10 @@ export function checkClockSetting(setting: ClockSetting): void {
   }
 }
 
-/** Why a run has no clock faults, once trials have shown that. */
+/**
+ * The reason that is reported for skipping clock faults, once trials have shown that the system fails with the runner's
+ * clock.
+ */
 export const CLOCK_WITHHELD = "the system does not work with the runner's clock";
 
 /** The content of the shim's file. `sequence` distinguishes a setting from an equal earlier one. */
@@ -76,7 +79,7 @@ export async function readNodeClock(
   return best;
 }
 
-/** As {@link readNodeClock}, for a system whose `status` may need all ports of the node. */
+/** Like {@link readNodeClock}, but for a system whose `status` may need all ports of the node. */
 export async function askClock(system: SystemUnderTest, node: NodeAddress): Promise<ClockReading> {
   const status: SystemUnderTest['status'] = (url, signal) => system.status(url, signal, node);
   return await readNodeClock({ ...system, status }, node.clientUrl);
@@ -95,7 +98,7 @@ async function readOnce(
       'return `clock: { wallMs, monotonicMs }` as the node reads them, or leave out the clock faults';
     throw new ChaosError('fault_unsupported', `\`status\` of ${system.name} reports no clock: ${advice}`);
   }
-  // A system in JavaScript may report its wall clock alone.
+  // A system that is described in plain JavaScript may report only its wall clock.
   const monotonicMs = Number.isFinite(clock.monotonicMs) ? clock.monotonicMs : before + halfMs;
   return {
     wallOffsetMs: Math.round(clock.wallMs - wallBefore - halfMs),
@@ -105,7 +108,10 @@ async function readOnce(
   };
 }
 
-/** Whether a node's wall clock shows what `setting`, made at `sinceMs` of the host's, asks for. */
+/**
+ * Whether a reading of a node's wall clock matches `setting`. `sinceMs` is the host's wall time at which the setting
+ * was made.
+ */
 export function showsSetting(reading: ClockReading, setting: ClockSetting, sinceMs: number): boolean {
   const elapsedMs = Date.now() - sinceMs;
   const expectedMs = setting.offsetMs + (setting.rate - 1) * elapsedMs;
@@ -114,7 +120,10 @@ export function showsSetting(reading: ClockReading, setting: ClockSetting, since
   );
 }
 
-/** Waits until the node shows the setting; gives up quietly, as a node that does not answer is no error here. */
+/**
+ * Waits until the node's clock matches the setting. Gives up without an error, because a node that does not answer is
+ * acceptable here.
+ */
 export async function awaitSetting(
   read: () => Promise<ClockReading>,
   setting: ClockSetting,
@@ -134,7 +143,10 @@ export async function readTakenSetting(file: string): Promise<TakenSetting | und
   return text === undefined ? undefined : (JSON.parse(text) as TakenSetting);
 }
 
-/** The clocks that the node's `status` reports. If it reports none, the setting that the shim has applied (`taken`). */
+/**
+ * Returns the clocks that the node's `status` reports. If it reports none, the reading is computed from the setting
+ * that the shim has applied, which `taken` returns.
+ */
 export async function readShimmedClock(
   ask: Promise<ClockReading>,
   taken: () => Promise<TakenSetting | undefined>,

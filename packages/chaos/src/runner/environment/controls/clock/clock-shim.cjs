@@ -9,7 +9,7 @@ const { AsyncResource } = require('node:async_hooks');
 
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-// The monotonic clock is continuous but for jumps forward: it shows shown + (host - since) * rate.
+// The monotonic clock is continuous except for forward jumps. Its value is shownMs + (host time - sinceMs) * rate.
 const HOST_STATE = {
   setting: { sequence: 0, sinceMs: 0, offsetMs: 0, rate: 1, clocks: 'wall' },
   mono: { shownMs: 0, sinceMs: 0, rate: 1, askedMs: 0 },
@@ -31,7 +31,7 @@ function createClocks(host, { setting, mono } = HOST_STATE) {
     if (next.sequence === setting.sequence) return;
     const both = next.clocks === 'wall-and-monotonic';
     const askedMs = both ? next.offsetMs : 0;
-    // A monotonic clock never goes back: an offset that shrinks only stops being added to.
+    // A monotonic clock never goes backwards, so a smaller offset than before causes no jump.
     const jumpMs = Math.max(0, askedMs - mono.askedMs);
     const shownMs = monotonicNow() + jumpMs;
     mono = { shownMs, sinceMs: host.monotonicNow(), rate: both ? next.rate : 1, askedMs };
@@ -54,7 +54,8 @@ function createClocks(host, { setting, mono } = HOST_STATE) {
     arm() {
       if (this.inner !== undefined) host.clearTimeout(this.inner);
       const hostMs = Math.max(1, Math.ceil((this.dueMs - monotonicNow()) / mono.rate));
-      // A new setting arms every timer again, from the context of whichever request has noticed it.
+      // A new setting rearms every timer, from the async context of whichever request noticed the setting. Restore the
+      // timer's own context here.
       this.inner = this.context.runInAsyncScope(() =>
         host.setTimeout(() => this.fire(), Math.min(hostMs, MAX_DELAY_MS)),
       );
@@ -76,7 +77,8 @@ function createClocks(host, { setting, mono } = HOST_STATE) {
     }
 
     refresh() {
-      // As in Node.js, only a timer that has ended takes the context of the code that starts it over.
+      // As in Node.js, a timer adopts the async context of the code that restarts it only if the timer had already
+      // ended.
       if (!live.has(this) && !this.firing) this.context = new AsyncResource('Timeout');
       this.dueMs = monotonicNow() + this.delayMs;
       live.add(this);
@@ -121,7 +123,8 @@ function createClocks(host, { setting, mono } = HOST_STATE) {
     next: 1,
     timers: new Map(),
     register(timer) {
-      // Apart from the ids of timers that were made before the shim.
+      // Start high, so that these ids cannot collide with the ids of timers that were created before the shim was
+      // installed.
       const id = 2 ** 40 + this.next++;
       this.timers.set(id, new WeakRef(timer));
       return id;
@@ -161,7 +164,10 @@ function createClocks(host, { setting, mono } = HOST_STATE) {
 /** The globals through which JavaScript reads the wall clock. Each context of `node:vm` has its own. */
 const WALL_CLOCKS = { Date: replaceDate, Temporal: replaceTemporal, Intl: replaceIntl };
 
-/** Makes `replacement` a function of the realm of `real`. Otherwise it would lead a context to the `Function` of its host. */
+/**
+ * Makes `replacement` a function of the same realm as `real`. Otherwise code in a `vm` context could reach its host's
+ * `Function` constructor through it.
+ */
 function inRealmOf(real, replacement) {
   return Object.setPrototypeOf(replacement, Object.getPrototypeOf(real));
 }
@@ -186,7 +192,7 @@ function replaceDate(realm, clocks) {
 
 function replaceTemporal({ Temporal: { Now, Instant } }, clocks) {
   const realInstant = Now.instant;
-  // An offset keeps the digits below a millisecond, by which programs order their events.
+  // Add the offset to the real instant, to keep the sub-millisecond digits that programs use to order their events.
   const instant = () => {
     const real = realInstant();
     const offsetMs = clocks.wallOffsetAt(
@@ -240,7 +246,10 @@ function installInUuids(clocks) {
   };
 }
 
-/** Replaces the wall clock here and in every later context. Globals that the program gives to a context stay. */
+/**
+ * Replaces the wall clock in this context and in every `vm` context that is created later. Globals that the program
+ * passes to a context are left unchanged.
+ */
 function installWall(clocks) {
   const vm = require('node:vm');
   const { isProxy } = require('node:util').types;
@@ -252,7 +261,7 @@ function installWall(clocks) {
       if (!(name in given) && realm[name] !== undefined) replaceOne(realm, clocks);
   };
   const enter = (context) => {
-    // A proxy decides by itself what each global is, and its traps may throw.
+    // A context that is a Proxy is left alone, because it controls its own globals and its traps may throw.
     if (entered.has(context) || isProxy(context)) return context;
     const realm = runInContext.call(new vm.Script('this'), context);
     entered.add(context);
@@ -262,20 +271,25 @@ function installWall(clocks) {
   replace(globalThis);
   installInUuids(clocks);
   vm.createContext = (...args) => enter(createContext(...args));
-  // `runInNewContext` makes its context without the exported function.
+  // `runInNewContext` creates its context without calling the exported `createContext`, so this method is hooked as
+  // well.
   vm.Script.prototype.runInContext = function (context, options) {
     return runInContext.call(this, enter(context), options);
   };
 }
 
-/** A worker continues the clocks of its parent, also if it has variables of its own. `shim`: the module that it must load. */
+/**
+ * Makes each worker thread inherit the clocks of its parent, even if the worker has its own environment variables.
+ * `shim` is the module that the worker must load.
+ */
 function installInWorkers(threads, shim, inheritance) {
   const name = require('node:path').basename(shim);
   threads.Worker = new Proxy(threads.Worker, {
     construct(Worker, [file, options], target) {
       threads.setEnvironmentData(shim, inheritance());
       const env = options?.env;
-      // Node.js refuses a worker's NODE_OPTIONS with options for whole processes, unless they equal those of its parent.
+      // Leave NODE_OPTIONS unchanged if it already loads the shim. Node.js refuses process-wide options in a worker's
+      // NODE_OPTIONS unless they equal the options of its parent.
       if (typeof env !== 'object' || env === null || String(env.NODE_OPTIONS).includes(name))
         return Reflect.construct(Worker, [file, options], target);
       const NODE_OPTIONS = `--require ${JSON.stringify(shim)} ${env.NODE_OPTIONS ?? ''}`;
@@ -353,8 +367,9 @@ async function* ticks(clocks, delayMs, value, options) {
 }
 
 /**
- * Returns `clocks` that follow the file. A half-written setting is read at the next poll.
- * `witness` gets the text of each setting, as the evidence for a node whose `status` reports no clock.
+ * Returns a version of `clocks` that follows the settings in the file. A half-written setting is read again at the next
+ * poll. `witness` is called with the text of each setting. This proves that the setting was applied, for a node whose
+ * `status` reports no clock.
  */
 function follow(path, clocks, host, witness) {
   const { readFileSync } = require('node:fs');
@@ -373,7 +388,8 @@ function follow(path, clocks, host, witness) {
   };
   read();
   host.setInterval(read, POLL_MS).unref();
-  // No timer fires in a thread that computes, or waits in `Atomics.wait`.
+  // Also poll when a clock is read, because no timer fires in a thread that is computing or is blocked in
+  // `Atomics.wait`.
   const current = (clock) => (argument) => {
     if (host.wallNow() - readAtMs > 2 * POLL_MS) read();
     return clock(argument);

@@ -13,7 +13,7 @@ it.each([
   '[1/2] STEP 2/5: RUN make',
   '#7 [api builder 2/5] RUN   make',
   '#7 [2/5] RUN make',
-])('reports the current step of a build that prints %j', async (line) => {
+])('followBuild reports the current step of a build that prints %j', async (line) => {
   const told: string[] = [];
   const build = async (onLine: (line: string) => void): Promise<void> => {
     for (const each of ['Step 1/5 : FROM debian', line, '#7 0.3 compiling']) onLine(each);

@@ -4,7 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 const STEP = /^(?:(?:\[\d+\/\d+\] )?step (\d+\/\d+) ?:|#\d+ \[(?:[^\]]* )?(\d+\/\d+)\]) (.+)/i;
 const SHOWN_LENGTH = 60;
 
-/** The step that a line of a build's output begins, such as `step 2/5: RUN make`. */
+/** The step that this line of build output announces, such as `step 2/5: RUN make`. */
 export function readBuildStep(line: string): string | undefined {
   const [, classic, position = classic, instruction] = STEP.exec(stripVTControlCharacters(line).trim()) ?? [];
   if (instruction === undefined) return undefined;

@@ -18,13 +18,13 @@ it.each([
     'RUN \\\n --mount=type=bind,from=new,target=/a true',
   ],
   ['FROM x AS base\nFROM base\n# FROM base:1', 'FROM x AS base\nFROM base\n# FROM base:1'],
-])('renames the images in %j', (dockerfile, expected) => {
+])('renameImages renames the images in the Dockerfile %j', (dockerfile, expected) => {
   expect(
     renameImages(dockerfile, { NAME: 'base' }, (image) => (/^base(:1)?$/.test(image) ? 'new' : undefined)),
   ).toBe(expected);
 });
 
-it("builds a base image first, and builds the dependent image on this run's build of that base", () => {
+it("planBuilds builds a base image first, and makes the dependent image use this run's build of it", () => {
   const scratch = mkdtempSync(join(tmpdir(), 'seaworthy-builds-'));
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const services: ComposeModel['services'] = {

@@ -18,7 +18,7 @@ import { renameImages } from './rename-images.ts';
 type Rename = (image: string) => string | undefined;
 
 export interface BuildOptions {
-  /** The name of the user's own project, after which Compose names an image by default. */
+  /** The name of the user's own project. Compose uses it in the default name of an image. */
   readonly project: string;
   /** Where changed Dockerfiles are put. */
   readonly scratch: string;
@@ -48,7 +48,8 @@ export function planBuilds({ services }: ComposeModel, options: BuildOptions): s
       join(options.scratch, `${name}.Dockerfile`),
       (image) => {
         const other = rename(image);
-        // A service may give its result the name of its base image.
+        // A service may tag its image with the same name as its base image, so an image does not count as its own
+        // dependency.
         if (other === undefined || other === own) return undefined;
         needed.push(builders.get(other) as string);
         return other;

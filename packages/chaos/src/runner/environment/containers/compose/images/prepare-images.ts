@@ -9,7 +9,10 @@ import { followBuild } from './build-steps.ts';
 import { planBuilds, type BuildOptions } from './plan-builds.ts';
 
 const PULL_TIMEOUT_MS = 600_000;
-/** How often the current step of a build is shown: `told` through `onWaiting`, or else `printed` on standard error. */
+/**
+ * The interval at which the current step of a build is shown. `told` applies if the step is reported through
+ * `onWaiting`, and `printed` if it is written to standard error.
+ */
 const STEP_MS = { told: 1000, printed: 5000 };
 
 /** What an image declares. */
@@ -63,7 +66,8 @@ async function build(
   options.onWaiting?.(what);
   // A scripted test has no status line, and would seem to hang.
   const { onWaiting = (text) => void process.stderr.write(`Waiting for ${text}.\n`) } = options;
-  // Removing these tags afterwards deletes the previous images, unless the build kept them or they have other tags.
+  // Put temporary tags on the previous images. Removing those tags after the build deletes the images, unless the build
+  // has reused them or they have other tags.
   const previous = images.map(() => ownedTag('seaworthy-compose'));
   const [settings] = await Promise.all([
     builderSettings(),

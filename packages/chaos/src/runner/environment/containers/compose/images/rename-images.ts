@@ -4,7 +4,10 @@ const SOURCE = /(?<=(?:--|--mount=|--mount=\S*,)from=)[^\s,]+/g;
 /** An instruction, with the lines that continue it. */
 const INSTRUCTION = /^[ \t]*(?:ARG|FROM|COPY|RUN)\b(?:.*\\[ \t]*\r?\n)*.*/gim;
 
-/** A Dockerfile in which `rename` has replaced the images that it builds on or copies from. `args` are those of the build. */
+/**
+ * Returns the Dockerfile with `rename` applied to every image that it builds on or copies from. `args` are the build
+ * arguments.
+ */
 export function renameImages(
   dockerfile: string,
   args: Readonly<Record<string, unknown>>,

@@ -54,7 +54,7 @@ cat /proc/net/ipt_hashlimit/${TABLE} /proc/net/ip6t_hashlimit/${TABLE}; true`;
 
 export const NAME_SERVER = 'the name server';
 
-/** The destinations that the filter has refused, as words for a sentence. */
+/** The destinations that the filter has refused, each worded so that it fits into a sentence. */
 export function readBlocked(listed: string, subnets: readonly Subnet[]): string[] {
   const destinations = [...listed.matchAll(/->(\S+):(\d+) /g)].map(([, address = '', port]) => {
     if (port === '53') return `${NAME_SERVER} ${address}`;

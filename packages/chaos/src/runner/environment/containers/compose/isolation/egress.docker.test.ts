@@ -19,7 +19,7 @@ $server = IO::Socket::INET->new(LocalPort => 7000, Listen => 5) or die $!;
 while ($client = $server->accept) { print $client qx(hostname); close $client }`;
 
 it.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1' || process.platform !== 'linux')(
-  'only an allowed service of a compose file reaches this computer (SEAWORTHY_TEST_DOCKER=1)',
+  'a compose service can reach this computer only if it is in allowOutside (SEAWORTHY_TEST_DOCKER=1)',
   async () => {
     const callers: string[] = [];
     const listener = createServer((socket) => socket.on('data', (name) => callers.push(String(name)))).listen(

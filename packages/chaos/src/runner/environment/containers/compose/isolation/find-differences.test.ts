@@ -15,13 +15,13 @@ it.each<[object, string[]]>([
   [{ services: { allowed: { later: 1 } } }, []],
   [{ later: {}, volumes: { v: { later: 1 } } }, ['any verdict', 'any verdict']],
   [{ networks: { n: { enable_ipv6: true, external: true } } }, ['a violation', 'nothing']],
-])('the fields %j cast doubt on %j', (fields, expected) => {
+])('findDifferences reports that the fields %j cast doubt on %j', (fields, expected) => {
   expect(findDifferences({ services: {}, ...fields }, ['allowed']).map(({ doubts }) => doubts)).toEqual(
     expected,
   );
 });
 
-it('reads a grace period', () => {
+it('graceMsOf reads stop_grace_period, and defaults to 10 s', () => {
   expect([{}, { stop_grace_period: '1m30.5s' }, { stop_grace_period: '20ms' }].map(graceMsOf)).toEqual([
     10_000, 90_500, 20,
   ]);

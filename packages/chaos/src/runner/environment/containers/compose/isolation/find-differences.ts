@@ -8,9 +8,10 @@ import { howToAllow } from './allow-outside.ts';
 import { isKnownField } from './withhold-access.ts';
 
 /**
- * How a run treats each field. `works`: the field acts as in Compose, or has no effect on the services. A list: these
- * values work, and any other value casts doubt on a violation. Otherwise the field is dropped, and the entry says what
- * that casts doubt on.
+ * How a run treats each field of a compose file:
+ * - `works`: the field acts as it does in Compose, or has no effect on the services.
+ * - A list: the listed values work. With any other value, a violation may be a false alarm.
+ * - Any other entry: the field is dropped, and the entry says which results become doubtful because of that.
  */
 type Fields = Readonly<Record<string, Caveat['doubts'] | 'works' | readonly unknown[]>>;
 
@@ -69,7 +70,10 @@ export function findDifferences(model: ComposeModel, allowOutside: readonly stri
   return [...compare('the project', model, TOP_LEVEL), ...ofServices, ...ofNetworks, ...ofVolumes];
 }
 
-/** A section that a later Compose adds might start something outside the run. */
+/**
+ * Removes unknown top-level sections, since a section added by a later version of Compose might start something outside
+ * the run.
+ */
 export function withholdUnknownSections(model: ComposeModel): void {
   for (const field of Object.keys(model)) if (!(field in TOP_LEVEL)) Reflect.deleteProperty(model, field);
 }

@@ -42,15 +42,16 @@ export function isolateServices(model: ComposeModel, options: ServiceOptions): s
         service.networks[network] = { ...given, aliases: [...aliases] };
       }
     }
-    // The user's own proxy would find the copy by its labels, and send it real requests. Inside the run, only a service
-    // with the engine's socket can read them.
+    // The service's own labels are dropped, or the user's reverse proxy would discover this copy by them and send it
+    // real requests. They are kept only if `allowOutside` is used, because a service inside the run needs the engine's
+    // socket to read them.
     service.labels = { ...(allowOutside.length > 0 && service.labels), ...labels };
-    // Other drivers cannot be read back, or send the run's output to the user's log server.
+    // The output of other logging drivers cannot be read back, or would be sent to the user's log server.
     service['logging'] = options.logging;
-    // Podman waits this long even when it removes a container by force.
+    // Podman waits for the grace period even when it removes a container by force.
     service['stop_grace_period'] = '0s';
     delete service.container_name;
-    // Compose has merged it into the labels.
+    // Compose has already merged the label file into `labels`.
     delete service['label_file'];
     delete service.profiles;
     delete service.ports;

@@ -53,11 +53,11 @@ describe('the services of a compose file', () => {
     [{ volumes_from: ['container:live:rw'] }, /outside the project \(volumes_from\)/],
     [{ provider: { type: 'cloud' } }, /is run by a provider/],
     [{ deploy: { replicas: 0 } }, /has 0 replicas/],
-  ])('are refused with %j', (a, message) => {
+  ])('are refused if they have the setting %j', (a, message) => {
     expect(() => isolateServices({ services: { a } }, isolation)).toThrow(message);
   });
 
-  it('get their addresses in the order of depends_on, so that none takes the fixed address of an earlier one', () => {
+  it('get their addresses in the order of depends_on, so that no service takes the fixed address of a service that it depends on', () => {
     const services = {
       db: { networks: { default: { ipv4_address: '10.0.0.2' } } },
       migrate: { network_mode: 'none', depends_on: { db: { condition: 'service_healthy' } } },
@@ -66,7 +66,7 @@ describe('the services of a compose file', () => {
     expect(holdersOf({ services }, 'helper', labels).services['app']?.depends_on).toEqual(['db']);
   });
 
-  it('have the clients’ port from the option, the file or the image', () => {
+  it('get their client port from the option `port`, the compose file or the image', () => {
     const image = { ExposedPorts: { '9000/tcp': {}, '80/tcp': {} } };
     const service = {
       ports: [{ target: 53, protocol: 'udp' }, '127.0.0.1:7400-7402:7400/tcp'],
@@ -122,7 +122,7 @@ describe('the mounts of a compose file', () => {
     expect(Object.values(model.volumes ?? {})).toEqual(Array(6).fill({ labels }));
   });
 
-  it('keep settings that are named like data, and share an empty folder between its writer and its readers', () => {
+  it('keep a settings folder that is named like a data folder, and share an empty folder between the services that write and read it', () => {
     const folder = mkdtempSync(join(tmpdir(), 'seaworthy-mounts-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const [db, certs] = [join(folder, 'db'), join(folder, 'certs')];
@@ -184,7 +184,7 @@ describe('a setting that gives a container access to the outside', () => {
     },
   );
 
-  it.skipIf(process.platform === 'win32')('is removed if it mounts a socket, in whatever way', async () => {
+  it.skipIf(process.platform === 'win32')('is removed if it mounts a socket, whether directly, in a folder or as a secret', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'seaworthy-'));
     const file = join(folder, 'live');
     const server = createServer().listen(file);

@@ -32,8 +32,8 @@ export class ComposeCli {
   }
 
   /**
-   * Prefers the plugin, and falls back on the standalone program. The fallback is not tested here, since version 1
-   * takes a second to start.
+   * Prefers the plugin, and falls back on the standalone program. This method does not check that the standalone
+   * program works, because version 1 takes a second to start.
    */
   static async find(): Promise<ComposeCli> {
     return new ComposeCli((await works(PLUGIN)) ? PLUGIN : SEPARATE_PROGRAM);

@@ -1,6 +1,8 @@
-// `docker compose config` resolves the variables of included files, except in a secret with `environment`: it prints the name of
-// the variable, which the rewritten model would then look up in the wrong project. So the runner asks Compose for the value, through
-// files that include each other with the same settings as the user's, and passes it on under a name of its own.
+// `docker compose config` resolves the variables of included files, except in a secret with `environment`. For such a
+// secret it prints only the name of the variable, which the rewritten model would then look up in the wrong project.
+//
+// The runner therefore asks Compose for the value, using generated files that include each other with the same settings
+// as the user's files. It then passes the value on in a variable with a new name.
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 
@@ -53,7 +55,8 @@ export async function resolveIncludedSecrets(
           scopes,
           project,
         );
-        // Compose reports a missing variable by the user's name for it.
+        // A variable that is not set keeps its name, so that Compose reports it as missing under the name that the user
+        // knows.
         if (isSet !== 'set') continue;
         secret.environment = `CHAOS_SECRET_${Object.keys(variables).length}`;
         variables[secret.environment] = value;
@@ -78,7 +81,7 @@ async function readWritten(file: string): Promise<Written> {
   return (parse(text, { merge: true, logLevel: 'silent', maxAliasCount: -1 }) as Written | null) ?? {};
 }
 
-/** The texts as Compose reads them in the innermost of these nested projects. */
+/** Substitutes the variables in `texts` as Compose would in the innermost of the nested projects in `scopes`. */
 async function interpolate(
   texts: readonly string[],
   scopes: readonly Scope[],

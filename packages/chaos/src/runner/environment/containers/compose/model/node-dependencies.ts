@@ -1,6 +1,6 @@
 import { dependenciesOf, type ComposeModel } from './compose-model.ts';
 
-/** What a node needs of another before it starts. */
+/** The state that a dependency must reach before the node that needs it can start. */
 export type Condition = 'started' | 'healthy';
 
 /**

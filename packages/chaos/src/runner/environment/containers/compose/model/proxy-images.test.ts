@@ -10,6 +10,6 @@ it.each([
   [{ image: 'shop/php-nginx' }, false],
   [{ image: 'nginx:5000/api' }, false],
   [{}, false],
-])('the service %o is a proxy: %s', (service, expected) => {
+])('hasProxyImage says for the service %o: %s', (service, expected) => {
   expect(hasProxyImage(service)).toBe(expected);
 });

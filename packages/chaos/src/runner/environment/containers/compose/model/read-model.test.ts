@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { readModel } from './read-model.ts';
 
-it('keeps the values of a compose file that only look like numbers', async () => {
+it('readModel keeps values that only look like numbers as strings', async () => {
   const printed = `
 services:
   a:
@@ -20,7 +20,7 @@ services:
 it.each([
   "'include' does not match any of the regexes: '^x-'",
   "In file './compose.yml', services 'include' must be a mapping not an array.",
-])('says that include needs a newer Compose, which an older one refuses with: %s', async (refusal) => {
+])('readModel says that `include` needs a newer Compose if an older version fails with: %s', async (refusal) => {
   const cli = { run: () => Promise.reject(new Error(refusal)) };
   await expect(readModel(cli, [fileURLToPath(import.meta.url)], [])).rejects.toMatchObject({
     code: 'environment_unavailable',

@@ -9,7 +9,10 @@ import { dependenciesOf, type ComposeModel, type Service } from './compose-model
 /** The errors with which older versions of Compose reject `include`. */
 const NO_INCLUDE = /'include'.* do(es)? not match|services? 'include' must|property include is not allowed/i;
 
-/** The services that `docker compose up` would start, and the nodes. Throws if the files are missing, invalid or lack a node. */
+/**
+ * Reads the model of the services that `docker compose up` would start, together with the nodes. Throws if a file is
+ * missing or invalid, or if a node is not among the services.
+ */
 export async function readModel(
   cli: Pick<ComposeCli, 'run'>,
   files: readonly string[],
@@ -64,7 +67,10 @@ function parseModel(text: string): Partial<ComposeModel> {
   return document.toJS({ maxAliasCount: -1 }) as Partial<ComposeModel>;
 }
 
-/** The wanted services, those without a profile or of an active one, and all that these require. */
+/**
+ * Selects the `wanted` services, the services that have no profile or an active profile, and all of their required
+ * dependencies.
+ */
 function selectServices(
   services: Readonly<Record<string, Service>>,
   wanted: readonly string[],

@@ -6,14 +6,15 @@ import type { Service } from './compose-model.ts';
 const MAX_PORTS = 32;
 const SHORT_FORM = /(?:^|:)(?:([\d-]+):)?(\d+(?:-\d+)?)(?:\/(tcp|udp))?$/;
 
-/** A port inside a container, and the ports of the host that the file offers for it. */
+/** A port inside a container, and the host ports on which the compose file publishes it. */
 interface Mapping extends PortSpec {
   readonly hostPorts: readonly number[];
 }
 
 /**
- * The ports of a service by name: `client`, then names such as `tcp2380`. The clients' port is `clientPort`, else the first TCP
- * port in `ports`, in `expose`, or the lowest of the image. Empty if none is named anywhere.
+ * The ports of a service by name: first `client`, then names such as `tcp2380`. The client port is `clientPort` if that
+ * is given. Otherwise it is the first TCP port in `ports`, or else in `expose`, or else the lowest port that the image
+ * exposes. The result is empty if no port is named anywhere.
  */
 export function servicePorts(
   { ports = [], expose = [] }: Service,
@@ -22,7 +23,7 @@ export function servicePorts(
 ): Record<string, PortSpec> {
   const ofImage = Object.keys(image.ExposedPorts ?? {}).toSorted((a, b) => parseInt(a) - parseInt(b));
   const ranges = [...ports, ...expose, ...ofImage].map(readMappings);
-  // A long range must not displace the ports after it.
+  // List the first port of every range first, so that one long range does not push later ports past the limit.
   const all = [...ranges.flatMap((range) => range.slice(0, 1)), ...ranges.flat()].map(
     ({ port, protocol }) => ({ port, protocol }),
   );

@@ -44,7 +44,10 @@ export function splitReplicas({ services }: ComposeModel, nodes: readonly string
   return replicas;
 }
 
-/** Unless a step of `pre_start` is for each replica, it runs once, before any of them starts. */
+/**
+ * Copies a service for a replica other than the first. A step of `pre_start` without `per_replica` runs only once,
+ * before any replica starts, so the copy omits that step and waits for the first replica.
+ */
 function laterReplica(service: Service, first: string): Service {
   const copy = structuredClone(service);
   if (copy.pre_start === undefined) return copy;
@@ -53,7 +56,10 @@ function laterReplica(service: Service, first: string): Service {
   return copy;
 }
 
-/** As in Compose, a service waits for all replicas of another, and shares namespaces and mounts with the first. */
+/**
+ * Redirects a service's references from `name` to its replicas. As in Compose, the service waits for all of the
+ * replicas, but shares namespaces and mounts only with the first.
+ */
 function redirect(service: Service, name: string, ids: readonly string[]): void {
   const expand = (reference: string, to = ids): string[] =>
     reference.split(':')[0] === name ? to.map((id) => id + reference.slice(name.length)) : [reference];

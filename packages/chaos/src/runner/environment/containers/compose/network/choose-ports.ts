@@ -4,7 +4,9 @@ import type { PortSpec, SystemUnderTest } from '../../../system.ts';
 import type { ComposeProject } from '../compose-project.ts';
 import { portName, servicePorts } from '../model/service-ports.ts';
 
-/** The URL of a node without ports leads here, so that it cannot lead to another program of this computer. */
+/**
+ * The URL of a node without ports points to the discard port, so that it cannot reach another program on this computer.
+ */
 const DISCARD: PortSpec = { port: 9, protocol: 'tcp' };
 
 /** A port of a node, with the port of this computer that leads to it. */

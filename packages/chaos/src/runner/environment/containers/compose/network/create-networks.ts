@@ -7,7 +7,7 @@ const ATTEMPTS = 5;
 
 export interface Subnet {
   readonly cidr: string;
-  /** The address of the engine's machine in it. */
+  /** The address of the engine's machine in this subnet. */
   readonly gateway: string;
 }
 
@@ -23,7 +23,8 @@ export async function createNetworks(
   const subnets: Subnet[] = [];
   const declared = model.networks ?? {};
   const networksOf = (service: string): string[] => Object.keys(model.services[service]?.networks ?? {});
-  // The engine publishes no port of a container whose networks are all internal.
+  // The engine publishes no ports for a container whose networks are all internal, so the first network of such a node
+  // is not created as internal.
   const opened = nodes.map(networksOf).filter((keys) => keys.every((key) => declared[key]?.internal));
   const own: Record<string, Network> = {};
   for (const key of new Set(Object.keys(model.services).flatMap(networksOf))) {

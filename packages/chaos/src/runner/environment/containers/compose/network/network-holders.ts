@@ -15,7 +15,7 @@ import type { Subnet } from './create-networks.ts';
 // restart makes a new one. So each service joins the namespace of a holder: an idle container, like the pause container of
 // a Kubernetes pod, which has the service's names, addresses and ports for the whole run.
 
-/** The fields that configure a network namespace, and so pass from a service to its holder. */
+/** The fields that configure a network namespace. They are moved from a service to its holder. */
 export const NETWORK_FIELDS: readonly string[] = [
   ...['networks', 'ports', 'expose', 'links', 'hostname', 'domainname', 'mac_address'],
   ...['extra_hosts', 'dns', 'dns_opt', 'dns_search'],
@@ -38,14 +38,15 @@ export function holdersOf(model: ComposeModel, image: string, labels: Record<str
     stop_signal: 'SIGKILL',
     healthcheck: { disable: true },
     logging: { driver: 'json-file' },
-    // The shell reaps the orphans of the runner's commands.
+    // The shell reaps orphaned processes that the runner's commands leave behind.
     entrypoint: ['sh', '-c', 'sleep 2147483647 & wait'],
     links: (service.links ?? []).filter((link) => model.services[link.replace(/:.*/, '')]?.networks),
-    // In another order, the engine could give the fixed address of a service to one that depends on it.
+    // Start the holders in dependency order. Otherwise the engine could assign a service's fixed address to another
+    // service that depends on it.
     depends_on: Object.values(model.services).some(hasFreeAddress)
       ? [...new Set(holdersBefore(service))]
       : [],
-    // Sockets in TIME_WAIT would keep a restarted server without SO_REUSEADDR from its port.
+    // Sockets in TIME_WAIT would prevent a restarted server that does not use SO_REUSEADDR from binding its port.
     sysctls: { 'net.ipv4.tcp_max_tw_buckets': '0', ...sysctlsOf(service, true) },
   });
   const services = Object.entries(model.services).filter(([, { networks }]) => networks !== undefined);
@@ -79,7 +80,10 @@ export function joinHolders(
   return { ...model, services, networks: {} };
 }
 
-/** Installs the egress filter in each holder. Throws `environment_unavailable` where the kernel has none. */
+/**
+ * Installs the egress filter in each holder. Throws `environment_unavailable` if the kernel does not support packet
+ * filters.
+ */
 export async function confine(
   holders: readonly ServiceContainer[],
   subnets: readonly Subnet[],
@@ -102,7 +106,8 @@ export async function describeBlocked(
 ): Promise<string[]> {
   const sentences = holders.map(async ({ service, id }) => {
     const all = readBlocked(await dockerQuietly(['exec', id, 'sh', '-c', LIST_BLOCKED]), subnets);
-    // While a service moves, the engine does not know its name, and asks a name server outside.
+    // While a service changes its address, the engine cannot resolve its name and asks an outside name server. Those
+    // blocked queries are not reported.
     const blocked = all.filter((what) => !hasMoved || !what.startsWith(NAME_SERVER));
     if (blocked.length === 0) return [];
     const shown = blocked.slice(0, SHOWN_DESTINATIONS).join(', ');

@@ -1,5 +1,6 @@
-// A node changes its address when its holder leaves each network and joins it again. The holder keeps its namespace, and with
-// that its packet filters, and the engine moves the names and the published ports to the new address.
+// A node changes its address when its holder leaves each network and joins it again. The holder keeps its network
+// namespace, and therefore its packet filters. The engine moves the host names and the published ports to the new
+// address.
 import { ChaosError } from '../../../../../errors.ts';
 import { runIn, type Shell } from '../../../shell.ts';
 import { docker } from '../../docker/docker-cli.ts';
@@ -7,8 +8,10 @@ import type { ComposeModel } from '../model/compose-model.ts';
 import { highestAddresses } from './create-networks.ts';
 
 /**
- * The engine may give a new interface a new name, but settings may name `eth0`. So the interface gets its former name, and its
- * alias remembers the engine's, by which the engine removes it. Taking an interface down deletes the default route.
+ * The engine may give a new interface a new name, but a service's settings may refer to `eth0`. The interface is
+ * therefore renamed to its former name. The name that the engine chose is saved in the interface's alias, because the
+ * engine needs that name to remove the interface. Taking an interface down deletes the default route, so the script
+ * restores that route.
  */
 const RENAME = `set -e; PATH="$PATH:/usr/sbin:/sbin"
 device_of() { ip -o address show to "$1" | cut -d' ' -f2; }
@@ -18,7 +21,10 @@ rename() {
   ip link set dev "$1" down; ip link set dev "$1" name "$2" alias "$1"; ip link set dev "$2" up
   [ -z "$gateway" ] || ip route replace default via "$gateway"
 }`;
-/** Prints the name of the interface that has the address `$1`, and gives it the engine's name. */
+/**
+ * Prints the name of the interface that has the address `$1`, and restores the name that the engine gave to that
+ * interface.
+ */
 const BEFORE = `${RENAME}
 device=$(device_of "$1"); echo "$device"
 rename "$device" "$(ip link show dev "$device" | sed -n 's/^ *alias //p')"`;
@@ -56,13 +62,16 @@ export class NodeAddresses {
     this.#model = model;
   }
 
-  /** One for each network of the node, once the networks exist. */
+  /** The node's addresses, one for each of its networks. They are known once the networks exist. */
   of(node: string): string[] {
     const attachments = Object.values(this.#model.services[node]?.networks ?? {});
     return attachments.flatMap((attachment) => attachment?.ipv4_address ?? []);
   }
 
-  /** Gives a node another address in each of its networks. Changes take turns, so that no two choose the same address. */
+  /**
+   * Gives a node a new address in each of its networks. Changes run one at a time, so that two of them cannot choose
+   * the same address.
+   */
   change(node: string, holder: Holder): Promise<void> {
     const done = this.#queue.then(() => this.#change(node, holder));
     this.#queue = done.catch(() => undefined);
@@ -98,7 +107,10 @@ export class NodeAddresses {
     }
   }
 
-  /** An address that a node has left is used again only in a full subnet, since a client that kept it must get no answer. */
+  /**
+   * Chooses a free address. A node's former address is reused only if the subnet is otherwise full, because a client
+   * that still uses that address must get no answer.
+   */
   async #choose(key: string, network: string): Promise<string> {
     const [{ IPAM: pools, Containers: members = {} }] = JSON.parse(
       await docker(['network', 'inspect', network]),

@@ -6,7 +6,10 @@ import { namesByAddress } from './service-names.ts';
 
 const HOST = { address: '127.0.0.1', names: ['localhost', 'host.docker.internal'] };
 
-/** What a node may advertise: its addresses with its ports, and the ports of the host that the user's file publishes. */
+/**
+ * The routes for everything that a node may advertise: each of its addresses with its ports, and the host ports that
+ * the user's file publishes for it.
+ */
 export function nodeRoutes(
   project: Pick<ComposeProject, 'model' | 'replicaOf' | 'declarationOf'>,
   node: string,
@@ -20,7 +23,7 @@ export function nodeRoutes(
   for (const mapping of (project.declarationOf(node).ports ?? []).flatMap(readMappings)) {
     const target = ports.find((port) => portName(port) === portName(mapping));
     if (target === undefined) continue;
-    // Replicas take the ports of a range in turn.
+    // The ports of a range are assigned to the replicas in turn.
     for (const port of mapping.hostPorts.filter((_, index) => index % count === number - 1))
       routes.push({ ...target, ...HOST, node, port });
   }
@@ -28,8 +31,8 @@ export function nodeRoutes(
 }
 
 /**
- * Returns all routes, with the `fresh` ones of a node whose addresses have changed. The node's former addresses keep
- * their routes, without names, because the test's clients were given these addresses at the start.
+ * Returns all routes, updated with the `fresh` routes of a node whose addresses have changed. The node's former
+ * addresses keep their routes, without names, because the test's clients were given these addresses at the start.
  */
 export function replaceRoutes(routes: readonly Route[], node: string, fresh: readonly Route[]): Route[] {
   const isReplaced = (route: Route): boolean => fresh.some(({ address }) => address === route.address);

@@ -16,7 +16,10 @@ import { unescapeDollars, type Service } from '../model/compose-model.ts';
 import type { Holder } from '../network/node-addresses.ts';
 import { passesHealthCheck } from './health-check.ts';
 
-/** A restart that falls between two waits is noticed after this long. */
+/**
+ * The timeout of one wait for the container's exit. A restart that happens between two such waits is noticed after at
+ * most this long.
+ */
 const WAIT_MS = 5000;
 const POLL_MS = 200;
 const HOOK_MS = 600_000;
@@ -153,9 +156,10 @@ export class ComposeNode {
 
   async restart(): Promise<void> {
     await this.container.enqueue(async () => {
-      // The start would hide an exit since the last refresh.
+      // Refresh first, because starting the container would hide an exit that has happened since the last refresh.
       if (this.#isKilled || isStopped(await this.#refresh())) await this.container.exits.begin();
-      // Connections that could not finish closing, as across a cut, would keep the server from its port.
+      // Connections that could not finish closing, for example because of a cut, would prevent the server from binding
+      // its port.
       const wasDown = !this.runs;
       if (wasDown) await runIn(this.host.network, CLOSE_ORPHANS).catch(() => undefined);
       await this.container.change(['start'], ({ runs }) => runs);
@@ -178,8 +182,8 @@ export class ComposeNode {
   }
 
   /**
-   * The engine pauses a container with the cgroup freezer, which does not show in the state of a process. It reports
-   * the pause once all processes are frozen, so its report is used instead.
+   * Counts the node's processes. The engine pauses a container with the cgroup freezer, which is not visible in the
+   * state of a process. So the engine's own `paused` flag is used, which it sets once all processes are frozen.
    */
   async processes(): Promise<ProcessCount> {
     const { pids, isPaused } = await this.container.enqueue(() => this.#list());

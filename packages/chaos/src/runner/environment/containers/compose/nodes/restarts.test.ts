@@ -36,7 +36,7 @@ function setUp() {
   return { restarts, restart, started, health, awaitChecks };
 }
 
-it('starts each node when the condition on its dependency holds', async () => {
+it('Restarts starts each node once its dependency meets the declared condition', async () => {
   const { restart, started, health, awaitChecks } = setUp();
   const all = Promise.all(['web', 'api', 'db'].map(restart));
   await awaitChecks();
@@ -46,7 +46,7 @@ it('starts each node when the condition on its dependency holds', async () => {
   expect(started).toEqual(['db', 'api', 'web']);
 });
 
-it('waits for a dependency that was restarted just before, but not for ever', async () => {
+it('Restarts waits for a dependency that has just been restarted, but only for a limited time', async () => {
   const { restart, started, health } = setUp();
   await restart('db');
   await restart('api');
@@ -54,7 +54,7 @@ it('waits for a dependency that was restarted just before, but not for ever', as
   expect(health.checks).toBeGreaterThan(100);
 });
 
-it('does not wait for a dependency that a fault holds down', async () => {
+it('Restarts does not wait for a dependency that a fault is keeping down', async () => {
   const { restarts, restart, started, health, awaitChecks } = setUp();
   await restart('web');
   const all = Promise.all(['api', 'db'].map(restart));
@@ -65,7 +65,7 @@ it('does not wait for a dependency that a fault holds down', async () => {
   expect(health.checks).toBeLessThan(10);
 });
 
-it('leaves a node down that is killed while it waits', async () => {
+it('Restarts does not start a node that is killed while it waits for its dependency', async () => {
   const { restarts, restart, started, health, awaitChecks } = setUp();
   const all = Promise.all(['api', 'db'].map(restart));
   await awaitChecks();

@@ -1,5 +1,6 @@
-// Nodes that are restarted together start in the order of `depends_on`, as under `docker compose up`. Faults and scripted tests
-// only call `restart` for each node, so the order is kept here: a restart waits for those of the node's dependencies.
+// Nodes that are restarted together start in the order of `depends_on`, as under `docker compose up`. Faults and
+// scripted tests simply call `restart` for each node, so this file enforces the order: the restart of a node waits for
+// the restarts of its dependencies.
 import { awaitWithin } from '../../../../../util/deadline.ts';
 import { poll } from '../../../../../util/retry.ts';
 import type { Outages } from '../../../process/exits/outages.ts';
@@ -21,7 +22,7 @@ export interface RestartedNode {
   hasFinishedStarting(signal: AbortSignal): Promise<boolean>;
 }
 
-/** A node on its way up. Neither promise rejects. */
+/** A node that is starting again. Neither promise rejects. */
 interface Recovery extends Readonly<Record<Condition, Promise<unknown>>> {
   readonly cancel: AbortController;
 }
@@ -32,7 +33,7 @@ export class Restarts {
   readonly #dependenciesOf: (node: string) => ReadonlyMap<string, Condition>;
   readonly #recoveries = new Map<string, Recovery>();
   readonly #paused = new Set<string>();
-  /** The nodes that a fault has killed or stopped, or is about to. */
+  /** The nodes that a fault has killed or stopped, or is about to kill or stop. */
   readonly #down = new Set<string>();
 
   constructor(outages: Outages, dependenciesOf: (node: string) => ReadonlyMap<string, Condition>) {
@@ -47,7 +48,10 @@ export class Restarts {
     this.#hold(node);
   }
 
-  /** Resolves when the node's process runs, or when a later fault has taken the node down before that. */
+  /**
+   * Resolves when the node's process is running. Also resolves if a later fault takes the node down before it has
+   * started.
+   */
   async restart(node: RestartedNode): Promise<void> {
     if (!this.#down.delete(node.id) && node.runs) return await node.restart();
     await this.#recover(node, async (signal) => {

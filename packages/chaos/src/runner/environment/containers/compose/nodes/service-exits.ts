@@ -38,7 +38,7 @@ export function watchServiceExits(
   const update = async (): Promise<undefined> => {
     for (const watch of watches) await follow(watch).catch(() => undefined);
   };
-  // The engine counts all restarts, but keeps their exit codes only for a while.
+  // Polling is needed because the engine counts all restarts, but keeps their exit codes only for a while.
   const polling = poll(update, { timeoutMs: Infinity, intervalMs: POLL_MS, signal: over.signal, ref: false });
   return async () => {
     over.abort();

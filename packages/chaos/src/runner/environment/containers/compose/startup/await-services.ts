@@ -1,4 +1,5 @@
-// The end of a start: Compose has started the containers, and the runner waits until the nodes are up and the set-ups are done.
+// The last step of starting a project. Compose has started the containers, and the runner waits until the nodes are up
+// and the set-up services have finished.
 import type { Caveat } from '../../../environment.ts';
 import type { ComposeOptions } from '../compose-options.ts';
 import type { ComposeProject } from '../compose-project.ts';
@@ -16,8 +17,8 @@ export interface Start extends Pick<ComposeOptions, 'onWaiting' | 'awaited' | 'c
 }
 
 /**
- * Throws `environment_failed` if a node exits or never listens. Returns the nodes that have turned out to have no port, each with
- * a sentence about that guess.
+ * Waits for the nodes to start. Throws `environment_failed` if a node exits or never listens. Returns the nodes that
+ * have turned out to have no port, each with a warning that this conclusion is a guess.
  */
 export async function awaitNodes(
   start: Start,
@@ -51,8 +52,8 @@ export async function awaitNodes(
 }
 
 /**
- * Waits for the services in `others`, which are not nodes, that may be preparing the system. Returns a caveat for each
- * guess that it made.
+ * Waits for each service in `others` that may be preparing the system. `others` are the services that are not nodes.
+ * Returns a caveat for each guess that was needed.
  */
 export async function awaitSetUps(
   start: Start,
@@ -73,7 +74,7 @@ export async function awaitSetUps(
   return guesses.flatMap((text) => (text === undefined ? [] : { text, doubts: 'nothing' }));
 }
 
-/** The supposed nodes that have turned out to be jobs which run once. */
+/** The services that were assumed to be nodes, but have turned out to be one-time jobs. */
 export async function findFinishedJobs(start: Start, nodes: readonly ComposeNode[]): Promise<string[]> {
   const candidates = nodes.filter(({ id }) => mayBeJob(start, id));
   const finished = await Promise.all(candidates.map(({ container }) => hasSucceeded(container.name)));

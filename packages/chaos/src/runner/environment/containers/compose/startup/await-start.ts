@@ -27,9 +27,12 @@ export interface AwaitedNode {
    * command in the file.
    */
   readonly hasHealthCheck: boolean;
-  /** Whether it may be a job that runs once, so that an exit with 0 is no failure. */
+  /** Whether the node may be a one-time job, in which case an exit with code 0 is not a failure. */
   readonly mayFinish: boolean;
-  /** Set if the port is a guess. The function returns undefined as long as the port must not be given up. */
+  /**
+   * Set if the port is a guess. The function returns how long to wait for the port, or undefined while the runner must
+   * keep waiting.
+   */
   readonly patience?: (() => Patience | undefined) | undefined;
 }
 

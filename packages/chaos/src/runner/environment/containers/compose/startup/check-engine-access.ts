@@ -7,7 +7,8 @@ import { checkPorts, FORWARD_MS, mountObstacle } from '../../docker/check-engine
 import { docker, dockerQuietly } from '../../docker/docker-cli.ts';
 import { unescapeDollars, type ComposeModel, type ServiceContainer } from '../model/compose-model.ts';
 
-// A dev container or a CI job may have the engine's socket, and share neither its loopback nor its files.
+// A dev container or a CI job may have access to the engine's socket without sharing the engine's loopback interface or
+// its files.
 
 const RETRY_MS = 250;
 /** `InSegs` in /proc/net/snmp, when it is not 0. */
@@ -39,7 +40,10 @@ export async function checkPublishedPorts(
   );
 }
 
-/** Throws `environment_unavailable` unless the engine sees what the services mount. Compose would mount empty folders instead. */
+/**
+ * Throws `environment_unavailable` unless the engine can see the paths that the services mount. Without this check,
+ * Compose would mount empty folders in their place.
+ */
 export async function checkMounts(model: ComposeModel, image: string): Promise<void> {
   const sources = Object.values(model.services)
     .flatMap(({ volumes = [] }) => volumes)
@@ -51,7 +55,7 @@ export async function checkMounts(model: ComposeModel, image: string): Promise<v
   throw new ChaosError('environment_unavailable', message);
 }
 
-/** Clients reach the nodes through ports that are published on loopback. */
+/** Refuses a remote engine, because clients reach the nodes through ports that are published on loopback. */
 export async function expectLocalEngine(): Promise<void> {
   const endpoint = await dockerQuietly(['context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
   if (/^(tcp|ssh):\/\/(?!(localhost|127\.0\.0\.1)(:|$))/.test(endpoint))

@@ -1,10 +1,13 @@
-// An image's `EXPOSE` does not say that every service of this image listens: an API and its worker often share one. So a port
-// that only the image names is a guess. The runner waits for it while the service seems to be starting, and then gives it up.
+// An image's `EXPOSE` does not mean that every service with this image listens, because an API and its worker often
+// share an image. A port that only the image declares is therefore a guess. The runner waits for that port while the
+// service seems to be starting, and then stops waiting.
 import type { ComposeModel, Service } from '../model/compose-model.ts';
 import { nodeDependencies } from '../model/node-dependencies.ts';
 import type { NodePorts } from '../network/choose-ports.ts';
 
-/** A port is given up when its service has been idle for `idleMs`, and at the latest after `mostMs`. */
+/**
+ * The runner stops waiting for a port when its service has been idle for `idleMs`, and at the latest after `mostMs`.
+ */
 export interface Patience {
   readonly idleMs: number;
   readonly mostMs: number;
@@ -21,7 +24,7 @@ export class GuessedPorts {
   readonly #model: ComposeModel;
   readonly #ports: ReadonlyMap<string, NodePorts>;
   readonly #clientNodes: readonly string[];
-  /** The nodes whose port is declared, or has been seen to listen. */
+  /** The nodes whose port is declared, or that have been seen to listen on their guessed port. */
   readonly #servers: Set<string>;
 
   /** `clientNodes` are those that clients connect to. */
@@ -38,7 +41,10 @@ export class GuessedPorts {
     this.#servers.add(node);
   }
 
-  /** Undefined while the port must not be given up, because clients could then reach no node. */
+  /**
+   * How long to wait for the node's guessed port. Returns undefined while clients can reach no node at all, in which
+   * case the runner must keep waiting.
+   */
   patienceWith(node: string): Patience | undefined {
     if (!this.#clientNodes.some((id) => this.#servers.has(id))) return undefined;
     const { services } = this.#model;
@@ -49,12 +55,13 @@ export class GuessedPorts {
     if (siblings.some((id) => programOf(services[id]) === programOf(services[node]))) return PATIENCE.server;
     const isPortOfOther = siblings.some((id) => this.#ports.get(id)?.isGuessed !== true);
     if (this.#isNeeded(node)) return isPortOfOther ? PATIENCE.unknown : PATIENCE.server;
-    // An API behind a proxy seldom declares its port, so it is enough that a sibling has been seen to listen on it.
+    // An API behind a proxy seldom declares its port. So a node without clients also counts as a worker if another
+    // service with the same image has only been seen to listen on the port.
     const isWorker = isPortOfOther || (siblings.length > 0 && !this.#clientNodes.includes(node));
     return isWorker ? PATIENCE.worker : PATIENCE.unknown;
   }
 
-  /** Whether another service depends on the node, or has one of its names as a host in its settings. */
+  /** Whether another service depends on the node, or uses one of the node's names as a host name in its settings. */
   #isNeeded(node: string): boolean {
     const { services } = this.#model;
     const aliases = Object.values(services[node]?.networks ?? {}).flatMap((one) => one?.aliases ?? []);
@@ -68,7 +75,7 @@ export class GuessedPorts {
   }
 }
 
-/** What decides which program a service runs, and with which settings. */
+/** A fingerprint of the fields that determine which program a service runs, and with which settings. */
 function programOf({ image, entrypoint, command, environment }: Service = {}): string {
   return JSON.stringify([[image], entrypoint, command, environment]);
 }

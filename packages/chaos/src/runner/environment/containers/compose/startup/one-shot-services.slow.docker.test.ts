@@ -53,7 +53,7 @@ async function create(others: Record<string, string[]>, fields = {}): Promise<En
 describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
   'services that are not nodes (SEAWORTHY_TEST_DOCKER=1)',
   () => {
-    it('are awaited until they exit, listen or idle, even if they have the fields of a daemon', async () => {
+    it('are awaited until they exit, listen or become idle, even if they are configured like daemons', async () => {
       const environment = await create(
         {
           former: ['sh', '-c', 'sleep 8; echo formed'],

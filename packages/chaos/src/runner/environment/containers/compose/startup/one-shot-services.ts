@@ -1,6 +1,9 @@
-// A compose file often forms its cluster by a service that runs once, such as `rs.initiate()` in a container of its own.
-// A workload that starts before it has ended writes to separate nodes, and the system seems to lose data. The file or the test
-// can declare such set-ups. Otherwise the runner guesses from what a service does, says so, and never fails on that.
+// A compose file often forms its cluster with a service that runs once, such as `rs.initiate()` in a container of its
+// own. If the workload starts before that service has finished, it writes to nodes that are not yet connected, and the
+// system seems to lose data.
+//
+// The compose file or the test can declare such set-up services. Otherwise the runner guesses from a service's
+// behaviour. It reports each guess, and never fails a run because of a guess.
 import { ChaosError } from '../../../../../errors.ts';
 import { poll } from '../../../../../util/retry.ts';
 import { containerState, isStopped } from '../../container-state.ts';
@@ -89,7 +92,8 @@ export async function awaitSetUp(
     if (isStopped(state)) return 'done';
     if (state.restarts > exits.size)
       for (const [time, code] of await engine.recentExits(id)) exits.set(time, code);
-    // A script that ignores errors also exits with 0 before the nodes listen, so only a later exit ends the wait.
+    // A script that ignores errors exits with 0 even if it ran before the nodes were listening. So only an exit after
+    // this wait has begun ends the wait.
     if (hasSucceeded() && state.restarts > earlierRestarts) return 'done';
     return state.runs ? await observe(state.health) : undefined;
   };
@@ -115,8 +119,8 @@ export async function awaitSetUp(
 }
 
 /**
- * Finds the supposed `daemons` that exited during the workload, and so may have been set-up services after all. Returns
- * a warning for each, by service.
+ * Finds the services in `daemons` that exited during the workload. They were assumed to keep running, but may have been
+ * set-up services after all. Returns a warning for each, by service.
  */
 export async function describeLateExits(
   daemons: readonly ServiceContainer[],
@@ -131,7 +135,10 @@ export async function describeLateExits(
   return new Map((await Promise.all(sentences)).flat());
 }
 
-/** `done`: it has ended, idles, listens or is healthy. `works`: it runs the same programs all the time. */
+/**
+ * `done`: the service has exited, is idle, listens or is healthy. `works`: it keeps running the same programs, as a
+ * worker does.
+ */
 type Activity = 'done' | 'works';
 
 /**
@@ -152,7 +159,7 @@ function activityOf(
     if (isGuessed && !wasLate && holder !== undefined && (await engine.listens(holder, udpPorts)))
       return 'done';
     const commands = await engine.commandsOf(id);
-    // A script may work in the background while it idles.
+    // A script may still work in the background while its foreground command idles, so all processes must be idle.
     const work = commands.filter((command) => !SHELL.test(command) && !INIT.test(command));
     if (work.length > 0 && work.every((command) => IDLE.test(command))) return 'done';
     if (isExpectedToFinish(other)) return undefined;

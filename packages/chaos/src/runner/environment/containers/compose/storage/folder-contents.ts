@@ -1,5 +1,6 @@
-// A writable folder may hold what a service needs (settings, source code) beside what an earlier start has stored. Old data
-// would look like a violation, and nothing in a compose file tells the two apart, so the runner goes by the files.
+// A writable folder may hold files that a service needs, such as settings and source code, next to data from an earlier
+// start. Old data would look like a violation. A compose file does not say which files are which, so the runner decides
+// by looking at the files.
 import { closeSync, lstatSync, openSync, readdirSync, readSync, type Dirent } from 'node:fs';
 import { join, posix } from 'node:path';
 
@@ -11,13 +12,13 @@ export const DATA_FOLDER =
 /** A word in a path that marks a folder as a service's input. */
 export const INPUT_FOLDER =
   /(^|\/)(etc|conf|config|conf\.d|init|(script|cert|secret|migration|seed|fixture|import|plugin|asset)s?|ssl|tls|static|public|html|src)(\/|$)/i;
-/** A file by which a store, or the runner, marks a whole folder as its own. */
+/** A file whose presence shows that the whole folder belongs to a store or to the runner. */
 const STORE_MARKER =
   /^(PG_VERSION|WiredTiger|ibdata1|aria_log_control|MANIFEST-\d+|meta\.properties|node\.lock|history\.jsonl)$/;
 /** A file or folder that only a running service writes. */
 const STORED =
   /\.(rdb|aof|wal|snap|log|pid)$|^(nodes([-_.]?\d+)?\.conf|appendonlydir|version-2|mnesia|raft\.db)$/;
-/** A folder that a store writes, though source code may have one of that name. */
+/** The name of a folder that a store writes. Source code may contain a folder of the same name. */
 const STORE_FOLDER = /^(member|jetstream|raft)$|\.etcd$/;
 const DATABASE_FILE = /\.(db|sqlite3?)(-wal|-shm|-journal)?$/;
 const SOURCE_FILE =
@@ -27,7 +28,7 @@ const PROJECT_FILE =
 const DEPENDENCIES = /^(node_modules|vendor|site-packages|\.git)$/;
 const PLACEHOLDER = /^\.(git)?(keep|ignore)$/;
 
-/** What the compose file suggests that a folder is for. */
+/** The likely purpose of a folder, judging by the compose file. */
 export type Purpose = 'data' | 'input' | 'unknown';
 
 /** Paths are relative to the folder. */

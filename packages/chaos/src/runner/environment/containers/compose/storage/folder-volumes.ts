@@ -1,5 +1,5 @@
-// The volumes that stand in for the user's writable folders. A helper container fills them, since it keeps the owners of the
-// files, and the engine can remove what a service writes as root.
+// The volumes that replace the user's writable folders. A helper container fills them, because it can preserve the
+// owners of the files. Volumes are used because the engine can remove files that a service writes as root.
 import { ChaosError, messageOf } from '../../../../../errors.ts';
 import { LOCAL_SHELL, runIn } from '../../../shell.ts';
 import { docker, dockerQuietly, lines } from '../../docker/docker-cli.ts';
@@ -9,10 +9,16 @@ import { isEmpty, type FolderContents } from './folder-contents.ts';
 
 const COPY_MS = 300_000;
 const SHOWN_FILES = 5;
-/** The user's own project may be running: tar exits with 1 if a file changes meanwhile. */
+/**
+ * Exit code 1 of tar is tolerated. It means that a file changed during the copy, which can happen while the user's own
+ * project is running.
+ */
 const COPY = `{ tar -c -C /folder --ignore-failed-read --no-recursion --null -T - "$@" || [ $? = 1 ]; } |
   tar -x -p --numeric-owner -C /volume`;
-/** An entry point may switch to any user. Files keep their modes, since servers refuse keys and settings that all can write. */
+/**
+ * Makes the folders writable for everyone, since an entry point may switch to any user. Files keep their modes, because
+ * servers refuse keys and settings that are world-writable.
+ */
 const OPEN_FOLDERS = 'find /volume -type d -perm -o=x -exec chmod a+w {} +';
 
 export interface FolderVolume {
@@ -29,7 +35,10 @@ interface Helper {
   readonly image: string;
 }
 
-/** Creates the volume with its contents, writable for the services that mount it. `userOf` is undefined for root. */
+/**
+ * Creates the volume with its contents, and makes it writable for the services that mount it. `userOf` returns
+ * undefined for a service that runs as root.
+ */
 export async function createFolderVolume(
   model: ComposeModel,
   { key, path, shown, contents }: FolderVolume,
@@ -41,7 +50,7 @@ export async function createFolderVolume(
   );
   const users = await Promise.all(uses.map(({ service }) => userOf(service)));
   const owner = users.find((user, index) => user !== undefined && !uses[index]?.mount.read_only);
-  // The engine would copy the owner from the image.
+  // Without `nocopy`, the engine would give the volume the owner that the folder has in the image.
   if (owner !== undefined) for (const { mount } of uses) mount.volume = { nocopy: true };
 
   const name = volumeName(key, helper);
@@ -57,7 +66,7 @@ export async function createFolderVolume(
     ...(isEmpty(contents) ? [] : [COPY]),
     ...(owner === undefined ? [] : [`chown ${hasOneOwner ? '-hR' : ''} ${owner} /volume`]),
     ...(hasOneOwner ? [] : [OPEN_FOLDERS]),
-    // A power loss on the node's disk must not take the settings.
+    // Sync the copy, so that a power loss on the node's disk cannot lose the settings.
     ...(options.length > 0 ? ['sync -f /volume'] : []),
   ];
   const source = isEmpty(contents)
@@ -81,7 +90,10 @@ export async function createFolderVolume(
   });
 }
 
-/** A sentence if a service has changed a copied file of an unknown kind, which suggests that the file held old data. */
+/**
+ * Returns a warning if a service has changed a copied file of an unknown kind, which suggests that the file held old
+ * data.
+ */
 export async function describeOldData(
   { key, shown, contents }: FolderVolume,
   helper: Helper,

@@ -16,7 +16,10 @@ import type { FolderVolume } from './folder-volumes.ts';
 import { mountPointsIn } from './mount-points.ts';
 import { leadsOutside, specialFilesIn } from './special-files.ts';
 
-/** A path in a container that marks a folder as settings or scripts, whatever its name outside, as in `./db:/etc/mysql`. */
+/**
+ * Matches a path in a container that marks a folder as settings or scripts, whatever the folder is called on the host,
+ * as in `./db:/etc/mysql`.
+ */
 const SETTINGS = /\/(etc|conf|config|conf\.d|docker-entrypoint[^/]*)(\/|$)/i;
 
 /** A larger folder would take too long to copy for each run. */
@@ -65,7 +68,8 @@ export function isolateMounts(
     const path = unescapeDollars(source);
     const stats = statSync(path, { throwIfNoEntry: false });
     const writers = written.filter((use) => use.source === source);
-    // What one service writes, such as certificates, must reach those that only read it.
+    // Files that one service writes, such as certificates, must be visible to the services that mount the same folder
+    // read-only.
     const isFilled = stats?.isDirectory() === true && writers.some((writer) => writer.service !== service);
     if (stats !== undefined && ((mount.read_only && !isFilled) || !(stats.isFile() || stats.isDirectory())))
       return mount;
@@ -78,8 +82,8 @@ export function isolateMounts(
       const copy = join(scratch, key);
       copyFileSync(path, copy);
       if (process.getuid?.() === 0) chownSync(copy, stats.uid, stats.gid);
-      // Without root, the copy cannot keep its owner, so it is opened to all. Only the runner's user can enter its
-      // folder.
+      // Unless the runner is root, the copy cannot keep the file's owner, so everyone is allowed to read and write it.
+      // This is safe because only the runner's user can enter the folder that holds the copy.
       else if (stats.uid !== process.getuid?.()) chmodSync(copy, stats.mode | 0o666);
       return { ...mount, source: escapeDollars(copy) };
     }
@@ -120,7 +124,8 @@ export function isolateMounts(
     const hidden = isAllowed ? [] : specialFilesIn(path).filter(isVisible);
     for (const file of hidden) options.onWithheld(service, join(path, file));
     if (isolated.type !== 'bind') {
-      // A copy has no sockets, so a service that may use them gets the user's own, unless they lie among a store's data.
+      // Sockets cannot be copied. A service in `allowOutside` therefore gets the user's original sockets mounted,
+      // unless they are in a store's data folder.
       const kept = isAllowed && !DATA_FOLDER.test(mount.target) ? specialFilesIn(path).filter(isVisible) : [];
       return [
         isolated,
@@ -163,7 +168,10 @@ export function isInMemory(volume: Volume | null): boolean {
   return type === 'tmpfs' && !/(^|,)r?bind(,|$)/.test(o);
 }
 
-/** Compose mounts the `file` of a secret or a config, even if it is a socket. Returns the paths that were removed. */
+/**
+ * Removes the secrets and configs whose `file` gives access outside the run, since Compose mounts that file even if it
+ * is a socket. Returns the paths that were removed.
+ */
 function withholdSpecialSecrets(model: ComposeModel, service: Service): string[] {
   const withheld: string[] = [];
   for (const kind of ['secrets', 'configs'] as const) {

@@ -10,7 +10,7 @@ export function mountPointsIn(folder: string): string[] {
   const points = readFileSync(MOUNT_TABLE, 'utf8')
     .split('\n')
     .map((line) => unescapeOctal(line.split(' ')[1] ?? ''))
-    // The table also lists the mounts that a later one hides.
+    // The table also lists mounts that are hidden by a later mount.
     .filter((point) => point.startsWith(prefix) && existsSync(point));
   return [...new Set(points)].map((point) => point.slice(prefix.length));
 }

@@ -6,7 +6,7 @@ export async function numericUser(user: string, image: string, runId: string): P
   const [name = ''] = user.split(':');
   if (['', '0', 'root'].includes(name)) return undefined;
   if (/^\d+$/.test(name)) return /^\d+(:\d+$)?/.exec(user)?.[0];
-  // The image may have no program that prints the file, so the container never starts.
+  // The container is created but never started, because the image may have no program that could print the file.
   const id = await docker([
     'create',
     ...labelFlags(runId),

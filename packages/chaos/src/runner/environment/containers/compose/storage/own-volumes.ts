@@ -78,7 +78,7 @@ export async function moveToDisk(
   }
 }
 
-/** Says which of the `running` services, other than the nodes, keeps a volume of a node mounted. */
+/** Describes a `running` service that is not a node and has a node's volume mounted, if there is such a service. */
 export function findSharedVolume(
   { model }: ComposeProject,
   byNode: ReadonlyMap<string, readonly Mount[]>,

@@ -8,7 +8,10 @@ import { join, posix } from 'node:path';
 const OF_THE_MACHINE = /^\/+((var|run|var\/run)\/?|(proc|sys)(\/.*)?|dev(\/(?!shm\/.).*)?)?$|\.sock(\.raw)?$/;
 const HARMLESS_DEVICE = /^\/dev\/(null|zero|u?random)$/;
 
-/** Whether a path is a socket, a pipe, a device or a system folder of them. A read-only mount does not stop writes to these. */
+/**
+ * Whether a path is a socket, a pipe, a device, or a system folder that contains such files. A read-only mount does not
+ * prevent writes to them.
+ */
 export function leadsOutside(path: string): boolean {
   if (HARMLESS_DEVICE.test(path)) return false;
   if (OF_THE_MACHINE.test(path)) return true;
