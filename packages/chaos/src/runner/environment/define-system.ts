@@ -24,7 +24,10 @@ import type {
   SystemUnderTest,
 } from './system.ts';
 
-/** A node as its own command line sees it. It must listen at `host`, on the numbers in `ports`. */
+/**
+ * The information from which a node's command line is built. The node must listen at `host`, on the port numbers in
+ * `ports`.
+ */
 export interface SystemNode<Port extends string = string> extends NodeLocation<Port> {
   /** Its position in `nodes`. */
   readonly index: number;
@@ -51,7 +54,7 @@ export interface SystemStatus {
 /** A program and its arguments. */
 export type Words = readonly (string | number)[];
 
-/** How the nodes of a system, or those of one role, are started and asked. */
+/** How the nodes of a system, or the nodes of one role, are started and asked for their status. */
 export interface RoleDefinition<Port extends string = string> {
   /**
    * The ports of a node by name, the clients' port first: a TCP port, or a UDP port as `'53/udp'`.
@@ -75,7 +78,10 @@ interface Role extends Omit<RoleDefinition, 'ports'> {
 export interface SystemDescription<Port extends string = string>
   extends RoleDefinition<Port>, Partial<StopSettings> {
   readonly name: string;
-  /** What differs between the roles of the test's `nodes`. A role has the system's value of each field that it lacks. */
+  /**
+   * The settings that differ between the roles in the test's `nodes`. A role inherits every field that it omits from
+   * the system.
+   */
   readonly roles?: Readonly<Record<string, Role>>;
   /** Forms the cluster. Called once, when all nodes listen and before the runner waits for a leader. */
   form?(nodes: readonly RunningNode<Port>[], signal: AbortSignal): unknown;
@@ -91,11 +97,11 @@ export interface SystemDescription<Port extends string = string>
   readonly runtime?: 'node' | 'native';
   /** The clocks that `clock-jump` and `clock-drift` move. Default `wall`, since leases may rely on a monotonic clock. */
   readonly clocks?: 'wall' | 'wall-and-monotonic';
-  /** How long the system takes to notice a failure; it sizes clock skews. Default 1000. */
+  /** How long the system takes to notice a failure. The size of clock skews is derived from it. Default 1000. */
   readonly electionTimeoutMs?: number;
 }
 
-/** A system that names its ports itself, and not in its roles. */
+/** A system that declares its ports at the top level, and not in its roles. */
 export interface SystemDefinition<Port extends string = string> extends SystemDescription<Port> {
   readonly ports: NonNullable<RoleDefinition<Port>['ports']>;
 }
@@ -113,7 +119,8 @@ const portSchema = z
 
 const roleSchema = z.strictObject({
   ports: z
-    // JavaScript puts keys that are numbers first, which would change the clients' port.
+    // A port name must start with a letter, because JavaScript orders numeric keys first, which would change which port
+    // is the clients' port.
     .record(z.string().regex(/^[A-Za-z]/), portSchema, 'expected ports by name, such as { client: 6379 }')
     .optional(),
   command: functionSchema.optional(),
@@ -121,7 +128,7 @@ const roleSchema = z.strictObject({
   status: functionSchema.optional(),
 });
 
-/** Reads `none` as null. A union would hide which port is wrong. */
+/** Reads `none` as null. With a union schema instead, the error message would not say which port is invalid. */
 const rolePortsSchema = z
   .preprocess((given) => (given === 'none' ? null : given), roleSchema.shape.ports.nullable())
   .optional();
@@ -160,7 +167,8 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
       'bad_arguments',
       `system${portless && `.roles.${portless}`}.ports: expected ports by name, such as { client: 6379 }`,
     );
-  // In a compose file, a role without ports has those of its services, and not those of another role.
+  // With a compose file, a role that declares no ports uses the ports of its services. It must not inherit the ports of
+  // another role.
   const ports = kinds.every(portsOf) ? portsOf(kinds[0]) : undefined;
   const rolesWithoutStatus = kinds.filter((role) => ownerOf(own, role, 'status').status === undefined);
   const hasStatus = rolesWithoutStatus.length < kinds.length;
@@ -192,7 +200,8 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
         rolesWithoutStatus,
         isPortless: (node) => roles[byNode.get(node) ?? '']?.ports === null,
         portsOf: (node) => roles[byNode.get(node) ?? '']?.ports ?? portsOf(),
-        // An environment reads clocks through `status`, and does not know the roles.
+        // Supply the node's role here, because an environment reads clocks through `status` and does not know the
+        // roles.
         status: async (clientUrl, signal, node = { id: clientUrl, clientUrl }) =>
           await askNode(own, { ...definedOf({ role: byNode.get(node.id) }), ...node }, signal),
       };
@@ -236,7 +245,8 @@ function startersOf(
       ...systemNodeOf(own, context, byNode),
       run: (argv, options) => actions.run(argv.map(String), options),
       write: async (path, input) => {
-        // Only a process of this computer has a drive letter in its folder, and Windows has no `sh`.
+        // A drive letter means that the node is a local process on Windows, where there is no `sh`, so write the file
+        // directly.
         if (/^[a-z]:/i.test(context.dataDir)) await writeFile(resolve(context.dataDir, path), input);
         else await actions.run(['sh', '-c', 'cat > "$1"', 'sh', path], { input });
       },
@@ -280,7 +290,7 @@ function namespacesRemedy(): string {
     : 'use Linux, as in WSL 2 or a virtual machine';
 }
 
-/** Commands also come from JavaScript. */
+/** Validates a command at run time, since a test may be written in plain JavaScript. */
 function readCommand(given: unknown): NodeCommand {
   const command = (Array.isArray(given) ? { argv: given } : given) as NodeCommand | undefined;
   const words: unknown = command?.argv;

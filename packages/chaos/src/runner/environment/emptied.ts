@@ -1,14 +1,14 @@
 import { readdir } from 'node:fs/promises';
 
 /**
- * The log line that marks a wipe. The invariant checks treat later events as those of a new member without
- * term or vote.
+ * The log line that marks a wipe of a node's data. The invariant checks treat the node's later events as coming from a
+ * new member that has no term or vote.
  */
 export function emptiedLine(node: string): string {
   return `${JSON.stringify({ time: Date.now(), node, msg: 'emptied' })}\n`;
 }
 
-/** How many files there are in a folder and all folders in it; none if it is not there. */
+/** The number of files in a folder and all of its subfolders, or 0 if the folder does not exist. */
 export async function countFiles(folder: string): Promise<number> {
   try {
     const entries = await readdir(folder, { recursive: true, withFileTypes: true });

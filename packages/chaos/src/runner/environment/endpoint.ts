@@ -8,7 +8,10 @@ export interface Endpoint<Port extends string = string> {
   readonly host: string;
   /** The first of `ports`. */
   readonly port: number;
-  /** By the names that the system gave them. The numbers may differ from those at which the node listens. */
+  /**
+   * The node's ports, under the names that the system gave them. The numbers may differ from the ports on which the
+   * node itself listens.
+   */
   readonly ports: Readonly<Record<Port, number>>;
   /** `http://host:port`. */
   readonly url: string;
@@ -43,7 +46,10 @@ export function endpointOf({
   };
 }
 
-/** The port on which a node listens behind a port of this computer. `routes`: those of that node. */
+/**
+ * The port on which a node listens, given the `published` port of this computer that leads to it. `routes` are that
+ * node's routes.
+ */
 export function listenPortOf(routes: readonly Route[], published: number): number {
   return (
     routes.find((route) => route.published === published && route.address !== LOOPBACK_ADDRESS)?.port ??

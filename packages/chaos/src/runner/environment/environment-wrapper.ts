@@ -26,21 +26,24 @@ type Methods = MethodsOf<Environment, 'environment'> &
 
 export type MethodName = keyof Methods;
 
-/** Each of these runs in place of its method, and makes the actual call with `call`. */
+/** Each interceptor runs in place of its method, and invokes the real method through `call`. */
 export type Interceptors = {
   readonly [Name in MethodName]?: NonNullable<Methods[Name]> extends (...args: infer Args) => infer Result
     ? (call: () => Result, ...args: Args) => Result
     : never;
 };
 
-/** Also gets the methods that a test has added to its own environment. */
+/** An interceptor for all methods, including those that a test has added to its own environment. */
 type GeneralInterceptor = (name: string, call: () => unknown, args: readonly unknown[]) => unknown;
 
 const PARTS = new Set(['system', 'pool', 'members', 'traffic', 'linkRules', 'disks', 'cpu', 'monotonic']);
 
 const wrappers = new WeakMap<Environment, EnvironmentWrapper>();
 
-/** The one proxy around the environment of a run. It adds members, and passes every call through interceptors. */
+/**
+ * The single Proxy object around the environment of a run. It can add properties and methods, and passes every call
+ * through the interceptors.
+ */
 export class EnvironmentWrapper {
   readonly environment: Environment;
   readonly #members: Partial<Environment> = {};
@@ -57,7 +60,7 @@ export class EnvironmentWrapper {
     return wrappers.get(environment) ?? new EnvironmentWrapper(environment);
   }
 
-  /** Adds or replaces members. Getters stay live. */
+  /** Adds or replaces properties and methods. Getters are copied as getters, and not evaluated. */
   extend(members: Partial<Environment>): Environment {
     Object.defineProperties(this.#members, Object.getOwnPropertyDescriptors(members));
     return this.environment;

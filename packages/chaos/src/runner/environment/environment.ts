@@ -73,7 +73,7 @@ export interface NodeAddress {
   readonly clientUrl: string;
   /** For a system that declares `ports`: the port at the host of `clientUrl` that leads to each of them. */
   readonly ports?: Readonly<Record<string, number>>;
-  /** The address by which the other nodes know this one, where clients use another. */
+  /** The address by which the other nodes know this node, if it differs from the address that clients use. */
   readonly peerHost?: string;
   /** For a replica of a compose service: the name of that service, by which the test knows it. */
   readonly service?: string;
@@ -81,7 +81,10 @@ export interface NodeAddress {
   readonly role?: string;
   /** Whether the runner connects clients to it. Default true. */
   readonly hasClients?: boolean;
-  /** Whether faults aim at it. A partition separates its victims from the other nodes all the same. Default true. */
+  /**
+   * Whether faults may target this node. Even if they may not, a partition still separates its victims from this node.
+   * Default true.
+   */
   readonly suffersFaults?: boolean;
   /**
    * @internal The nodes on which the user has declared that this node depends, directly or through services that are
@@ -90,13 +93,16 @@ export interface NodeAddress {
   readonly dependsOn?: readonly string[];
   /** @internal Set for a compose service that has no volume of its own. */
   readonly isStateless?: boolean;
-  /** @internal Set for a compose service whose image is that of a reverse proxy. */
+  /** @internal Set for a compose service that runs the image of a reverse proxy. */
   readonly isProxy?: boolean;
-  /** @internal Set for a node that takes messages through the runner, in place of connections. */
+  /** @internal Set for a node that receives messages through the runner instead of over network connections. */
   readonly openChannel?: () => Channel;
 }
 
-/** A host and port that a node may advertise to clients, and the port of this computer's loopback that leads there. */
+/**
+ * A host and port that a node may advertise to clients, together with the loopback port of this computer that forwards
+ * to them.
+ */
 export interface Route extends PortSpec {
   readonly node: string;
   /** An IPv4 address of the node, or `127.0.0.1` for a port that a compose file publishes. */
@@ -119,10 +125,10 @@ export interface ProcessStatus {
   readonly exitCode?: number;
 }
 
-/** An exit of a node, or of a server inside it, that no call of the environment asked for. */
+/** An exit of a node, or of a server inside it, that the runner did not cause. */
 export interface NodeExit {
   readonly node: string;
-  /** For people: "n2 exited with code 134, and was restarted by Docker". */
+  /** A human-readable description, such as "n2 exited with code 134, and was restarted by Docker". */
   readonly description: string;
   readonly exitCode?: number;
   /** The signal that ended it, such as `SIGSEGV`. */
@@ -137,7 +143,7 @@ export interface NodeExit {
 
 /** How a graceful stop has ended. */
 export interface Shutdown {
-  /** Whether the node outlasted its grace period. */
+  /** Whether the node had to be killed because it was still running at the end of its grace period. */
   readonly wasKilled: boolean;
 }
 
@@ -165,7 +171,10 @@ export interface NodePool {
   add(node: string, join: readonly string[]): Promise<void>;
   /** Whether the node's command makes it wait to be added whenever it has no data. */
   waits(node: string): boolean;
-  /** Deletes all that a node stored. It is killed first if it runs; {@link Environment.restart} starts it by the same command. */
+  /**
+   * Deletes all data of a node, after killing the node if it is running. {@link Environment.restart} starts it again
+   * with the same command.
+   */
   empty(node: string): Promise<WipeResult>;
   /** Removes the node from {@link Environment.nodes}, though it may still run. */
   release(node: string): void;
@@ -174,7 +183,10 @@ export interface NodePool {
   peerAddress(node: string): string;
 }
 
-/** What an environment sets up only if a planned fault needs it, since it must exist before the nodes start. */
+/**
+ * A feature that must exist before the nodes start, and that an environment therefore sets up in advance if a planned
+ * fault needs it.
+ */
 export type Facility = 'disk' | 'cpu' | 'clock' | 'clients';
 
 /** A facility that a node's program can notice even while no fault uses it. */
@@ -185,7 +197,7 @@ export interface Caveat {
   readonly text: string;
   /** Which verdicts the caveat turns into `unknown`. */
   readonly doubts: 'nothing' | 'a violation' | 'any verdict';
-  /** @internal Set if the environment went without this aid, because a node failed with it. */
+  /** @internal Set if the environment has turned this aid off because a node failed with it. */
   readonly without?: Aid;
 }
 
@@ -193,15 +205,15 @@ export interface EnvironmentOptions {
   readonly system: SystemUnderTest;
   /** The ids of the nodes, such as `n1`. */
   readonly nodes: readonly string[];
-  /** Unique among runs; everything that an environment makes carries it. */
+  /** An id that is unique among runs. Everything that an environment creates is marked with it. */
   readonly runId: string;
   /** The folder of the run; logs go to `logs/` in it. It must exist. */
   readonly directory: string;
   /** The lowest host port to use. Default: any free ones from 17,000 to 29,999. */
   readonly firstPort?: number;
-  /** Keeps what the nodes stored, where it is kept in the run's folder. */
+  /** Keeps the nodes' data after the run, if the environment stores that data in the run's folder. */
   readonly keepData?: boolean;
-  /** Told what the environment waits for while it is made and started, such as "the image of api". */
+  /** Called with what the environment is waiting for while it is created and started, such as "the image of api". */
   readonly onWaiting?: (what: string) => void;
   /** Ends the building and pulling of images. */
   readonly signal?: AbortSignal | undefined;
@@ -210,11 +222,11 @@ export interface EnvironmentOptions {
   /** What the planned faults need. Default: nothing. */
   readonly facilities?: readonly Facility[];
   /**
-   * @internal The aids that the nodes must not get, even if these need no facility, since the system does not work with
-   * them.
+   * @internal The aids that the nodes must not get, because the system does not work with them. This also covers aids
+   * that would be provided without being listed in `facilities`.
    */
   readonly withheld?: readonly Aid[];
-  /** @internal The `lateSetUps` of an earlier run, which the start waits for. */
+  /** @internal The services that the start must wait for, because they were in `lateSetUps` in an earlier run. */
   readonly awaited?: readonly string[];
   /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
   readonly diskMegabytes?: number;
@@ -226,14 +238,14 @@ export interface EnvironmentOptions {
  */
 export interface Environment {
   readonly name: 'docker' | 'local' | 'compose' | 'ssh' | 'stdio';
-  /** One line for people: what it is and why it was chosen. */
+  /** One human-readable line that says what kind of environment this is and why it was chosen. */
   readonly description: string;
   readonly system: SystemUnderTest;
   /** The nodes that currently belong to the cluster, as the experiment sees it. */
   readonly nodes: readonly NodeAddress[];
-  /** Known once the nodes run. Missing or empty where clients reach the nodes' own addresses without help. */
+  /** Known once the nodes are running. Missing or empty if clients can reach the nodes' own addresses directly. */
   readonly routes?: readonly Route[];
-  /** Missing where nodes cannot come and go. */
+  /** Missing if nodes cannot be added or removed. */
   readonly pool?: NodePool;
   /** Missing where the nodes' data directories cannot be reached. */
   readonly disks?: Disks;
@@ -249,13 +261,16 @@ export interface Environment {
   readonly relay?: MessageRelay;
   /** @internal Added by the runner, with the facility `clients`. */
   readonly clientLinks?: ClientLinks;
-  /** @internal The nodes whose addresses the user has fixed, and which therefore keep them. */
+  /** @internal The nodes whose addresses the user has fixed. Faults do not change these addresses. */
   readonly fixedAddresses?: readonly string[];
   /** @internal The TCP ports of this computer that the user's compose file publishes, and that the runner's copy does not use. */
   readonly hostPorts?: readonly { readonly service: string; readonly port: number }[];
   /** @internal Why a disk could not be mounted again after a power loss. Known once the nodes run. */
   readonly powerLossObstacle?: string | undefined;
-  /** Reasons for UNKNOWN in place of INVALID: why the workload may not have begun on a prepared and empty system. Known once `stop` has resolved. */
+  /**
+   * Reasons why the system may not have been prepared and empty when the workload began. They turn the verdict INVALID
+   * into UNKNOWN. Known once `stop` has resolved.
+   */
   readonly doubts?: readonly string[];
   /**
    * @internal What the environment has guessed, or runs differently from the user's description. Known once `stop` has
@@ -284,15 +299,18 @@ export interface Environment {
   /** Starts a killed node again on its old data; resolves when its process runs. */
   restart(node: string): Promise<void>;
   /**
-   * Replaces a node as operators do in an upgrade: ends it by SIGTERM, and starts it on its data by the command that its system has for
-   * it now. Missing where that cannot be done.
+   * Replaces a node as an operator does in an upgrade. Stops the node with SIGTERM, and starts it on the same data with
+   * the command that the system now returns for it. Missing if the environment cannot do this.
    */
   replace?(node: string): Promise<void>;
   /** @internal Gives a killed node other addresses, to which its names then resolve. Missing where that cannot be done. */
   changeAddress?(node: string): Promise<AddressChange>;
   pause(node: string): Promise<void>;
   resume(node: string): Promise<void>;
-  /** The evidence for kills and pauses. Missing or undefined where processes cannot be listed: then only `status` is asked. */
+  /**
+   * Counts the node's processes, as evidence that a kill or a pause has worked. If processes cannot be listed, the
+   * method is missing or resolves with undefined, and the runner relies on `status` alone.
+   */
   processes?(node: string): Promise<ProcessCount | undefined>;
   /** Whether the node still runs, for an environment without a `pool`. */
   fate?(node: string): Promise<ProcessStatus>;
@@ -317,9 +335,9 @@ export interface Environment {
    */
   witness?(): Promise<ReadonlyMap<string, LinkTraffic>>;
   /**
-   * The paths around the cuts that the nodes use; asked several times a second during a partition. If one cannot be
-   * ruled out, it rejects with the reason or resolves with undefined, and the partition is `indeterminate`. Without
-   * this method the runner warns, and assumes that there is none.
+   * The paths that the nodes use to bypass the cuts. It is called several times a second during a partition. If a
+   * bypass cannot be ruled out, it rejects with the reason or resolves with undefined, and the partition is then
+   * `indeterminate`. Without this method, the runner warns and assumes that there is no bypass.
    */
   bypasses?(): Promise<readonly Bypass[] | undefined>;
   /**
@@ -338,8 +356,8 @@ export interface Environment {
   /** @internal What a node or service has printed so far. Missing where its log file is always up to date. */
   readLog?(node: string): Promise<string>;
   /**
-   * @internal Asks the environment to stamp its logs itself, with this clock of the history. Missing where a line reaches its log
-   * file at once, so that the runner can stamp it.
+   * @internal Asks the environment to timestamp the lines of its logs itself, using the history's clock `now`. Missing
+   * if lines reach the log file at once, in which case the runner timestamps them.
    */
   stampLogs?(now: () => number): void;
   /** @internal After `start`: lets the process exit although the nodes run. */

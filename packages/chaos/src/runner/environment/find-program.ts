@@ -1,14 +1,14 @@
 import { accessSync, constants, statSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 
-/** Where servers and `iptables` are installed; only root has these on the `PATH`. */
+/** The folders in which servers and `iptables` are installed. Only root has them on the `PATH`. */
 export const SBIN_FOLDERS: readonly string[] = ['/usr/local/sbin', '/usr/sbin', '/sbin'];
 
 export function pathWithSbin(): string {
   return [process.env['PATH'] ?? '/usr/bin', ...SBIN_FOLDERS].join(delimiter);
 }
 
-/** The executable file that a name on `path`, or a path, stands for. */
+/** Finds the executable file for `program`, which is either a path or a name to look up in `path`. */
 export function findProgram(program: string, path: string): string | undefined {
   const files =
     basename(program) !== program ? [program] : path.split(delimiter).map((each) => join(each, program));

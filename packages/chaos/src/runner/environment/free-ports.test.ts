@@ -3,12 +3,12 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { freePorts } from './free-ports.ts';
 
-it('gives concurrent runs in one process different ports', async () => {
+it('freePorts gives concurrent runs in one process different ports', async () => {
   const ports = await Promise.all([freePorts(60), freePorts(60)]);
   expect(new Set(ports.flat()).size).toBe(120);
 });
 
-it('gives two processes different ports, even if their searches start at the same one', async () => {
+it('freePorts gives two processes different ports, even if their searches start at the same port', async () => {
   const program = `Object.defineProperty(process, 'pid', { value: 1 });
     const { freePorts } = await import('${moduleOf(new URL('./free-ports.ts', import.meta.url)).href}');
     console.log(JSON.stringify(await freePorts(60)));

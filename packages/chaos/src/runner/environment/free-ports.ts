@@ -13,15 +13,15 @@ const LAST = 29_999;
  * that it has locked, by binding the first port of the block for UDP.
  */
 const BLOCK_SIZE = 50;
-/** A process that makes many runs gives its oldest blocks back. */
+/** A process that performs many runs releases its oldest blocks once it holds this many. */
 const MAX_LOCKS = 10;
 
 /** Shared by all runs in this process, so that they get different ports. */
 const candidates = lockedPorts();
 
 /**
- * Free loopback ports, except `taken`: the ports of nodes that may be down. The search starts at `first`, if
- * given; otherwise no concurrent run gets the same ports.
+ * Finds free loopback ports. `taken` lists ports to avoid because they belong to nodes that may be down. If `first` is
+ * given, the search starts there. Otherwise the ports are guaranteed to differ from those of any concurrent run.
  */
 export async function freePorts(
   count: number,

@@ -13,7 +13,10 @@ export function nodeActions(shell: Shell, dataDir: string): NodeActions {
   };
 }
 
-/** Tests also come from JavaScript, where ports are numbers. Throws `bad_arguments`. */
+/**
+ * Converts the arguments to strings, since a test in plain JavaScript may pass numbers, such as ports. Throws
+ * `bad_arguments`.
+ */
 export function wordsOf(argv: unknown): string[] {
   if (Array.isArray(argv) && argv.length > 0) return argv.map(String);
   throw new ChaosError('bad_arguments', 'run() expects a list: a program and its arguments');

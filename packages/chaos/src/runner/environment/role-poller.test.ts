@@ -21,7 +21,7 @@ function leaderThatTakes(latencyMs: number) {
   };
 }
 
-it('learns that a node is slow, and then waits for it', async () => {
+it('the role poller learns that a node is slow, and then waits longer for it', async () => {
   const poll = leaderThatTakes(1000);
   expect([await poll(), await poll(), await poll(), await poll()]).toEqual([
     [undefined, 400],
@@ -31,7 +31,7 @@ it('learns that a node is slow, and then waits for it', async () => {
   ]);
 });
 
-it('never waits long for a node that is paused', async () => {
+it('the role poller never waits long for a node that is paused', async () => {
   const poll = leaderThatTakes(3_600_000);
   for (let count = 0; count < 10; count++) expect(await poll()).toEqual([undefined, 400]);
 });

@@ -4,7 +4,10 @@ import { askStatus, SLOW_STATUS_MS } from './ask-status.ts';
 import type { Environment, NodeAddress } from './environment.ts';
 import type { NodeStatus } from './system.ts';
 
-/** How long a poll waits for a node, which is twice as long as its last answer took. A paused node never answers. */
+/**
+ * The limits on how long a poll waits for a node. Within them, it waits twice as long as the node's last answer took. A
+ * paused node never answers.
+ */
 const PATIENCE_MS = { least: 400, most: SLOW_STATUS_MS };
 
 type Polled = Pick<Environment, 'nodes' | 'system' | 'listens' | 'relay'>;
@@ -15,7 +18,10 @@ export interface Leader {
 }
 
 export interface Roles {
-  /** Of the nodes that claim the role, the one with the highest term, and then the one that began to claim it last. */
+  /**
+   * Among the nodes that claim to be leader, the node with the highest term. If terms are equal, the node that began to
+   * claim it most recently.
+   */
   readonly leader: Leader | undefined;
   /** All nodes that claim to be leader. */
   readonly leaders: readonly string[];
@@ -38,7 +44,10 @@ interface Contact {
 
 const byEnvironment = new WeakMap<Polled, RolePoller>();
 
-/** The one poller of the nodes' roles. A run polls all the time, and a fault polls when it needs a fresh answer. */
+/**
+ * The only poller of the nodes' roles in an environment. A run polls continuously, and a fault polls when it needs a
+ * fresh answer.
+ */
 export class RolePoller {
   /** Called after each answer. */
   onAnswer: () => void = () => undefined;
@@ -63,7 +72,7 @@ export class RolePoller {
     return this.roles(nodes);
   }
 
-  /** By the latest answers of these nodes. */
+  /** The roles according to the latest answers of these nodes. */
   roles(nodes = this.#environment.nodes): Roles {
     const statuses = new Map<string, NodeStatus>();
     for (const { id } of nodes) {

@@ -2,8 +2,8 @@ import { ChaosError } from '../../errors.ts';
 import { runCommand } from './process/run-command.ts';
 
 /**
- * A place where programs run: this computer, a namespace, a container, another machine. It turns a command into
- * the one that runs it there, with its standard streams connected. The arguments stay text.
+ * A place where programs run, such as this computer, a namespace, a container or another machine. The function wraps a
+ * command so that it runs in that place, with its standard streams connected. The arguments are passed literally.
  */
 export type Shell = (argv: readonly string[]) => readonly string[];
 
@@ -11,14 +11,14 @@ export const LOCAL_SHELL: Shell = (argv) => argv;
 
 export const WINDOWS_REMEDY = 'use containers (--env docker) or run in WSL 2';
 
-/** Where a node runs, as the faults that act from outside it need to know. */
+/** Where a node runs. Faults that act from outside the node need this information. */
 export interface NodeHost {
   readonly id: string;
   /** Its IPv4 addresses, as the other nodes reach it. */
   readonly addresses: readonly string[];
   /** Runs in the node's network namespace, with the right to change it. `ip`, `tc` and `iptables` are on the `PATH`. */
   readonly network: Shell;
-  /** Runs on the node's machine, outside any container, as root where the runner may. */
+  /** Runs a program on the node's machine, outside any container. It runs as root if the runner has that right. */
   readonly machine: Shell;
   /** The node's processes, by their ids on that machine. */
   pids(): Promise<readonly number[]>;

@@ -24,7 +24,10 @@ export async function lookUpUser(
   return { name: found, uid: Number(uid), gid: Number(gid), home };
 }
 
-/** Gives up root. Unlike `su`, `setpriv` replaces itself by the program, and keeps the limits that mark a node. */
+/**
+ * Runs a command as this user instead of root. Unlike `su`, `setpriv` execs the program, and keeps the resource limits
+ * that mark a node's processes.
+ */
 export function asUser({ name, uid, gid, home }: SystemUser): Shell {
   return (argv) => [
     ...['env', `HOME=${home}`, `USER=${name}`, `LOGNAME=${name}`],

@@ -22,7 +22,7 @@ export interface NodeContext {
   readonly listenPeers: string;
   /** How clients reach it, such as `http://127.0.0.1:17401`. */
   readonly clientUrl: string;
-  /** Where this node finds every node, itself included. What it finds for the others may be a proxy. */
+  /** The address at which this node reaches each node, including itself. The address of another node may be a proxy. */
   readonly peers: ReadonlyMap<string, string>;
   /**
    * Set for a node that joins an existing cluster: the members to contact, as addresses of `peers`. If empty,
@@ -60,7 +60,10 @@ export interface NodeActions {
   run(argv: readonly string[], options?: { readonly input?: string }): Promise<string>;
 }
 
-/** A node as the step that forms the cluster sees it: where a client reaches it, and where its peers do. */
+/**
+ * A node as `form` sees it, with both the address at which a client reaches it and the address at which its peers reach
+ * it.
+ */
 export interface RunningNode<Port extends string = string> extends Endpoint<Port> {
   /** The ports on which it listens at `peerHost`. */
   readonly peerPorts: Readonly<Record<Port, number>>;
@@ -96,7 +99,7 @@ export interface ContainerSpec {
    * then skipped.
    */
   readonly keepsClocks?: boolean;
-  /** A folder of this computer that every node finds, read-only, at another path. */
+  /** A folder `here` on this computer that is mounted read-only in every node at the path `there`. */
   readonly folder?: { readonly here: string; readonly there: string };
   /**
    * @internal Set if a node's network outlives its container, as in a pod, which makes a restart several times quicker. The image
@@ -110,7 +113,7 @@ export interface ContainerSpec {
 export interface ClusterMember {
   /** Unique to one data directory; never reused. */
   readonly id: string;
-  /** What the node was started as. */
+  /** The name under which the node was started. */
   readonly name: string;
   readonly votes: boolean;
   readonly leads: boolean;
@@ -149,15 +152,17 @@ export interface StateDigest {
 export interface SystemUnderTest extends Partial<StopSettings> {
   readonly name: string;
   /**
-   * A follower starts an election after this long without a message from the leader; clock skews are sized by
-   * it.
+   * A follower starts an election after this long without a message from the leader. The size of clock skews is derived
+   * from this value.
    */
   readonly electionTimeoutMs: number;
   /** `node`: a program for Node.js, whose clocks a preloaded module can set. `native`: anything else. */
   readonly runtime: 'node' | 'native';
   /** The clocks that `clock-jump` and `clock-drift` move. Default `wall`, since leases may rely on a monotonic clock. */
   readonly clocks?: 'wall' | 'wall-and-monotonic';
-  /** The command that starts a node as a process of this computer. Throws {@link ChaosError} if it is not there. */
+  /**
+   * The command that starts a node as a process of this computer. Throws {@link ChaosError} if the program is missing.
+   */
   command(context: NodeContext): NodeCommand;
   /** Missing if it cannot run in a container. */
   readonly container?: ContainerSpec;
@@ -165,7 +170,7 @@ export interface SystemUnderTest extends Partial<StopSettings> {
   status(clientUrl: string, signal: AbortSignal, node?: NodeAddress): Promise<NodeStatus>;
   /** False if `status` does not ask the node. A node then counts as up while it listens on its first port. */
   readonly hasStatus?: boolean;
-  /** The roles whose nodes `status` does not ask, though it asks others. */
+  /** The roles whose nodes cannot be asked with `status`, in a system where other nodes can. */
   readonly rolesWithoutStatus?: readonly string[];
   /** Default `elected`. */
   readonly leadership?: Leadership;
@@ -174,7 +179,7 @@ export interface SystemUnderTest extends Partial<StopSettings> {
    * environment chooses.
    */
   readonly ports?: Readonly<Record<string, PortSpec>>;
-  /** The ports of a node whose role has its own. They replace `ports`. */
+  /** The ports of a node whose role declares its own ports. They replace `ports`. */
   portsOf?(node: string): Readonly<Record<string, PortSpec>> | undefined;
   /** @internal Whether the test declares that a service of a compose file listens on no port. */
   isPortless?(node: string): boolean;
@@ -182,7 +187,10 @@ export interface SystemUnderTest extends Partial<StopSettings> {
   setUp?(context: NodeContext, actions: NodeActions): Promise<void>;
   /** Called once, when all nodes listen and before the runner waits for a leader. */
   form?(nodes: readonly RunningNode[], signal: AbortSignal): unknown;
-  /** @internal What changes once the role of each node is known. Throws `bad_arguments` if the roles do not fit. */
+  /**
+   * @internal Returns the fields of the system that change once the role of each node is known. Throws `bad_arguments`
+   * if the roles do not match the system's.
+   */
   forRoles?(byNode: ReadonlyMap<string, string>): Partial<SystemUnderTest>;
   /** The user that runs a node if it would otherwise run as root. */
   readonly user?: string;

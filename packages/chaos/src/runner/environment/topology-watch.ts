@@ -1,14 +1,17 @@
 import { EnvironmentWrapper } from './environment-wrapper.ts';
 import type { Environment, Link } from './environment.ts';
 
-/** Follows the calls of an environment that stop and pause nodes and cut links, until `close`. */
+/** Tracks the calls to an environment that stop nodes, pause nodes and cut links, until `close` is called. */
 export class TopologyWatch {
   readonly stopped = new Set<string>();
   readonly paused = new Set<string>();
   cut: readonly Link[] = [];
   readonly close: () => void;
 
-  /** `environment` must belong to a wrapper. `onChange` is called as each such call begins. */
+  /**
+   * `environment` must be wrapped by an `EnvironmentWrapper`. `onChange` is called at the beginning of each tracked
+   * call.
+   */
   constructor(environment: Environment, onChange: () => void = () => undefined) {
     const noting =
       <Argument>(change: (argument: Argument) => unknown) =>

@@ -50,31 +50,31 @@ function drive(generator: OperationGenerator, untilMs = 10_000, seed = 1): Compl
 const text = (operations: readonly CompletedOperation[]): string => operations.map(({ f }) => f).join('');
 
 describe('gen', () => {
-  it('mixes by weight, as the seed determines', () => {
+  it('mix picks operations by weight, and in the same order for the same seed', () => {
     const mixed = gen.limit(400, gen.mix([A, B, { f: 'never' }], [3, 1, 0]));
     expect(text(drive(mixed))).toBe(text(drive(mixed)));
     expect(text(drive(mixed))).not.toBe(text(drive(mixed, 10_000, 2)));
     expect(text(drive(mixed)).replaceAll('b', '')).toMatch(/^a{270,330}$/);
   });
 
-  it('mixes until all have ended', () => {
+  it('mix continues until all of its generators have ended', () => {
     expect([...text(drive(gen.mix([[A, A], gen.limit(3, B)])))].sort().join('')).toBe('aabbb');
   });
 
-  it('staggers, and limits the time', () => {
+  it('stagger spreads operations over time, and timeLimit ends them', () => {
     const operations = drive(gen.timeLimit(5000, gen.stagger(100, A)));
     expect(text(operations)).toMatch(/^a{35,65}$/);
     expect(new Set(operations.map(({ process }) => process)).size).toBe(3);
   });
 
-  it('begins a phase only when the previous phase has completed', () => {
+  it('phases begins a phase only when the previous phase has completed', () => {
     const operations = drive(gen.phases(gen.limit(4, A), [B], gen.sleep(500), [A]));
     expect(text(operations)).toBe('aaaaba');
     expect(operations[4]?.time).toBeGreaterThanOrEqual(operations[3]?.endTime ?? NaN);
     expect(operations[5]?.time).toBeGreaterThan(500);
   });
 
-  it('reserves processes, and gives each its own copy', () => {
+  it('reserve sets processes aside for a generator, and eachProcess gives each process its own copy', () => {
     const operations = drive(gen.reserve(1, gen.limit(3, A), gen.eachProcess([B, B])));
     expect(
       operations
@@ -85,7 +85,7 @@ describe('gen', () => {
     expect(() => drive(gen.reserve(3, A, B))).toThrow(/raise the concurrency/);
   });
 
-  it('retires a key when it is used up, or its generator has ended', () => {
+  it('perKey retires a key when its operations are used up, or when its generator has ended', () => {
     for (const [generator, expected] of [
       [gen.perKey(gen.phases([A], B), { keys: 1, operationsPerKey: 4 }), 'abbb'],
       [gen.perKey([A, B], { keys: 2 }), 'ab'],
@@ -96,7 +96,7 @@ describe('gen', () => {
     }
   });
 
-  it('reacts to outcomes', () => {
+  it('lets generators react to the outcomes of operations', () => {
     const retiring = gen.perKey(A, { keys: 1, retireAfter: ({ type }) => type === 'ok' });
     expect(drive(gen.reserve(1, retiring, []), 40).map(({ key }) => key)).toEqual([
       'k0_0',

@@ -1,6 +1,6 @@
-// Generators decide what the clients do. A test may write one as an operation, a list, a function or an object with
-// `start`. `startGenerator` turns each form into an `OperationSource`, which is all that the runner calls: a process
-// asks it for the next operation, and it learns of every completed one.
+// Generators decide what the clients do. A test may write a generator as an operation, a list, a function or an object
+// with `start`. `startGenerator` turns each form into an `OperationSource`, which is all that the runner calls. A
+// process asks the source for its next operation, and the source is told about every completed operation.
 import { ChaosError } from '../../errors.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 import type { Operation } from '../history/operation.ts';
@@ -26,7 +26,7 @@ export interface GeneratorContext {
         readonly begun: number;
         readonly ended: number;
         readonly kills: number;
-        /** Whether a further fault is being injected, which may be in force already. */
+        /** Whether another fault is being injected right now. That fault may already be in force. */
         readonly isInjecting: boolean;
         /** @internal Whether a fault in force may strike again at any moment, as a sequence does. */
         readonly hasSteps?: boolean;
@@ -38,7 +38,7 @@ export interface GeneratorContext {
 
 /** What a generator knows at its start. */
 export interface GeneratorSetting {
-  /** @internal The times in which the runner has stood still so far. */
+  /** @internal The periods in which the runner has been stalled so far. */
   readonly stalls?: RunnerStalls | undefined;
   readonly seed: number;
   /** The client processes that it serves. */
@@ -65,7 +65,10 @@ export interface StatefulGenerator {
   start(setting: GeneratorSetting): OperationSource;
 }
 
-/** An operation repeats without end; a list gives each of its operations once; a function is called for each one. */
+/**
+ * The forms of a generator. A single operation is repeated forever. A list yields each of its operations once. A
+ * function is called whenever an operation is needed.
+ */
 export type OperationGenerator =
   | Operation
   | readonly Operation[]

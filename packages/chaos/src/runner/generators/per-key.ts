@@ -23,8 +23,8 @@ export interface PerKeyOptions {
 const POLL_MS = 5;
 
 /**
- * Runs a copy of the generator for each key, and sets the `key` of its operations (Jepsen's independent keys). A key
- * gives way to a fresh one when its operations are used up or its generator has ended.
+ * Runs a copy of the generator for each key, and sets the `key` of its operations (Jepsen's independent keys). A key is
+ * replaced by a fresh key when its operations are used up or its generator has ended.
  */
 export function perKey(generator: OperationGenerator, options: PerKeyOptions = {}): StatefulGenerator {
   const { prefix = 'k', operationsPerKey = 100, retireAfter = () => false } = options;

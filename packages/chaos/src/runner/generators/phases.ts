@@ -9,7 +9,8 @@ export function phases(...generators: readonly OperationGenerator[]): StatefulGe
   return {
     start(setting) {
       const sources = generators.map((generator) => startGenerator(generator, setting));
-      // A process asks only when it has no pending operation, so the phase is over when it has ended for all.
+      // A process asks only when it has no pending operation. So the phase is over once its generator has ended for
+      // every process.
       const ended = new Set<number>();
       return {
         next(context) {

@@ -3,15 +3,21 @@ import type { Step, TransactionModel } from '@seaworthy/porcupine';
 import type { Random } from '../../util/random.ts';
 
 export interface TransactionShape {
-  /** How many keys are in use at a time. Default: the run's option `keys`, or 10, 4 and 60 in turn. */
+  /**
+   * How many keys are in use at a time. Default: the run's option `keys`. Without that option, the run cycles through
+   * phases with 10, 4 and 60 keys.
+   */
   readonly keys?: number;
-  /** A key is retired after this many writes, so that lists stay short. Default 32, and 3 while there are 4 keys by default. */
+  /**
+   * A key is retired after this many writes, so that lists stay short. Default 32, except in the default phase with 4
+   * keys, where it is 3.
+   */
   readonly writesPerKey?: number;
   /** A transaction has from one to this many steps. Default 4. */
   readonly maxSteps?: number;
 }
 
-/** The keys that the transactions use for a while. */
+/** A period in which the transactions use one set of keys. */
 interface Phase {
   readonly transactions: number;
   readonly keys: number;
@@ -19,8 +25,8 @@ interface Phase {
 }
 
 /**
- * The phases after the usual one. Transactions on few keys that are replaced soon conflict on rows that do not exist yet. Those on
- * many keys seldom abort, and come back to keys that were written long ago.
+ * The phases that follow the usual phase. With few keys that are soon replaced, transactions conflict on rows that do
+ * not exist yet. With many keys, transactions seldom abort, and they return to keys that were written long ago.
  */
 const OTHER_PHASES: readonly Phase[] = [
   { transactions: 150, keys: 4, writesPerKey: 3 },
@@ -33,10 +39,16 @@ interface Slot {
   writes: number;
 }
 
-/** A write after a read of its key is what a lost update needs, and what orders the versions of a register. */
+/**
+ * The probability that a write goes to a key that the transaction has read. Such writes are needed for a lost update,
+ * and they reveal the order of a register's versions.
+ */
 const REWRITE_CHANCE = 1 / 3;
 
-/** Transactions that contend for a few keys. Keys count from 0, and the values that are written to each from 1. */
+/**
+ * Generates transactions that contend for a few keys. Keys are numbered from 0. The values that are written to each key
+ * are numbered from 1.
+ */
 export class TransactionGenerator {
   readonly #write: 'append' | 'w';
   readonly #maxSteps: number;
@@ -45,7 +57,10 @@ export class TransactionGenerator {
   #phase = 0;
   #left: number = USUAL_TRANSACTIONS;
 
-  /** `varies`: whether it goes through phases with other numbers of keys and writes, if `shape` leaves both open. */
+  /**
+   * `varies`: whether the generator cycles through phases with other numbers of keys and writes. It does so only if
+   * `shape` sets neither number.
+   */
   constructor(model: TransactionModel, shape: TransactionShape = {}, varies = false) {
     const { keys = 10, writesPerKey = 32, maxSteps = 4 } = shape;
     this.#write = model === 'list-append' ? 'append' : 'w';

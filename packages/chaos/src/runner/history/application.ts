@@ -22,7 +22,10 @@ export interface Service {
 export interface Dependency {
   readonly from: string;
   readonly to: string;
-  /** Whether the user has declared it, and whether the two had exchanged data before the first fault. */
+  /**
+   * `isDeclared`: the user has declared the dependency. `isSeen`: the two services had exchanged data before the first
+   * fault.
+   */
   readonly isDeclared: boolean;
   readonly isSeen: boolean;
 }

@@ -1,4 +1,7 @@
-/** What the runner may have to infer. `docs/reference/chaos-verdicts.md` has the declaration that removes each. */
+/**
+ * The things that the runner may have to infer. `docs/reference/chaos-verdicts.md` lists, for each, the declaration
+ * that makes the inference unnecessary.
+ */
 export const ASSUMPTION_CODES = [
   'late_work',
   'unseen_work',
@@ -8,12 +11,15 @@ export const ASSUMPTION_CODES = [
   'late_set_up',
 ] as const;
 
-/** Something that the runner inferred because the test did not declare it. A valid verdict holds only if it is true. */
+/**
+ * Something that the runner inferred because the test did not declare it. The verdict `valid` holds only if the
+ * assumption is true.
+ */
 export interface Assumption {
   readonly code: (typeof ASSUMPTION_CODES)[number];
   /** What the runner saw, and how it interpreted that. */
   readonly message: string;
-  /** The declaration that removes it. */
+  /** What the test can declare so that the assumption is not needed. */
   readonly remedy: string;
 }
 

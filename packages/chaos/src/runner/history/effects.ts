@@ -1,4 +1,5 @@
-// What faults do, as data. The planner, the rules and the report read this, and never the name of a fault.
+// Describes the effects of faults as data. The planner, the rules and the report rely on these effects, and never on
+// the name of a fault.
 
 export const EFFECTS = [
   /** The nodes of the fault are down for as long as it lasts. */
@@ -20,7 +21,7 @@ export const EFFECTS = [
   'changes-members',
   /** A node misses many writes, and crashes while it catches up. */
   'causes-lag',
-  /** A minority stays down while the other nodes lose their leader. */
+  /** A minority stays down while the remaining nodes lose their leader. */
   'leaves-bare-majority',
   'slows-elections',
   'restarts-with-skew',
@@ -37,7 +38,10 @@ export const EFFECTS = [
 
 export type Effect = (typeof EFFECTS)[number];
 
-/** What a fault may take away at once. `node` and `minority` include the node of the plan's `target`. */
+/**
+ * The largest part of the cluster that a fault may take down at once. `node` and `minority` include the node that the
+ * plan names as `target`.
+ */
 export type Reach = 'leader' | 'node' | 'minority' | 'role' | 'majority' | 'all';
 
 /** Whether the other nodes must continue without the nodes of the fault. */

@@ -51,7 +51,10 @@ export interface OperationEvent {
   /** The node that was asked, or that answered. */
   readonly node?: string;
   readonly revision?: number;
-  /** Of a transaction: its place in the commit order that the database reports; a string beyond 2^53. */
+  /**
+   * For a transaction: its position in the commit order that the database reports. It is a string if the number exceeds
+   * 2^53.
+   */
   readonly commit?: number | string;
   /** With a refused `cas`: the value that was there instead. */
   readonly current?: Value;
@@ -60,7 +63,7 @@ export interface OperationEvent {
   readonly request?: KeysRequest;
   /** The result of `request`. */
   readonly answer?: KeysAnswer;
-  /** @internal Of a request for a compacted revision: the first one that is still available. */
+  /** @internal For a request that asked for a compacted revision: the first revision that is still available. */
   readonly since?: number;
 }
 
@@ -83,7 +86,10 @@ export function isOfKeys(event: HistoryEvent): boolean {
   return KEYS_FUNCTIONS.some((name) => name === event.f);
 }
 
-/** Whether an event is of a workload in `extraWorkloads`, or of ordered keys. It is kept out of `history.jsonl` and the main check. */
+/**
+ * Whether an event belongs to a workload in `extraWorkloads`, or to ordered keys. Such events are kept out of
+ * `history.jsonl` and out of the main check.
+ */
 export function isCheckedApart(event: HistoryEvent): boolean {
   return event.process !== 'nemesis' && (event.beside === true || isOfKeys(event));
 }
@@ -94,11 +100,11 @@ export interface FaultRecord {
   readonly id: string;
   /** Such as `partition-leader`, `kill`, `clock-jump`. */
   readonly kind: string;
-  /** What it did. Default: what its kind suggests. */
+  /** The effects of the fault. By default they are inferred from its kind. */
   readonly effects?: readonly Effect[];
   readonly reach?: Reach;
   readonly nodes: readonly string[];
-  /** For people: "n2 separated from all others". */
+  /** A human-readable description, such as "n2 separated from all others". */
   readonly description: string;
   /**
    * `installed`: its effect was observed. `skipped`: it was not injected. `indeterminate`: injected, but
@@ -108,13 +114,13 @@ export interface FaultRecord {
   readonly reason?: string;
   /** What was seen at the system under test, in one sentence: "all 3 processes of n2 were stopped". */
   readonly evidence?: string;
-  /** Its colour in the report, as `#rrggbb`. Default: that of its kind. */
+  /** The fault's colour in the report, as `#rrggbb`. Default: the colour of its kind. */
   readonly colour?: string;
   /** What was measured: offsets in milliseconds, blocked links, … */
   readonly measured?: Readonly<Record<string, number | string | boolean>>;
   /** @internal */
   readonly findings?: FaultFindings;
-  /** @internal Of a sequence, once it has ended. */
+  /** @internal The steps of a fault sequence, which are recorded once the sequence has ended. */
   readonly steps?: readonly FaultStep[];
 }
 
@@ -125,17 +131,20 @@ export interface FaultStep {
   readonly description: string;
 }
 
-/** What the runner's own faults have found out, and the verdict depends on. */
+/** The observations of the built-in faults on which the verdict depends. */
 export interface FaultFindings {
-  /** Set if the nodes' traffic bypassed the cut, or if they sent none. */
+  /** `goesPast`: the nodes' traffic bypassed the cut. `noTraffic`: the nodes sent no traffic. */
   readonly goesPast?: boolean;
   readonly noTraffic?: boolean;
   /** The intact links fell silent too. */
   readonly allSilent?: boolean;
-  /** A path round the cut was seen, or cannot be ruled out. */
+  /** `bypassed`: a path around the cut was seen. `mayBeBypassed`: such a path cannot be ruled out. */
   readonly bypassed?: boolean;
   readonly mayBeBypassed?: boolean;
-  /** For a leader that was cut off: the node that replaced it, or whether it rightly or wrongly remained the leader. */
+  /**
+   * For a leader that was cut off. `successor` is the node that replaced it. `keepsRole` is set if it remained the
+   * leader as it should, and `leadsAsBefore` if it remained the leader although it should not have.
+   */
   readonly successor?: string;
   readonly keepsRole?: boolean;
   readonly leadsAsBefore?: boolean;
@@ -151,10 +160,13 @@ export interface Topology {
   readonly cut: readonly (readonly [from: string, to: string])[];
 }
 
-/** @internal Writes that went missing between two moments, in nanoseconds since the start of the run, and were not seen again. */
+/**
+ * @internal Writes that went missing between `since` and `until`, and were not seen again. Both times are in
+ * nanoseconds since the start of the run.
+ */
 export interface MissingData {
   readonly key: string;
-  /** The indices of their invocations. Missing if the reads of the key do not tell which writes they lack. */
+  /** The indices of the writes' invocations. Missing if the reads of the key do not show which writes they lack. */
   readonly writes?: readonly number[];
   readonly since: number;
   readonly until: number;
@@ -193,12 +205,18 @@ export interface NoteRecord {
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
   readonly term?: number;
-  /** Set if the runner has inferred a leader from the messages of the nodes, or, in a run of 0.5.0, a stall from the answers of a checker. */
+  /**
+   * Set if the runner has inferred a leader from the messages of the nodes. In histories of release 0.5.0, it is also
+   * set for a stall that was inferred from the answers of a checker.
+   */
   readonly isGuess?: boolean;
   readonly description: string;
-  /** Of a crash: the error that the node logged, with its location, or else its last lines. */
+  /** For a crash: the error that the node logged, with its location, or else the last lines of its log. */
   readonly log?: readonly string[];
-  /** Of a stall, a guessed leader, and a crash that was noticed late: when it happened, in nanoseconds since the start of the run. */
+  /**
+   * When the event happened, in nanoseconds since the start of the run. It is set for a stall, for a guessed leader,
+   * and for a crash that was noticed late.
+   */
   readonly at?: number;
   readonly topology?: Topology;
   /** @internal */
@@ -207,10 +225,13 @@ export interface NoteRecord {
   readonly missing?: readonly MissingData[];
   /** The phase of the run that begins. */
   readonly phase?: Phase;
-  /** Of the phase `set-up`. */
+  /** Set on the note that begins the phase `set-up`. */
   readonly run?: RunStart;
-  /** Of the phase `quiet`: the nodes that belong to the cluster by then. Of a stall: those that have not resumed. */
+  /**
+   * On the note for the phase `quiet`: the nodes that belong to the cluster at that time. For a stall: the nodes that
+   * have not resumed their work.
+   */
   readonly nodes?: readonly string[];
-  /** Of the phase `end`. */
+  /** Set on the note that begins the phase `end`. */
   readonly end?: RunEnd;
 }

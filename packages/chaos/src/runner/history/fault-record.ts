@@ -1,5 +1,5 @@
-// Interprets the record of a fault. A test's own nemesis need not state the fault's effects, and histories of 0.2.0 do
-// not. The effects are then inferred from the name of the kind.
+// Interprets the record of a fault. A test's own nemesis need not state the effects of its faults, and histories of
+// release 0.2.0 do not state them. In those cases, the effects are inferred from the name of the kind.
 import type { Effect } from './effects.ts';
 import type { FaultRecord } from './event.ts';
 
@@ -29,7 +29,8 @@ export function hasEffect(fault: Named, effect: Effect): boolean {
 /** Whether the fault is meant to take the leader away. */
 export function aimsAtLeader({ kind, effects, reach, measured = {} }: FaultRecord): boolean {
   if (effects !== undefined) return reach === 'leader';
-  // A fault that was defined as a value has `undoMs`, and supplies its own evidence.
+  // A fault that was defined as a `Fault` object has `undoMs` and supplies its own evidence, so nothing is guessed from
+  // a part of its name.
   return 'undoMs' in measured ? kind === 'partition-leader' : kind.includes('leader');
 }
 

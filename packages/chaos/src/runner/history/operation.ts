@@ -18,6 +18,8 @@ export interface Outcome {
   readonly error?: string;
   /** The node that answered. Default: the node of the connection. */
   readonly node?: string;
-  /** Of a transaction that is `ok`: its place in the commit order, if the database reports one. A whole number. */
+  /**
+   * For a transaction that is `ok`: its position in the commit order as a whole number, if the database reports one.
+   */
   readonly commit?: number | bigint | string | undefined;
 }

@@ -22,7 +22,7 @@ describe('parseHistory', () => {
     expect(parseHistory(`\uFEFF${lines(invoke, '', ok, '')}`)).toHaveLength(2);
   });
 
-  it('fills in what others leave out: index, time, and the key of a completion', () => {
+  it('fills in the fields that other tools leave out: index, time, and the key of a completion', () => {
     const text = lines(
       '{"process":0,"type":"invoke","f":"write","key":"r1","value":1}',
       '{"process":0,"type":"ok","f":"write"}',
@@ -33,7 +33,7 @@ describe('parseHistory', () => {
     ]);
   });
 
-  it('keeps faults and notes, and fields that it does not know', () => {
+  it('keeps faults, notes and unknown fields', () => {
     const fault =
       '{"process":"nemesis","type":"info","f":"start","value":{"id":"f1","kind":"kill","nodes":["n1"],"description":"n1 killed","status":"installed"}}';
     const [first, second] = parseHistory(lines(fault, invoke.replace('"index":0', '"index":4,"extra":true')));

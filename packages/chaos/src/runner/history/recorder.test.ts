@@ -24,7 +24,7 @@ function inMemory(clock: () => bigint = () => 0n): { recorder: Recorder; lines: 
 }
 
 describe('Recorder', () => {
-  it('writes one line per event, numbered without gaps, exactly as the format has it', () => {
+  it('writes one line per event in exactly the history format, numbered without gaps', () => {
     let now = 1000n;
     const { recorder, lines } = inMemory(() => now);
     now += 1203456n;
@@ -82,7 +82,7 @@ describe('Recorder', () => {
     expect(seen).toEqual([0]);
   });
 
-  it('writes thousands of events to the file, which reads back as what was recorded', async () => {
+  it('writes thousands of events to a file, and reading the file returns the same events', async () => {
     const path = join(folder, 'history.jsonl');
     const recorder = new Recorder(fileSink(path));
     for (let i = 0; i < 5000; i++) {

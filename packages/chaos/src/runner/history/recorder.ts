@@ -34,7 +34,7 @@ export type AnyInvocation = Pick<
   'f' | 'key' | 'value' | 'request' | 'workload' | 'beside' | 'final' | 'comparison'
 >;
 
-/** How an operation ended. A missing value is that of the invocation. */
+/** How an operation ended. If `value` is missing, the value of the invocation is used. */
 export interface Completion {
   readonly type: 'ok' | 'fail' | 'info';
   readonly value?: OperationEvent['value'];
@@ -44,7 +44,7 @@ export interface Completion {
   readonly current?: Exclude<OperationEvent['current'], undefined>;
   readonly error?: string;
   readonly answer?: KeysAnswer;
-  /** @internal Of a request for a compacted revision: the first one that is still available. */
+  /** @internal For a request that asked for a compacted revision: the first revision that is still available. */
   readonly since?: number;
 }
 
@@ -90,8 +90,8 @@ export function fileSink(path: string): HistorySink {
 }
 
 /**
- * Records the history in the order of observation. A sequence number gives that order and the monotonic clock
- * the times; wall clocks are not used.
+ * Records the history in the order of observation. A sequence number gives that order, and the times come from the
+ * monotonic clock. Wall clocks are not used.
  */
 export class Recorder {
   readonly #sink: HistorySink | null;
@@ -110,9 +110,11 @@ export class Recorder {
   #ended = false;
 
   /**
-   * Without a sink, the events are kept in memory only. Events that are checked apart go to `keysSink`, if
-   * there is one. `keeps`: whether {@link events} retains them; an endless recording would fill the memory. A number
-   * retains the latest events, up to that many characters of their lines.
+   * Without a sink, the events are kept in memory only. Events that are checked separately go to `keysSink`, if there
+   * is one.
+   *
+   * `keeps` says whether {@link events} retains the events, which would fill the memory in an endless recording. If it
+   * is a number, only the latest events are retained, up to that many characters of JSON.
    */
   constructor(
     sink: HistorySink | null,
@@ -183,7 +185,10 @@ export class Recorder {
     return event;
   }
 
-  /** Like {@link stopFault}, warns of a record that could not be read from the history file. */
+  /**
+   * Records the start of a fault. Like {@link stopFault}, it warns if the record could not be read back from the
+   * history file.
+   */
   startFault(fault: FaultRecord): void {
     checkFault('start', fault);
     this.#recordNemesis('start', fault);
@@ -233,7 +238,7 @@ export class Recorder {
   }
 
   #stamp(): { index: number; time: number } {
-    // The clock does not go back, but two readings converted to float64 need not differ either.
+    // Times never decrease, but they may be equal, because two clock readings can round to the same float64.
     this.#lastTime = Math.max(this.#lastTime, this.now());
     return { index: this.#count++, time: this.#lastTime };
   }

@@ -5,7 +5,10 @@ import type { HistoryEvent, NoteRecord } from './event.ts';
 import type { Json } from './operation.ts';
 import type { ReasonCode } from './reason.ts';
 
-/** What a valid run needs besides a history that satisfies its model. A test may waive each by its name. */
+/**
+ * The rules that a valid run must meet, in addition to having a history that satisfies its model. A test may waive each
+ * rule by its name.
+ */
 export const RULES = [
   'durability',
   'convergence',
@@ -30,7 +33,9 @@ export interface RunStart {
   readonly options?: Readonly<Record<string, Json>>;
   /** The functions that change nothing. */
   readonly reads: readonly string[];
-  /** By function: the result which says that a write changed nothing. Missing in the histories of older releases. */
+  /**
+   * For each function, the result that means that a write changed nothing. Missing in the histories of older releases.
+   */
   readonly refusals?: Readonly<Record<string, Json>>;
   /** @internal Set unless the generator is that of a built-in workload. Missing up to 0.4.0. */
   readonly hasOwnGenerator?: boolean;
@@ -41,11 +46,11 @@ export interface RunStart {
   readonly hasFixedMembers?: boolean;
   /** The nodes that faults do not aim at. */
   readonly spared?: readonly string[];
-  /** How many nodes may fail while the system still takes writes, if the test says so. */
+  /** How many nodes may fail while the system still accepts writes, if the test declares that. */
   readonly tolerates?: number;
   /** The share of the operations that must succeed, if the test says so. */
   readonly availability?: number;
-  /** The tool for which the system was written, and the rules in which the runner demands more than that. */
+  /** The tool for which the system was written, and the rules by which the runner is stricter than that tool. */
   readonly stricterThan?: { readonly tool: string; readonly rules: readonly Rule[] };
   readonly leadership: 'elected' | 'fixed' | 'none';
   /** @internal Missing up to 0.4.0. */
@@ -64,7 +69,9 @@ export interface RunEnd {
   /** The kinds of faults that had to take effect. */
   readonly nemeses: readonly string[];
   readonly minOperations: number;
-  /** The operations that count towards that number, including those of `keys.jsonl`. Missing up to 0.3.0. */
+  /**
+   * The number of operations that count towards `minOperations`, including those in `keys.jsonl`. Missing up to 0.3.0.
+   */
   readonly succeeded?: number;
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
@@ -73,12 +80,18 @@ export interface RunEnd {
   readonly assumptions?: readonly Assumption[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;
-  /** @internal Of a default run: the effects of the faults that a thorough run would plan. Missing up to 0.5.0. */
+  /** @internal For a default run: the effects of the faults that a thorough run would plan. Missing up to 0.5.0. */
   readonly thoroughEffects?: readonly string[];
   readonly ending?: FinalState;
-  /** Set if the runner carried the messages. Those of `servers` are neither from nor to a client. */
+  /**
+   * The number of messages, if the runner relayed them. `servers` counts only those that are neither from nor to a
+   * client.
+   */
   readonly messages?: { readonly all: number; readonly servers: number };
-  /** The rate that the test asks for, if `minOperations` does not follow from it and the generator could have kept it up. */
+  /**
+   * The rate that the test asks for. It is set only if `minOperations` was not derived from the rate, and the generator
+   * could have sustained the rate.
+   */
   readonly ratePerSecond?: number;
 }
 

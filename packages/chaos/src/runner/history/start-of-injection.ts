@@ -1,6 +1,9 @@
 import type { FaultRecord } from './event.ts';
 
-/** A fault is recorded once it is in force, but nodes may feel it while it is being injected. */
+/**
+ * The time at which the injection of a fault began. A fault is recorded only once it is in force, but it may already
+ * affect the nodes while it is being injected.
+ */
 export function startOfInjection({
   from,
   measured,

@@ -8,7 +8,7 @@ import type { HistoryEvent } from './event.ts';
 import { fileSink, Recorder } from './recorder.ts';
 import { StoredHistory } from './stored-history.ts';
 
-it('has all events of a recorder that keeps only the latest', async () => {
+it('StoredHistory yields all events even if the recorder keeps only the latest in memory', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-history-'));
   const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(async () => {
@@ -20,7 +20,7 @@ it('has all events of a recorder that keeps only the latest', async () => {
   const all: HistoryEvent[] = [];
   recorder.subscribe((event) => all.push(event));
   for (let n = 0; n < 100; n++) {
-    // Characters of three bytes, so that some lie across the end of a piece of the file.
+    // Use three-byte characters, so that some of them are split between two chunks of the file.
     recorder.invoke(0, { f: 'put', key: 'k', value: '€'.repeat(500) });
     recorder.invoke(1, { f: 'txn', key: 'x', value: null, request: { do: 'txn', plan: {} } });
     recorder.abandonOpen('lost');

@@ -22,7 +22,7 @@ export class StoredHistory implements Iterable<HistoryEvent> {
     for (const { value } of this.#lines()) yield value as HistoryEvent;
   }
 
-  /** The events of files that may have been edited. Throws {@link ChaosError}. */
+  /** Like iterating, but validates the events, for files that may have been edited. Throws {@link ChaosError}. */
   validated(): Iterable<HistoryEvent> {
     return validated(this.#lines());
   }

@@ -9,7 +9,7 @@ export function toJson(value: unknown): Json {
 }
 
 function replace(this: Record<string, unknown>, name: string, value: unknown): unknown {
-  // `value` has been through `toJSON`, which a Buffer has.
+  // Use the original value, because `value` is already the result of `toJSON`, which a Buffer defines.
   const original = this[name];
   if (original instanceof Uint8Array) return Buffer.from(original).toString();
   if (value instanceof Set) return [...(value as Set<unknown>)];

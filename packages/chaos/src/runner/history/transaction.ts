@@ -1,5 +1,5 @@
-// Transactions as histories store them. The format is declared here, not imported from Seaworthy's client, because stored histories
-// must stay readable whatever the client becomes, and other systems record it too.
+// Transactions as histories store them. The format is declared here and not imported from Seaworthy's client. Stored
+// histories must stay readable however that client changes, and tests of other systems record this format too.
 
 /** The keys that an action or a condition is about. */
 export type KeysRange =
@@ -7,7 +7,9 @@ export type KeysRange =
   | string
   /** All keys that begin with this. */
   | { readonly prefix: string }
-  /** All keys from `from` on, and before `to`. Without one of them, there is no end on that side. */
+  /**
+   * All keys from `from` (inclusive) to `to` (exclusive). If either bound is missing, the range is open on that side.
+   */
   | { readonly from?: string | undefined; readonly to?: string | undefined };
 
 /** A condition on one key, or on every key of a range. */
@@ -47,7 +49,10 @@ export type KeysAction =
   | { readonly compact: number }
   | KeysPlan;
 
-/** All of `then` if every condition holds, else all of `else`: at one revision, or nothing. */
+/**
+ * Performs the actions in `then` if every condition holds, and otherwise those in `else`. The actions take effect
+ * atomically at one revision, or not at all.
+ */
 export interface KeysPlan {
   readonly if?: readonly KeysCondition[] | undefined;
   readonly then?: readonly KeysAction[] | undefined;

@@ -1,5 +1,5 @@
-// A run stores its problems as sentences, with a parallel list of their codes. Problems that 0.2.0 stored, or that are
-// passed to `checkRun`, have no codes.
+// A run stores its problems as sentences, with a parallel list of their codes. There are no codes for problems that
+// release 0.2.0 stored, or that are passed to `checkRun`.
 import type { Reason, ReasonCode } from './reason.ts';
 
 interface StoredTroubles {

@@ -11,7 +11,10 @@ import { BypassSearch } from './bypass-search.ts';
 import { createLocalEnvironment } from './local-environment.ts';
 import type { LocalNetworkOptions } from './local-network.ts';
 
-/** Again and again, it connects to the port that it is given, or to the one that the peer there names, and hangs up. */
+/**
+ * A node that repeatedly connects to its peer and disconnects. It uses the port that it was given or, with `isDirect`,
+ * the real port that the peer reports.
+ */
 const PROGRAM = `
 const [client, own, peer, isDirect] = process.argv.slice(1).map(Number);
 net.createServer().listen(client, '127.0.0.1');
@@ -23,7 +26,7 @@ const dial = (to) => net.connect(to, '127.0.0.1').on('error', () => {}).on('data
 });
 setInterval(() => dial(target), 50);`;
 
-/** Two nodes, after some connections with their link cut in one direction. */
+/** Starts two nodes, lets them make some connections, and then cuts their link in one direction. */
 async function start(runtime: 'node' | 'native', isDirect: boolean): Promise<Environment> {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-bypass-'));
   const system = defineSystem({
@@ -47,7 +50,10 @@ async function start(runtime: 'node' | 'native', isDirect: boolean): Promise<Env
   return environment;
 }
 
-/** The search among nodes of another program that listen, if a listing of their sockets gives `found`. */
+/**
+ * Runs the search on listening nodes that are not Node.js programs, with `found` as the result of listing their
+ * sockets.
+ */
 function findIn(found: [] | undefined): Promise<unknown> {
   const options = { system: { runtime: 'native' }, pidsOf: () => [] } as unknown as LocalNetworkOptions;
   const search = new BypassSearch(
@@ -67,13 +73,13 @@ describe('behind proxies', () => {
     );
   });
 
-  it('a bypass of another program cannot be ruled out where sockets cannot be listed', async () => {
+  it('a bypass by a native program cannot be ruled out if its sockets cannot be listed', async () => {
     await expect(findIn(undefined)).rejects.toThrow('without /proc or lsof');
     await expect(findIn([])).rejects.toThrow('cannot see the process that listens');
   });
 
   it.runIf(process.platform === 'linux')(
-    'a connection that is closed already is found, unless a proxy made it',
+    "a direct connection is found even after it has closed, but a proxy's connection is not reported",
     async () => {
       const proxied = await start('native', false);
       await proxied.cut([{ from: 'n2', to: 'n1' }]);

@@ -44,7 +44,7 @@ export class BypassSearch {
     this.#logs.set(node, file);
   }
 
-  /** What a node needs for `connection-log.cjs`. */
+  /** The environment variables that a node needs for `connection-log.cjs`. */
   variables(node: string): Readonly<Record<string, string>> {
     const file = this.#logs.get(node);
     return file === undefined ? {} : { CHAOS_CONNECTION_LOG: file };
@@ -60,7 +60,7 @@ export class BypassSearch {
   async find(): Promise<readonly Bypass[]> {
     const logged = this.#logs.size === 0 ? undefined : await readConnectionLogs(this.#logs);
     if (logged !== undefined && logged.bypasses.length > 0) return logged.bypasses;
-    // A node may start or end while its sockets are listed.
+    // Try twice, because a node may start or exit while its sockets are being listed.
     const sockets = await this.#listSockets().catch(() => this.#listSockets());
     if (sockets === undefined && logged?.isComplete !== true)
       throw new ChaosError('environment_failed', "the nodes' sockets cannot be listed without /proc or lsof");
@@ -88,7 +88,10 @@ export class BypassSearch {
     return sockets;
   }
 
-  /** The clients' port is left out, since a client may be a program of its own. */
+  /**
+   * Looks for direct connections that have already closed. The clients' port is left out, since a client may be a
+   * separate program.
+   */
   #checkClosed(): void {
     for (const [node, [, ...ports]] of this.#isCut ? this.#ports : []) {
       const port = this.#closed?.find(ports);

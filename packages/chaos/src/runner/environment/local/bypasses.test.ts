@@ -40,7 +40,7 @@ describe.each(LISTINGS)('the sockets of local nodes, from %s,', (_, list) => {
   const find = async (): Promise<Bypass[]> =>
     findBypasses((await list(new Map([...children].map(([node, { pid = 0 }]) => [node, [pid]])))) ?? []);
 
-  it('show a direct connection, and none that leads through a proxy', async () => {
+  it('show a direct connection, but not a connection through a proxy', async () => {
     const port = await start('a', LISTEN);
     const proxy = createServer((socket) => {
       const upstream = connect(port, '127.0.0.1').on('error', () => undefined);
@@ -58,7 +58,7 @@ describe.each(LISTINGS)('the sockets of local nodes, from %s,', (_, list) => {
     });
   });
 
-  it('show UDP sockets that can reach each other, and none that is connected elsewhere', async () => {
+  it('show UDP sockets that can reach each other, but not a socket that is connected elsewhere', async () => {
     const [a, b] = await Promise.all([
       start('a', bindUdp()),
       start('b', bindUdp()),

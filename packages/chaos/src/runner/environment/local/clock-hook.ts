@@ -3,7 +3,10 @@ import type { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
 import type { NodeHook } from './node-hook.ts';
 import { PreloadedClocks } from './preloaded-clocks.ts';
 
-/** Starts local nodes with libfaketime or the module that stands in for it, and in a time namespace while their monotonic clock is shifted. */
+/**
+ * Starts local nodes with libfaketime, or with the preloaded module that replaces it. While a node's monotonic clock is
+ * shifted, it also starts that node in a time namespace.
+ */
 export function clockHook(
   clocks: NativeClocks | PreloadedClocks | undefined,
   namespaces: TimeNamespaces,
@@ -16,8 +19,8 @@ export function clockHook(
     variables: ({ host }, own) => (clocks instanceof PreloadedClocks ? clocks.variables(host.id, own) : {}),
     wrapInside: ({ host }, argv) => {
       const faked = clocks instanceof NativeClocks ? clocks.wrap(host.id, argv) : argv;
-      // A user namespace of the node's own must be entered last, because the network's namespaces cannot be entered
-      // from it.
+      // A node's own user namespace must be entered last, because the network's namespaces cannot be entered from
+      // inside it.
       return namespaces.isRoot ? faked : namespaces.wrap(host.id, faked);
     },
     wrapOutside: ({ host }, argv) => (namespaces.isRoot ? namespaces.wrap(host.id, argv) : argv),

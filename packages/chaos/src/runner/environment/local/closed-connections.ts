@@ -35,7 +35,9 @@ export class ClosedConnections {
     this.#earlier = new Set(rows.map(({ localPort, remotePort }) => keyOf(localPort, remotePort)));
   }
 
-  /** The first of the ports to which another process has made a connection that is closed now. */
+  /**
+   * The first of `ports` that has received a connection from another process, where that connection has since closed.
+   */
   find(ports: readonly number[]): number | undefined {
     const closed = (readSocketTable('tcp') ?? []).filter(
       ({ isClosed, localPort, remotePort }) => isClosed && !this.#earlier.has(keyOf(localPort, remotePort)),

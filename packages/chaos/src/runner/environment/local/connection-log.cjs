@@ -1,6 +1,7 @@
 'use strict';
-// Preloaded into every Node.js node behind proxies. It records the ports that the node dials and listens on, so that
-// the runner knows of each connection round the proxies, however short, and also where it cannot list sockets.
+// Preloaded into every Node.js node that runs behind proxies. It records the ports that the node dials and listens on.
+// The runner thus learns of every connection that bypasses the proxies, however short it is, even on a system where
+// sockets cannot be listed.
 //
 // CHAOS_CONNECTION_LOG names the file. Its lines are `loaded`, `udp`, `dial PORT` and `listen PORT`.
 const path = process.env.CHAOS_CONNECTION_LOG;
@@ -29,7 +30,8 @@ if (path !== undefined && path !== '') {
 
   before(Socket.prototype, 'connect', (socket) =>
     socket.once('connect', () => {
-      // All nodes listen on this computer, where both ends have the same address or one of the loopback.
+      // All nodes listen on this computer, so record only local connections. Their two ends have the same address, or
+      // the remote end is on loopback.
       const { localAddress, remoteAddress, remotePort } = socket;
       if (remotePort === undefined) return;
       if (remoteAddress === localAddress || /^(::ffff:)?127\./.test(remoteAddress))

@@ -4,7 +4,10 @@ import type { Bypass } from '../environment.ts';
 
 export interface LoggedConnections {
   readonly bypasses: readonly Bypass[];
-  /** Whether every node has kept a log, and none has used UDP, of which the logs know too little. */
+  /**
+   * Whether every node has kept a log and no node has used UDP. The logs do not record enough about UDP to rule out a
+   * bypass.
+   */
   readonly isComplete: boolean;
 }
 

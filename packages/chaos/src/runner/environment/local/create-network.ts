@@ -8,7 +8,7 @@ export type NetworkChoice = 'namespaces' | 'proxies' | 'best';
 
 export interface ChosenNetwork {
   readonly network: LocalNetwork;
-  /** Which it is, such as `in network namespaces`. */
+  /** A description of the kind of network, such as `in network namespaces`. */
   readonly kind: string;
   /** Why namespaces were not used, although they were preferred. */
   readonly obstacle?: string;

@@ -43,7 +43,7 @@ async function awaitLoss(environment: Environment): Promise<void> {
 describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s', (name) => {
   const choice = name as EnvironmentChoice;
 
-  it('clients reach five ports during a cut, and are refused by a dead node', async () => {
+  it('clients reach all five ports of a node during a cut, and their connections to a dead node are refused', async () => {
     const ports = { a: 80, b: 7002, c: 7003, d: 7004, e: 7005 };
     const { environment, port } = await create(choice, gossip({ ports }));
     await start(environment);
@@ -70,7 +70,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
     );
   });
 
-  it('a node is set up after the one before it listens, and again only after a wipe', async () => {
+  it('a node is set up once the previous node listens, and is set up again only after a wipe', async () => {
     const seen: unknown[] = [];
     const setUp = async ({ id }: { id: string }) => seen.push([id, await environment.listens?.('n1')]);
     const { environment, port } = await create(choice, gossip({ ports: { only: 7000 }, setUp }));
@@ -116,7 +116,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
       /setUp failed for n1: sh: no room/,
     ],
   ] satisfies [Partial<Parameters<typeof gossip>[0]>, RegExp][])(
-    'a failed start names its cause',
+    'the error of a failed start names its cause',
     async (bad, cause) => {
       const { environment } = await create(choice, gossip({ ports: { only: 7000 }, ...bad }));
       const started = environment.start();
@@ -129,7 +129,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
 describe('UDP', () => {
   const system = gossip({ ports: { client: '53/udp', gossip: '7946/udp' } });
 
-  it.runIf(HAS_NAMESPACES)('is cut in one direction in namespaces, which `local` chooses', async () => {
+  it.runIf(HAS_NAMESPACES)('can be cut in one direction in network namespaces, which the choice `local` selects', async () => {
     const { environment, port } = await create('local', system);
     expect(environment.description).toContain('in network namespaces');
     await start(environment);
@@ -143,7 +143,7 @@ describe('UDP', () => {
     expect(await beats(2, 'n1')).toBe(lost);
   });
 
-  it('runs with proxies, which say that they cannot cut it', async () => {
+  it('works behind proxies, but the environment reports that it cannot be cut', async () => {
     const { environment, port } = await create('proxies', system);
     await start(environment);
     await until('a beat', async () => (await askByUdp(port(2, 'client'))).heard['n1']);
@@ -154,7 +154,7 @@ describe('UDP', () => {
   });
 });
 
-it.runIf(HAS_NAMESPACES)('a node that listens on its own loopback is told where to listen', async () => {
+it.runIf(HAS_NAMESPACES)('the start fails with advice on where to listen if a node listens on its own loopback', async () => {
   const listen = "require('net').createServer().listen(7000, '127.0.0.1')";
   const system = defineSystem({
     name: 'shy',

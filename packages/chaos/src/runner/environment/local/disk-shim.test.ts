@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const SHIM = fileURLToPath(new URL('disk-faults.cjs', import.meta.url));
 
-it('fails the writes of a node, also through a named import, while its disk is full', async () => {
+it("the disk shim fails a node's writes while its disk is full, even if the node uses a named import", async () => {
   const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-disk-shim-'));
   onTestFinished(() => rm(cwd, { recursive: true }));
   const program = `import('node:fs').then(({ openSync, write }) => write(openSync('data', 'w'), 'x', (error) => console.log(error?.code ?? 'written')))`;

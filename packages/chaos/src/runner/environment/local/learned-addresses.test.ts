@@ -13,7 +13,7 @@ import { createLocalEnvironment } from './local-environment.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 
-describe('nodes that tell each other where they are', () => {
+describe('nodes that tell each other their addresses', () => {
   let directory: string;
   let environment: Environment;
 

@@ -65,7 +65,7 @@ const CLOCK_MS = 1000;
 /** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
 const LISTEN_MS = 10_000;
 const LISTEN_POLL_MS = 50;
-/** For each node, since they are set up one after the other. */
+/** The set-up time that is allowed for each node. The times add up, since the nodes are set up one after the other. */
 const SET_UP_MS = 60_000 + LISTEN_MS;
 
 /** Processes of this computer, in network namespaces or behind proxies. Call {@link Environment.start} next. */
@@ -118,7 +118,7 @@ function needsLibfaketime({ system, facilities = [], withheld = [] }: Environmen
 
 interface LocalParts extends Pick<LocalCluster, 'network' | 'folders' | 'user' | 'preloads'> {
   readonly description: string;
-  /** Set if this module must stand in for libfaketime. */
+  /** The path of the module that sets the wall clock. It is set if that module must replace libfaketime. */
   readonly wallClockShim: string | undefined;
   /** Empty; the environment fills it. */
   readonly nodes: Map<string, LocalNode>;
@@ -261,7 +261,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
 
   async listens(node: string): Promise<boolean> {
     const { process } = this.node(node);
-    // Where processes cannot be listed, a server may have outlived its command unseen.
+    // If processes cannot be listed, a server may still be running unnoticed after its command has exited.
     const mayRun = process.running || process.count() === undefined;
     return mayRun && (await this.network.listens(node, 'first port'));
   }
@@ -360,7 +360,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     const signal = this.stopped;
     const { process } = this.node(node);
     await poll(
-      // A node that listens at the wrong address is reported by the run.
+      // The error for a node that listens at the wrong address is ignored here, because the run reports it later.
       () => !process.running || this.network.listens(node, 'any port').catch(() => true),
       { timeoutMs: LISTEN_MS, intervalMs: LISTEN_POLL_MS, signal },
     );

@@ -34,7 +34,10 @@ export interface LocalCluster {
   readonly hooks: readonly NodeHook[];
   /** The modules that a Node.js program loads first. */
   readonly preloads: readonly string[];
-  /** Whether the first of them replaces the clocks. Without a file to follow, it does nothing. */
+  /**
+   * Whether the first of `preloads` is the shim that replaces the clocks. The shim does nothing unless it is given a
+   * settings file.
+   */
   readonly hasShim: boolean;
   /** Marks the programs of `actions`, so that they end with the run. */
   readonly markAction: Shell;
@@ -49,7 +52,10 @@ export interface Membership {
   readonly join?: readonly string[];
 }
 
-/** A node name with its files and its process; they stay when the node is replaced by another of that name. */
+/**
+ * A node name with its files and its process. These are kept when the node is replaced by a new node with the same
+ * name.
+ */
 export class LocalNode implements HookedNode {
   readonly id: string;
   readonly process: NodeProcess;
@@ -114,7 +120,10 @@ export class LocalNode implements HookedNode {
     return nodeActions((argv) => this.#cluster.markAction(this.#enter(argv)), this.dataDir);
   }
 
-  /** The processes that listen on its TCP ports; undefined if it has none of these ports, or the kernel does not tell. */
+  /**
+   * The processes that listen on the node's TCP ports. Undefined if the node has no TCP ports, or if the kernel does
+   * not provide this information.
+   */
   async servers(): Promise<readonly number[] | undefined> {
     const { network, system } = this.#cluster;
     const listeners = network.listeners(this.id);
@@ -204,7 +213,7 @@ export class LocalNode implements HookedNode {
     // PostgreSQL refuses a data directory that others can read.
     if (system.ports !== undefined) await chmod(this.dataDir, 0o700);
     if (user === undefined) return;
-    // A program that logs to /dev/stderr opens its log file again.
+    // The user must own the log file too, because a program that logs to /dev/stderr reopens that file.
     await appendFile(this.logFile, '');
     for (const path of [this.dataDir, this.logFile]) await chown(path, user.uid, user.gid);
   }
@@ -235,7 +244,7 @@ export class LocalNode implements HookedNode {
       cwd: isDescribed ? this.dataDir : undefined,
       wrap: ([program = '', ...args]) => {
         const path = variables.PATH ?? process.env['PATH'] ?? '';
-        // Behind a wrapper, a missing program would only show as an exit code.
+        // Check here, because behind a wrapper command a missing program would show up only as an exit code.
         if (process.platform !== 'win32' && findProgram(program, path) === undefined)
           throw new ChaosError(
             'environment_failed',

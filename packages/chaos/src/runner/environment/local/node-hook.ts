@@ -20,7 +20,10 @@ export interface NodeHook {
   prepare?(node: HookedNode): Promise<void>;
   /** Before each start, and before a wipe. */
   beforeStart?(node: HookedNode): Promise<void>;
-  /** Variables that replace those of the same name in `own`, the system's. */
+  /**
+   * Returns environment variables for the node. They override variables of the same name in `own`, which holds the
+   * system's variables.
+   */
   variables?(node: HookedNode, own: NodeCommand['env']): Readonly<Record<string, string>>;
   /** Wraps the whole command, with the runner's rights. */
   wrapOutside?(node: HookedNode, argv: readonly string[]): readonly string[];

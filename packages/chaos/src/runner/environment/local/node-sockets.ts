@@ -42,7 +42,7 @@ export async function listByLsof(pidsByNode: PidsByNode): Promise<NodeSocket[] |
   if (nodes.size === 0) return [];
   const argv = [lsof, '-nPw', '-a', '-i', '-p', [...nodes.keys()].join(), '-F', 'pPn'];
   const { code, stdout, stderr, failure } = await runCommand(argv, { timeoutMs: LSOF_MS });
-  // It exits with 1 if one of the processes has no socket, or has ended.
+  // lsof also exits with 1 if one of the processes has no socket or has exited, which is not an error here.
   if (failure !== undefined && (code !== 1 || stderr !== ''))
     throw new ChaosError('environment_failed', `lsof failed: ${failure}`);
   const sockets: NodeSocket[] = [];

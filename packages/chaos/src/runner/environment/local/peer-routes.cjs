@@ -21,7 +21,7 @@ if (path !== undefined && path !== '') {
 
   Socket.prototype.connect = function (...args) {
     const [first] = args;
-    // net.connect passes its arguments on as a list of its own making, of which the options are the first.
+    // `net.connect` passes its arguments as a single array, whose first element is the options.
     if (Array.isArray(first)) first[0] = redirect(first[0]);
     else if (typeof first === 'object') args[0] = redirect(first);
     else if (typeof args[1] === 'string') args[0] = redirect({ port: first, host: args[1] });

@@ -103,7 +103,7 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
     expect(await clockJump.leftOver?.(jump, context)).toBeUndefined();
   });
 
-  it('stays wrong across a restart, and leaves the timers and the options of the command alone', async () => {
+  it("keeps its offset across a restart, without affecting the timers or the command's own NODE_OPTIONS", async () => {
     const { environment, ask } = await start('"$NODE" server.cjs', { NODE_OPTIONS: '--title=own' });
     await environment.kill('n1');
     await environment.setClock('n1', { ...JUMP.setting, clocks: 'wall-and-monotonic' });
@@ -116,7 +116,7 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
     expect(environment.hasReplacedClocks).toBe(true);
   });
 
-  it("keeps the options in the runner's own environment", async () => {
+  it("is controlled without dropping the NODE_OPTIONS of the runner's own environment", async () => {
     vi.stubEnv('NODE_OPTIONS', '--title=inherited');
     onTestFinished(() => void vi.unstubAllEnvs());
     const { environment, ask } = await start('"$NODE" server.cjs');

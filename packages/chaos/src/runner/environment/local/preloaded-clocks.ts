@@ -47,7 +47,7 @@ const REAL_TIME: ClockSetting = { offsetMs: 0, rate: 1, clocks: 'wall' };
 /** With these options, Node.js refuses to load a module that the command has not allowed. */
 const RESTRICTION = /--(?:experimental-)?(?:permission|policy)\b/;
 const POLL_MS = 100;
-/** A busy process may need this long to notice that it listens. */
+/** A busy process may need this long to record that it has a listening socket. */
 const EVIDENCE_MS = 5000;
 const SETTING_MS = 1000;
 const REMEDY =
@@ -105,11 +105,14 @@ export class PreloadedClocks {
     this.#clocks.set(node, { folder, program: own.argv[0] ?? '' });
   }
 
-  /** The variables that load the module, besides whatever the command's `own` ones or the runner's load. */
+  /**
+   * The environment variables that load the module. They keep whatever else is preloaded by the command's `own`
+   * variables, or by the runner's environment.
+   */
   variables(node: string, own: NodeCommand['env']): Record<string, string> {
     const clock = this.#clocks.get(node);
     if (this.#obstacle !== undefined || clock === undefined) return {};
-    // Ours comes first, since another module may keep a reference to `Date`.
+    // Our module comes first, since another preloaded module may save a reference to `Date`.
     const options = `--require ${JSON.stringify(this.#access.shim)} ${nodeOptionsOf(own)}`;
     return { NODE_OPTIONS: options.trimEnd(), CHAOS_CLOCK_FOLDER: clock.folder };
   }
@@ -132,12 +135,14 @@ export class PreloadedClocks {
     const sinceMs = Date.now();
     const written = await this.#write(clock.folder, setting, sinceMs);
     if (this.#access.isAwake(node)) await awaitSetting(() => this.read(node), setting, sinceMs, SETTING_MS);
-    // A node that is down leaves no evidence, but cannot return with the wrong time.
+    // A node that is down cannot confirm the reset. It counts as applied anyway, because the node will read it when it
+    // starts.
     if (isReset) clock.taken = written;
   }
 
   /**
-   * The clocks that the node's `status` reports. If it reports none, the setting that the node's server has applied.
+   * Returns the clocks that the node's `status` reports. If it reports none, returns the setting that the node's server
+   * has applied.
    */
   async read(node: string): Promise<ClockReading> {
     const ask = this.#access.askClock(node);

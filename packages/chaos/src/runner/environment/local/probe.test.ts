@@ -12,7 +12,7 @@ import { createLocalEnvironment } from './local-environment.ts';
 
 const portOf = (address = ''): number => Number(address.split(':')[1]);
 
-it('a probe between local nodes opens no connection to them, and counts as no traffic', async () => {
+it('a probe between local nodes opens no connection to them, and is not counted as traffic', async () => {
   const contexts = new Map<string, NodeContext>();
   const command: SystemUnderTest['command'] = (context) => {
     contexts.set(context.id, context);

@@ -32,8 +32,8 @@ export class ProxiedNetwork implements LocalNetwork {
   readonly #search: BypassSearch;
   readonly #nodes = new Map<string, NodeLocation>();
   /**
-   * Whether peers have names that resolve only inside the nodes, so that no connection bypasses the proxies by
-   * mistake. Only Node.js programs can be redirected so; others are given the proxy's address.
+   * Whether peers have names that resolve only inside the nodes, so that no connection bypasses the proxies by mistake.
+   * Only Node.js programs can be redirected in this way. Other programs are given the proxy's address.
    */
   readonly #usesNames: boolean;
 
@@ -170,7 +170,10 @@ export class ProxiedNetwork implements LocalNetwork {
     return { ...node, ports: { ...node.ports, ...Object.fromEntries(proxies) } };
   }
 
-  /** The port that `from` is redirected to for each peer address; see `peer-routes.cjs`. */
+  /**
+   * Writes the file that maps each peer address to the port to which the node `from` is redirected. See
+   * `peer-routes.cjs`.
+   */
   async #writeRoutes(from: string): Promise<void> {
     const routes = [...this.#nodes.keys()].map((to) => [
       peerAddressOf(this.locate({ from, to })),

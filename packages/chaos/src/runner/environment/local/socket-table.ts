@@ -17,12 +17,13 @@ export interface SocketRow {
 }
 
 const TIME_WAIT = '06';
-/** 127.0.0.1, also mapped into IPv6, and ::1, as a little-endian kernel prints them. */
+/** Matches 127.0.0.1, its IPv4-mapped IPv6 form, and ::1, as a little-endian kernel prints them. */
 const LOOPBACK = /^(?:(?:0{16}FFFF0000)?0100007F|0{24}01000000)$/;
 
 /**
- * The sockets in the network namespace of a process; undefined without `/proc`. Synchronous, since the kernel
- * returns one page per read: on a busy computer, an event loop tick for each adds up to a minute.
+ * The sockets in the network namespace of a process, or undefined without `/proc`. The file is read synchronously,
+ * because the kernel returns only one page per read. On a busy computer, waiting for the event loop after each page can
+ * add up to a minute.
  */
 export function readSocketTable(
   protocol: PortSpec['protocol'],
@@ -66,7 +67,10 @@ export function findListeners(ports: readonly PortSpec[], pid?: number): SocketR
   return found;
 }
 
-/** Whether a process's network namespace has a TCP or UDP socket. Much cheaper than a TCP table, which scans all namespaces. */
+/**
+ * Whether a process's network namespace has a TCP or UDP socket. This is much cheaper than reading the TCP table, for
+ * which the kernel scans all namespaces.
+ */
 export function hasSockets(pid: number): boolean {
   const counts = ['sockstat', 'sockstat6'].map((name) => readProcFile(pid, `net/${name}`)).join('');
   return /^(?:TCP|UDP)6?: inuse [1-9]/m.test(counts);

@@ -40,14 +40,17 @@ function encode(stamps: readonly Stamp[]): string {
   return stamps.map(({ time, size }) => `${field(time)}\t${field(size)}\n`).join('');
 }
 
-/** Adds a stamp that may stay in memory until `appendStamps`: a write for each one would hold up the clients on a busy disk. */
+/**
+ * Adds a stamp that may stay in memory until `appendStamps` is called. Writing each stamp at once would delay the
+ * clients on a busy disk.
+ */
 export function queueStamp(logFile: string, stamp: Stamp): void {
   const stamps = queued.get(logFile) ?? [];
   queued.set(logFile, stamps);
   if (stamps.push(stamp) >= MOST_QUEUED) appendStamps(logFile);
 }
 
-/** Writes the queued stamps of a log, and then these. */
+/** Writes the queued stamps of a log, followed by `more`. */
 export function appendStamps(logFile: string, more: readonly Stamp[] = []): void {
   const stamps = [...(queued.get(logFile) ?? []), ...more];
   queued.delete(logFile);
@@ -57,7 +60,7 @@ export function appendStamps(logFile: string, more: readonly Stamp[] = []): void
   appendFileSync(path, encode(stamps));
 }
 
-/** Keeps the stamps true after the bytes from `from` to `to` of a log were replaced by `length` others. */
+/** Adjusts the stamps after the bytes from `from` to `to` of a log have been replaced by `length` new bytes. */
 export function spliceStamps(logFile: string, from: number, to: number, length: number): void {
   appendStamps(logFile);
   const reader = StampReader.open(logFile);
@@ -110,7 +113,7 @@ export class StampReader {
     return { time: field(start), size: field(start + DIGITS + 1) };
   }
 
-  /** When the byte at this offset had arrived; undefined if it came after the last stamp. */
+  /** The time by which the byte at this offset had arrived, or undefined if it arrived after the last stamp. */
   timeOf(offset: number): number | undefined {
     const position = this.#firstWhere(({ size }) => size > offset);
     return position < this.count ? this.at(position).time : undefined;

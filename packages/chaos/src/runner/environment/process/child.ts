@@ -1,7 +1,7 @@
-// The one place where this package starts a process that runs beside it. A `Child` keeps the end of
-// the standard error for messages, ignores writes to a process that has ended, and reports a failed
-// start like any other end. `runCommand` builds on it for a command that is awaited to its end, and
-// `LineSession` for a program that answers requests.
+// The only place where this package starts a process that runs alongside it. A `Child` keeps the last part of the
+// standard error for error messages, ignores writes to a process that has exited, and reports a failed start like any
+// other exit. `runCommand` builds on it for a command that is awaited until it exits, and `LineSession` for a program
+// that answers requests.
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
@@ -32,7 +32,7 @@ export interface ChildEnd {
 }
 
 export class Child {
-  /** For what this class does not cover, such as messages. */
+  /** The underlying process, for anything that this class does not cover, such as IPC messages. */
   readonly process: ChildProcess;
   /** Resolves when the process has ended and its output is read. Never rejects. */
   readonly ended: Promise<ChildEnd>;
@@ -87,13 +87,16 @@ export class Child {
     this.process.stdin?.write(text);
   }
 
-  /** Ends its input and waits for its end, without a deadline. */
+  /** Closes the process's input and waits for it to exit, without a deadline. */
   async close(): Promise<ChildEnd> {
     this.process.stdin?.end();
     return await keepAliveUntil(this.ended);
   }
 
-  /** Ends its input and waits for its end. After `timeoutMs` it is killed, and the result is undefined. */
+  /**
+   * Closes the process's input and waits for it to exit. After `timeoutMs` the process is killed, and the result is
+   * undefined.
+   */
   async closeWithin(timeoutMs: number): Promise<ChildEnd | undefined> {
     const onExpiry = (): undefined => {
       this.kill();
@@ -107,13 +110,16 @@ export class Child {
     if (this.pid !== undefined) this.process.kill('SIGKILL');
   }
 
-  /** Stops reading, because a process that it left behind may keep the pipes open for ever. */
+  /** Stops reading the output, because a process that the child has left behind may keep the pipes open forever. */
   dropOutput(): void {
     this.process.stdout?.destroy();
     this.process.stderr?.destroy();
   }
 
-  /** The best explanation of its end: why it did not start, else its standard error, else its exit status. */
+  /**
+   * The best available explanation of the exit. This is the reason why the process did not start, or else its standard
+   * error, or else its exit status.
+   */
   explain({ code, signal, error }: ChildEnd, subject = 'it'): string {
     return error?.message ?? (this.stderr || `${subject} ended with ${signal ?? `exit code ${code}`}`);
   }

@@ -6,7 +6,7 @@ import { Child } from './child.ts';
 /** Long, as `docker exec` and `ssh` take many seconds on a busy computer. */
 const ANSWER_MS = 30_000;
 const CLOSE_MS = 10_000;
-/** The program ends each answer with a line of this word and an exit code. */
+/** The program ends each answer with a line that consists of this word and an exit code. */
 export const END_OF_ANSWER = 'seaworthy-end';
 
 interface PendingRequest {
@@ -15,8 +15,8 @@ interface PendingRequest {
 }
 
 /**
- * A program that answers requests in order, and ends with its standard input. It saves a `docker exec` or a login
- * per request, and it notices when the runner is killed.
+ * A program that answers requests in order, and exits when its standard input closes. It saves a `docker exec` or a
+ * login per request, and it notices when the runner is killed.
  */
 export class LineSession {
   /** Resolves when the program has ended. */

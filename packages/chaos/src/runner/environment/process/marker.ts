@@ -31,18 +31,21 @@ export function markerAssignment(marker: number): string {
   return `${MARKER_VARIABLE}=${marker}`;
 }
 
-/** The same command with the marker. `prlimit` replaces itself by the program, so there is no further process. */
+/** Returns the same command with the marker attached. `prlimit` execs the program, so it adds no extra process. */
 export function withMarker({ program, args, env }: Launch, marker: number): Launch {
   const marked = { ...env, [MARKER_VARIABLE]: String(marker) };
   const limit = `--locks=${marker}:`;
   hasPrlimit ??= HAS_PROC && runCommandSync([PRLIMIT, limit, 'true']).code === 0;
-  // A missing program is spawned directly, because only then `spawn` reports it.
+  // A missing program is spawned without `prlimit`, because `spawn` would otherwise not report that it is missing.
   if (!hasPrlimit || findProgram(program, env['PATH'] ?? '') === undefined)
     return { program, args, env: marked };
   return { program: PRLIMIT, args: [limit, '--', program, ...args], env: marked };
 }
 
-/** Opens what a node is given as descriptor 3, in a folder that can be written; undefined where it could not be read again. */
+/**
+ * Opens the marker file that a node is given as descriptor 3. `folder` must be writable. Returns undefined without
+ * `/proc`, since the marker could not be read back then.
+ */
 export function openMarkerFile(folder: string, marker: number): number | undefined {
   if (!HAS_PROC) return undefined;
   const path = join(folder, `${MARKER_VARIABLE}-${marker}`);

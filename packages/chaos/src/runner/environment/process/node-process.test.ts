@@ -58,7 +58,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     return { node, pids };
   }
 
-  it('report no exit of a launcher that the runner learns of only after it has killed the daemon', async () => {
+  it("cause no exit report if the runner notices the launcher's exit only after it has killed the daemon", async () => {
     const [go, onExit] = [join(folder, 'go'), vi.fn()];
     const argv = ['sh', '-c', 'until [ -e "$0" ]; do :; done; setsid sleep 600 &', go];
     const node = new NodeProcess('n1', { argv }, join(folder, 'log'), onExit);
@@ -66,7 +66,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     await node.start();
     const launcher = node.pid ?? 0;
     writeFileSync(go, '');
-    // The event loop stands still, so the runner has not been told of the exit when it kills the node.
+    // Block the event loop, so that the runner has not yet been told of the exit when it kills the node.
     blockUntil('the launcher has exited', () => stateOf(launcher) === 'gone');
     const killed = node.kill();
     blockUntil('the daemon has exited', () => node.pids().length === 0);
@@ -90,7 +90,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     expect(other.pids().map(stateOf)).toEqual([expect.stringMatching(/^[RSD]$/)]);
   });
 
-  it('are all signalled before any is listed again, if two nodes are paused together', async () => {
+  it('are all signalled before any new process listing if two nodes are paused together', async () => {
     const both = [await start(SERVER), await start(SERVER)];
     for (const { node } of both) node.pids();
     const [signals, listings] = [vi.spyOn(process, 'kill'), vi.spyOn(ProcessTree.prototype, 'members')];
@@ -111,7 +111,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     expect(new Set(pids().map(stateOf))).toEqual(new Set(['gone']));
   });
 
-  it('all get SIGTERM, and time to end, when the node is replaced', async () => {
+  it('all get SIGTERM and time to exit when the node is replaced', async () => {
     const server = `trap 'echo 0 >> "$PIDS"; exit' TERM; sleep 600 & echo $$ >> "$PIDS"; wait`;
     const { node, pids } = await start(`(setsid sh -c '${server.replaceAll("'", `'"'"'`)}' &)`);
     await node.end();

@@ -17,12 +17,18 @@ import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
 import { ProcessTree, type TreeRecord } from './process-tree.ts';
 import { killWindowsTree } from './windows-tree.ts';
 
-/** A process that waits for a disk takes a signal only afterwards. */
+/**
+ * The timeout for a kill. It is long because a process that is waiting for a disk handles a signal only when that wait
+ * ends.
+ */
 const KILL_MS = 60_000;
 const PAUSE_MS = 5000;
 /** The time that clients get to resume their writes before a crash. */
 const WORK_MS = 100;
-/** Calls for several nodes reach their processes within this time. Peers see a reset only after it. */
+/**
+ * If several nodes are hit together, all of their processes are signalled within this time. Peers see a connection
+ * reset only afterwards.
+ */
 const TOGETHER_MS = 10;
 /** A launcher has started its daemon within this time. */
 const LAUNCH_MS = 5000;
@@ -32,13 +38,16 @@ export interface NodeLaunch extends NodeCommand {
   readonly cwd?: string | undefined;
   /** Turns `argv` into what is spawned. */
   readonly wrap?: Shell;
-  /** Makes its standard input and output pipes, and is called with each process. Only standard error is then logged. */
+  /**
+   * If this is set, the standard input and output are pipes, and only standard error is logged. It is called with each
+   * new process.
+   */
   readonly attach?: (child: Child) => void;
 }
 
 /** One start of a node. */
 interface Started {
-  /** What the command started; it may end and leave a daemon. */
+  /** The process that the command started. It may exit and leave a daemon behind. */
   readonly child: Child;
   readonly exited: Promise<void>;
   readonly tree: ProcessTree;
@@ -101,7 +110,10 @@ export class NodeProcess {
     return this.#paused;
   }
 
-  /** With which code its command ended by itself; undefined while the node runs, and after a signal. */
+  /**
+   * The exit code of the node's command, if it exited by itself. Undefined while the node is running, and if a signal
+   * ended the command.
+   */
   get exitCode(): number | undefined {
     return this.running ? undefined : this.#exitCode;
   }
@@ -132,7 +144,7 @@ export class NodeProcess {
     this.logTail.skip();
     this.#exitCode = undefined;
     this.#paused = false;
-    // Before the spawn, since the runner may be killed right after it.
+    // Register the cleanup before spawning, since the runner may be killed right after the spawn.
     this.#removeAtExit({ marker, since: 0, members: [] });
     try {
       const [program = '', ...args] = wrap(argv);
@@ -168,7 +180,7 @@ export class NodeProcess {
     await this.#kill(started);
   }
 
-  /** The stop signal, and SIGKILL after the grace period; resolves when all are gone. */
+  /** Sends the stop signal, and SIGKILL after the grace period. Resolves when all of the node's processes are gone. */
   async end(
     { stopSignal, stopGraceMs }: StopSettings = stopSettingsOf(),
     signal?: AbortSignal,
@@ -186,7 +198,10 @@ export class NodeProcess {
     return { wasKilled };
   }
 
-  /** Resolves when all are stopped, or after a while: {@link NodeProcess.count} tells which. */
+  /**
+   * Resolves when all processes are stopped, or after a timeout. {@link NodeProcess.count} shows whether they have all
+   * stopped.
+   */
   async pause(): Promise<void> {
     const started = this.#started;
     if (started === undefined) return;
@@ -200,7 +215,7 @@ export class NodeProcess {
     this.#paused = false;
   }
 
-  /** The command comes from a test, which may be JavaScript. */
+  /** Validates the command at run time, since it comes from a test that may be written in plain JavaScript. */
   #readCommand(): NodeLaunch {
     try {
       const command = this.#command();
@@ -281,13 +296,20 @@ export class NodeProcess {
   }
 }
 
-/** Nodes that are hit together all stop before the next listing, because the others would save their data during it. */
+/**
+ * Stops the node's known processes, and waits briefly. When several nodes are hit together, all of them thus stop
+ * before the next process listing. Otherwise the nodes that are still running would save their data during that
+ * listing.
+ */
 async function stopAtOnce({ tree }: Started): Promise<void> {
   tree.stopKnown();
   await delay(TOGETHER_MS);
 }
 
-/** The kernel is asked, since the command may have ended before this process has been told so. */
+/**
+ * Records what was running when the runner began to end the node. It asks the kernel, since the command may have exited
+ * before this process was notified.
+ */
 function markEnding(started: Started): void {
   const members = started.tree.members();
   started.isEnding ||= members.some(({ pid }) => pid === started.child.pid);

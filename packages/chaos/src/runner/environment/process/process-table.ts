@@ -2,13 +2,15 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync } 
 
 import { runCommandSync } from './run-command.ts';
 
-/** A process as the kernel lists it. Its id may be reused after its end; together with `started` it is unique. */
+/**
+ * A process as the kernel lists it. Its id may be reused after it exits, but the id and `started` together are unique.
+ */
 export interface ProcessEntry {
   readonly pid: number;
   /** Grows with the time of its start. */
   readonly started: number;
   readonly parent: number;
-  /** The id of the leader of its session; without `/proc`, of its process group. */
+  /** The id of its session leader. Without `/proc`, this is the id of its process group leader. */
   readonly session: number;
   /** The letter that `ps` shows, such as `T` for stopped. */
   readonly state: string;
@@ -38,14 +40,14 @@ export function readProcFile(pid: number, name: string): string {
 export function isStopped({ pid, state }: ProcessEntry): boolean {
   if (!HAS_PROC) return state === 'T';
   const states = threadsOf(pid).map((thread) => statFields(pid, `task/${thread}/stat`)[0] ?? 'X');
-  // A thread that waits in the kernel (D), for a disk or in vfork, stops when it returns from there.
+  // A thread in state D is waiting in the kernel, for a disk or in vfork. It stops as soon as that wait ends.
   if (!states.every((each) => 'TtDZX'.includes(each))) return false;
   if (states.some((each) => 'Tt'.includes(each))) return true;
   const pending = /^ShdPnd:\s*\w*(\w{8})$/m.exec(readProcFile(pid, 'status'))?.[1] ?? '0';
   return (Number.parseInt(pending, 16) & SIGSTOP_BIT) !== 0;
 }
 
-/** Whether a thread of the process, or of one that descends from it, computes or waits for a disk. False without `/proc`. */
+/** Whether any thread of the process or of its descendants is running or waiting for a disk. False without `/proc`. */
 export function isBusy(pid: number): boolean {
   return threadsOf(pid).some(
     (thread) =>
@@ -79,17 +81,21 @@ function runPs(): readonly ProcessEntry[] | undefined {
 export function readEntry(pid: number): ProcessEntry | undefined {
   const fields = statFields(pid, 'stat');
   const [state, parent, , session] = fields;
-  // The main thread is a zombie before the others have ended; until then the process keeps its ports and locks.
+  // The main thread becomes a zombie before the other threads have exited. Until they have, the process keeps its ports
+  // and locks, so it still counts as alive.
   if (state === undefined || ('ZX'.includes(state) && Number(fields[17]) <= 1)) return undefined;
   return { pid, started: Number(fields[19]), parent: Number(parent), session: Number(session), state };
 }
 
-/** The fields after the name of the program, which may contain anything; see proc_pid_stat(5). */
+/**
+ * The fields of a `stat` file that follow the program's name, which may itself contain any character. See
+ * proc_pid_stat(5).
+ */
 function statFields(pid: number, name: string): readonly string[] {
   let file: number | undefined;
   try {
-    // One read into one buffer: every listing reads this file of every process, and blocks the runner
-    // meanwhile.
+    // Use a single read into a shared buffer for speed. Every listing reads this file for every process, and blocks the
+    // runner meanwhile.
     file = openSync(`/proc/${pid}/${name}`, 'r');
     const text = statBuffer.toString('latin1', 0, readSync(file, statBuffer));
     return text === '' ? [] : text.slice(text.lastIndexOf(')') + 2).split(' ');

@@ -27,7 +27,7 @@ export class ProcessTree {
     this.#record = record;
   }
 
-  /** `pid`: a child of this process that has not been reaped, so that its id is still its own. */
+  /** `pid` must be a child of this process that has not been reaped yet, so that the id cannot have been reused. */
   static of(pid: number, marker?: number): ProcessTree {
     const table = readProcessTable();
     const root = table === undefined ? { pid, started: 0 } : table.find((entry) => entry.pid === pid);
@@ -81,7 +81,10 @@ export class ProcessTree {
     });
   }
 
-  /** SIGSTOP for the members of the last listing, at once: a new listing would give them time to save their data. */
+  /**
+   * Sends SIGSTOP at once to the members from the last listing. Taking a new listing first would give them time to save
+   * their data.
+   */
   stopKnown(): void {
     for (const { pid, started } of this.#record.members)
       if (readEntry(pid)?.started === started) send(pid, 'SIGSTOP');
@@ -92,7 +95,10 @@ export class ProcessTree {
     for (const { pid } of this.members().toReversed()) send(pid, 'SIGCONT');
   }
 
-  /** SIGKILL, without waiting; returns whether there was a member. All are stopped first, so that none reacts to the end of another. */
+  /**
+   * Sends SIGKILL without waiting, and returns whether there was any member. All members are stopped first, so that
+   * none of them reacts to the death of another.
+   */
   killNow(): boolean {
     const members = this.#stopAll();
     for (const { pid } of members.toReversed()) send(pid, 'SIGKILL');

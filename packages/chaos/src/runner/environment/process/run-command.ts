@@ -1,4 +1,4 @@
-// The one way to run a command to its end. Neither function throws for a command that fails: callers
+// All commands that are run to completion go through this file. Neither function throws if a command fails. Callers
 // such as `runIn` and `docker` turn the result into their own error.
 import { spawnSync } from 'node:child_process';
 

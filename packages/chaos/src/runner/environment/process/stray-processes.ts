@@ -10,7 +10,7 @@ export class StrayProcesses {
   readonly #tree: TreeRecord = { marker: this.#marker, since: 0, members: [] };
   #cancelRemoval: (() => void) | undefined;
 
-  /** The same command, as one of them. */
+  /** Returns the same command, marked as one of the run's stray processes. */
   mark(argv: readonly string[]): readonly string[] {
     this.#cancelRemoval ??= removeAtExit({ kind: 'processes', tree: this.#tree });
     return ['env', markerAssignment(this.#marker), ...argv];

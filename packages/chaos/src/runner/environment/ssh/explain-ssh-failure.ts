@@ -1,4 +1,4 @@
-/** What `ssh`, the login shell or `sudo` print, and what it means for the user. */
+/** Error messages of `ssh`, the login shell and `sudo`, each with an explanation for the user. */
 const CAUSES: readonly (readonly [RegExp, string])[] = [
   [
     /IDENTIFICATION HAS CHANGED/,

@@ -1,4 +1,5 @@
-// A runner inside the hub's namespace. A test calls its functions, and those of its environment, by messages.
+// A runner inside the hub's namespace. A test sends it messages to call its functions and the methods of its
+// environment.
 import { messageOf } from '../../../errors.ts';
 import type { SystemDefinition } from '../define-system.ts';
 import type { Environment, NodeExit } from '../environment.ts';
@@ -13,7 +14,10 @@ export type HubOptions = Omit<SshEnvironmentOptions, 'system'> & {
 let environment: Environment;
 const exits: NodeExit[] = [];
 
-/** A shell that stays, the server with its environment overwritten, and a daemon without one. */
+/**
+ * Starts three kinds of process: a shell that keeps running, the server, which overwrites its environment variables,
+ * and a daemon that has no environment variables.
+ */
 const WITH_DAEMON = '(env -i setsid tail -f /dev/null &); "$@"; true';
 
 function systemOf({ program = 'sh', isPlain = false, ...definition }: HubOptions['system']): SystemUnderTest {

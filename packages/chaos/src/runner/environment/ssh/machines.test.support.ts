@@ -37,7 +37,10 @@ nsenter -t $hub -n ip link set m$number master hub up
 "$4" -D -e -f "$folder/sshd_config" &
 read -r _ || kill $!`;
 
-/** Real sshds as `m1`, `m2` and so on, which only programs in the hub's namespace reach. Root and `tester` may log in. */
+/**
+ * Real sshd servers named `m1`, `m2` and so on, which only programs in the hub's namespace can reach. Root and `tester`
+ * may log in.
+ */
 export class Machines {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'seaworthy-machines-'));
   readonly config: string = join(this.folder, 'config');
@@ -133,7 +136,7 @@ export class Machines {
   }
 }
 
-/** It ends with its input, and so with the test. */
+/** Starts a holder process. It exits when its input closes, and therefore when the test ends. */
 function hold([program = '', ...args]: readonly string[]): TestProcess {
   return new TestProcess(program, args, { stdio: 'pipe', env: { PATH } });
 }

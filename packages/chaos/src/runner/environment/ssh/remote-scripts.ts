@@ -1,4 +1,5 @@
-// What runs on the machines. They need no Node.js: these are scripts for `sh`, with the tools of any Linux.
+// The scripts that run on the remote machines. The machines need no Node.js, because these are `sh` scripts that use
+// only standard Linux tools.
 import { MARKER_VARIABLE } from '../process/marker.ts';
 
 /**
@@ -75,10 +76,11 @@ export const LOGIN: string = `printf 'seaworthy %s %s\\n%s\\n' "$(id -u)" "$SSH_
 exec "$@"`;
 
 /**
- * Creates the run's folder, prints its path, and cleans up when its input ends or stays silent for too long. Its
- * arguments are the allowed silence in seconds, the markers, and the sshd process of this connection. After a silence,
- * the script ends that sshd, which would otherwise keep the input of the other sessions open. These sessions undo their
- * own changes when their input ends.
+ * Creates the run's folder and prints its path. It cleans up when its input closes or stays silent for too long. Its
+ * arguments are the allowed silence in seconds, the markers, and the sshd process of this connection.
+ *
+ * After too long a silence, the script ends that sshd process, which would otherwise keep the input of the other
+ * sessions open. Those sessions undo their own changes when their input closes.
  */
 export const SESSION: string = `${FUNCTIONS}
 trap '' HUP INT TERM PIPE

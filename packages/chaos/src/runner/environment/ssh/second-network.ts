@@ -19,8 +19,8 @@ export interface Machine {
 }
 
 /**
- * The connections at the system's ports that come from a further address of a machine, which no cut drops.
- * `runner`: the addresses of the clients, which may be on one of the machines.
+ * Finds connections on the system's ports that come from a secondary address of a machine. Cuts do not drop such
+ * traffic. `runner` holds the addresses of the clients, which may run on one of the machines.
  */
 export function findSecondNetwork(
   machines: readonly Machine[],
@@ -29,7 +29,7 @@ export function findSecondNetwork(
 ): Bypass[] {
   return machines.flatMap((from) => {
     const others = machines.filter((other) => other !== from);
-    // An address that several machines have, such as 127.0.0.1, leads to none of the others.
+    // An address that several machines share, such as 127.0.0.1, cannot be a path to another machine, and is left out.
     const known = [from.address, ...runner, ...others.flatMap(({ addresses }) => addresses)];
     const uncut = from.addresses.filter((address) => !known.includes(address)).map(asInTable);
     return others.flatMap((to) =>
@@ -42,7 +42,7 @@ export function findSecondNetwork(
   });
 }
 
-/** As a little-endian kernel prints an address. */
+/** Formats an address as a little-endian kernel prints it. */
 function asInTable(address: string): string {
   return Buffer.from(address.split('.').map(Number)).reverse().toString('hex').toUpperCase();
 }

@@ -6,7 +6,7 @@ import { explainSshFailure } from './explain-ssh-failure.ts';
 import { LOGIN, SESSION } from './remote-scripts.ts';
 import { sshFlags, timeoutOf, type SshOptions } from './ssh-options.ts';
 
-/** What a machine tells about itself at the login. */
+/** What a machine reports about itself at login. */
 export interface Login {
   readonly isRoot: boolean;
   /** Where its sshd was reached, as the machine sees it. */
@@ -31,8 +31,9 @@ const HEARTBEATS_PER_TIMEOUT = 6;
 const ABANDON_MS = 2000;
 
 /**
- * The one connection to a machine, which all commands share. Its own session makes the run's folder there, and removes
- * the folder and the node's processes when the connection ends, in whatever way.
+ * The single SSH connection to a machine, which all commands share. The connection's main session creates the run's
+ * folder on the machine. When the connection ends for any reason, that session removes the folder and the node's
+ * processes.
  */
 export class SshConnection {
   readonly #plan: ConnectionPlan;
@@ -115,7 +116,7 @@ export class SshConnection {
         printed += text;
         const [, uid, address = '', port, path = '', folder] = GREETING.exec(printed) ?? [];
         if (folder !== undefined) resolve({ isRoot: uid === '0', address, port: Number(port), path, folder });
-        // The output of every command would be mixed with it.
+        // Text that the login shell prints would be mixed into the output of every command.
         else if (!'seaworthy '.startsWith(printed.slice(0, 10)))
           resolve(`its login shell prints text of its own (${printed.trim().split('\n')[0]})`);
       });
@@ -133,7 +134,7 @@ export class SshConnection {
   }
 }
 
-/** `ssh` hands its command to the login shell as one text. */
+/** Quotes the words for a shell, because `ssh` passes its command to the login shell as a single string. */
 function quote(words: readonly string[]): string {
   return words.map((word) => `'${word.replaceAll("'", String.raw`'\''`)}'`).join(' ');
 }

@@ -61,12 +61,12 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
       accept: (left) => left.length === 0,
     });
 
-  it('runs, pauses, kills and separates nodes as their user, fetches the logs, and leaves nothing', async () => {
+  it('the runner starts, pauses, kills and partitions nodes that run as their user, fetches their logs, and leaves nothing behind', async () => {
     const { call, create, ask, directory } = startRunner();
     await create({}, { system: { user: 'tester', requires: { perl: 'apt-get install perl' } } });
     const first = await ask('n2');
     expect(first.uid).toBe(4242);
-    // Lines are stamped as they reach this file, so they must not wait for a periodic copy.
+    // Lines get their timestamps when they reach this file, so they must be streamed and not wait for a periodic copy.
     await until(
       'the log',
       () => Promise.resolve(readFileSync(join(directory, 'logs', 'n2.log'), 'utf8') !== ''),
@@ -103,7 +103,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     await untilClean();
   });
 
-  it('reports a node that has exited, and a connection over a second network', async () => {
+  it('the runner reports a node that has exited, and a connection over a second network', async () => {
     const { call, create, ask } = startRunner();
     for (const number of [1, 2]) {
       const change = (verb: string) =>
@@ -134,7 +134,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
   });
 
   it.runIf(HAS_CPU_QUOTAS && HAS_FAKETIME && HAS_TIME_NAMESPACES)(
-    'sets clocks and limits the processor, and the machines undo all of it after SIGKILL of the runner',
+    'the runner sets clocks and limits the processor, and the machines undo both after the runner gets SIGKILL',
     async () => {
       const { child, call, create, ask } = startRunner();
       await create({}, { facilities: ['clock', 'cpu'], system: { user: 'tester' } });
@@ -180,7 +180,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     await untilClean();
   });
 
-  it('names the host and the cause if a machine cannot be used, and leaves nothing on the others', async () => {
+  it('the runner names the host and the cause if a machine cannot be used, and leaves nothing on the other machines', async () => {
     const { create } = startRunner();
     const { folder } = machines;
     const refuses = async (cause: RegExp, ...args: Parameters<typeof create>) => {
@@ -189,7 +189,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
       await untilClean();
     };
     await refuses(/host 10.99.0.254 .* refuses the connection/, { hosts: ['m1', '10.99.0.254'] });
-    // A name with an empty label fails without a question to a name server.
+    // A name with an empty label fails to resolve without a query to a name server.
     await refuses(/host no\.\.such .* name cannot be resolved/, { hosts: ['m1', 'no..such'] });
     await refuses(/host m1 .* key is not known/, { options: { UserKnownHostsFile: '/dev/null' } });
     await refuses(/host m1 .* key has changed/, {

@@ -54,13 +54,14 @@ const LISTEN_MS = 10_000;
 const LISTEN_POLL_MS = 100;
 
 /**
- * One node on each of some Linux machines, reached with the system's `ssh`. Throws `bad_arguments`. It connects in
- * {@link Environment.start}, which throws `environment_unavailable` for a machine that cannot be used.
+ * Runs one node on each of several Linux machines, which it reaches with the installed `ssh` program. Throws
+ * `bad_arguments`. The environment connects in {@link Environment.start}, which throws `environment_unavailable` for a
+ * machine that cannot be used.
  */
 export async function createSshEnvironment(options: SshEnvironmentOptions): Promise<Environment> {
   checkSshOptions(options.ssh, options.nodes);
   await mkdir(join(options.directory, 'logs'), { recursive: true });
-  // Not in the run's folder: the path of a socket has at most 104 bytes.
+  // The control sockets are not in the run's folder, because the path of a socket is limited to 104 bytes.
   return new SshEnvironment(options, await temporaryFolder('seaworthy-ssh-'));
 }
 
@@ -271,7 +272,10 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     }
   }
 
-  /** A node is detached from the connection that started it, so its exit is found by polls, and has no code. */
+  /**
+   * A node is detached from the connection that started it. Its exit is therefore found by polling, and its exit code
+   * is unknown.
+   */
   #watchOf(node: SshNode): ServerWatch {
     const ports = tcpPortsOf(this.system, node.id).map(({ port }) => port);
     const watched = {

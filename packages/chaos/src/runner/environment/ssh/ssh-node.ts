@@ -42,7 +42,7 @@ export class SshNode {
   clientHost: string;
   readonly #plan: SshNodePlan;
   readonly #marker = newMarker();
-  /** The programs of `actions` end with the run, but no fault acts on them. */
+  /** The marker for the programs that `actions` starts. They end with the run, but no fault acts on them. */
   readonly #actionMarker = newMarker();
   #address = '';
   #addresses: readonly string[] = [];
@@ -116,12 +116,15 @@ export class SshNode {
     this.#dataDir = dataDir;
   }
 
-  /** Resolves when the process exists. `inside` wraps the command as the system's user, `outside` as root. */
+  /**
+   * Resolves when the process exists. `inside` is a wrapper for the command that runs as the system's user, and
+   * `outside` is a wrapper that runs as root.
+   */
   async start({ argv, env = {} }: NodeCommand, inside: Shell, outside: Shell): Promise<void> {
     const { shell } = this.connection;
     const variables = ['env', '--', ...Object.entries(env).map((pair) => pair.join('='))];
     const [program = ''] = argv;
-    // Behind the wrappers, a missing program would only show in the log.
+    // Check here, because behind the wrapper commands a missing program would show up only in the log.
     const found = await runIn(shell, [
       ...variables,
       '/bin/sh',
@@ -136,7 +139,7 @@ export class SshNode {
         'environment_unavailable',
         `the program ${program} was not found on ${this.hostName}`,
       );
-    // The file must first hold all that the previous start has printed.
+    // Fetch all output of the previous start first, so that it is skipped in later quotes.
     await this.fetchLog();
     this.logTail.skip();
     const command = outside(this.#asUser([...variables, ...inside(argv)]));
@@ -156,7 +159,10 @@ export class SshNode {
     return { running: members.length - stopped, stopped };
   }
 
-  /** Copies what the node prints to the log file as it comes, until the signal is aborted. A further call restarts a copy that has failed. */
+  /**
+   * Streams the node's output to the local log file until the signal is aborted. Calling it again restarts the stream
+   * if that has failed.
+   */
   async followLog(signal: AbortSignal): Promise<void> {
     this.#followsUntil = signal;
     await this.#inTurn(async () => this.#follow());
@@ -183,7 +189,10 @@ export class SshNode {
     this.#follower = this.#copyLog(['sh', '-c', FOLLOW, 'sh']).unref();
   }
 
-  /** `command` gets the position of the first byte that the log file lacks, and the log on the machine. */
+  /**
+   * Runs `command` on the machine with two more arguments: the position of the first byte that the local log file
+   * lacks, and the path of the remote log.
+   */
   #copyLog(command: readonly string[]): Child {
     const file = openSync(this.logFile, 'a');
     try {
@@ -210,8 +219,8 @@ function marked(marker: number, argv: readonly string[]): readonly string[] {
 }
 
 /**
- * The address to which `ssh` connects, which behind NAT is not the machine's own. Undefined if that is only the near end
- * of a tunnel, or if a jump host resolves the name.
+ * The address to which `ssh` connects. Behind NAT, it differs from the machine's own address. Returns undefined if the
+ * address is only the local end of a tunnel, or if a jump host resolves the name.
  */
 async function resolveHost(host: string, ssh: SshOptions): Promise<string | undefined> {
   try {

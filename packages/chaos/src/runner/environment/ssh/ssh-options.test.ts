@@ -11,7 +11,7 @@ it.each<[Partial<SshOptions>, string]>([
   [{ user: '-V' }, 'ssh.user'],
   [{ addresses: { db3: '10.0.0.3' } }, 'db3 is not one of the hosts'],
   [{ addresses: { db1: 'db1' } }, 'ssh.addresses.db1'],
-])('refuses %j', (given, text) => {
+])('checkSshOptions refuses %j', (given, text) => {
   const check = (): void => checkSshOptions({ hosts: ['db1', 'admin@db2.example'], ...given }, ['n1', 'n2']);
   expect(check).toThrow(expect.objectContaining({ code: 'bad_arguments' }) as Error);
   expect(check).toThrow(text);

@@ -5,7 +5,7 @@ import { parseDefinition } from '../../../util/parse-definition.ts';
 
 /** How the machines are reached. What is not given here comes from the configuration of `ssh`. */
 export interface SshOptions {
-  /** One for each node, in their order: `db1` or `admin@db1`. */
+  /** One host for each node, in the order of the nodes, such as `db1` or `admin@db1`. */
   readonly hosts: readonly string[];
   /** Root, or a user with `sudo` without a password. */
   readonly user?: string | undefined;
@@ -58,7 +58,10 @@ export function timeoutOf({ timeoutMs = 60_000 }: SshOptions): number {
   return timeoutMs;
 }
 
-/** The flags of `ssh`. It keeps the first value of an option, so the user's cannot bring back a prompt. */
+/**
+ * The flags for `ssh`. Since `ssh` keeps the first value of an option, the runner's settings come first, so that the
+ * user's options cannot enable a prompt.
+ */
 export function sshFlags(given: SshOptions): readonly string[] {
   const { user, port, identity, config, options = {} } = given;
   const seconds = Math.ceil(timeoutOf(given) / 1000);

@@ -5,7 +5,7 @@ import type { StdioNode } from './stdio-node.ts';
 
 /** A reply that matches no request is a mistake, unless a correct reply follows within this time. */
 const CORRECTION_MS = 500;
-/** A node floods if it sends this many messages while it lets a request time out. */
+/** A node counts as flooding if it sends this many messages while a request to it times out. */
 const FLOOD_MESSAGES = 100_000;
 
 /** A client with a name of its own, such as `c7`. */
@@ -76,7 +76,10 @@ export class ClientChannel implements Channel {
   }
 }
 
-/** A second reply to an earlier request is harmless, and so is a message that is no reply, such as gossip. */
+/**
+ * Whether a message is a reply that matches no request. A second reply to an earlier request is harmless, and so is a
+ * message that is not a reply, such as gossip.
+ */
 function isStray({ type, in_reply_to: answered }: Body, id: number): boolean {
   const isOfEarlier = typeof answered === 'number' && answered >= 1 && answered < id;
   return !isOfEarlier && typeof type === 'string' && (type.endsWith('_ok') || type === 'error');

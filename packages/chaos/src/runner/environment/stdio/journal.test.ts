@@ -26,7 +26,7 @@ async function textsIn(directory: string): Promise<string[]> {
   return texts;
 }
 
-it('returns long messages in full, and keeps the lines of messages.tsv short', async () => {
+it('the journal returns long messages in full, and keeps the lines of messages.tsv short', async () => {
   const directory = await record();
   expect(await textsIn(directory)).toEqual(MESSAGES.map(({ line }) => line));
   expect((await readFile(join(directory, JOURNAL_FILE), 'utf8')).length).toBeLessThan(1500);
@@ -35,7 +35,7 @@ it('returns long messages in full, and keeps the lines of messages.tsv short', a
 it.each([
   ['missing', (path: string) => rm(path)],
   ['damaged', (path: string) => writeFile(path, 'no gzip')],
-])('returns the beginnings of long messages if their file is %s', async (_, spoil) => {
+])('the journal returns only the beginnings of long messages if the file with their full text is %s', async (_, spoil) => {
   const directory = await record();
   await spoil(join(directory, LONG_MESSAGES_FILE));
   expect((await textsIn(directory)).map((text) => text.endsWith('...'))).toEqual([

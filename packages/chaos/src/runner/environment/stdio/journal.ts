@@ -1,6 +1,8 @@
-// The file `messages.tsv` of a run. Each line has the microsecond at which a message was sent, that at which it arrived or the
-// word `lost`, its sender, its receiver, and the beginning of its text. Which messages surround a violation is known only after the
-// run, so `long-messages.tsv.gz` repeats every line that was cut, in the same order and with its whole text.
+// The file `messages.tsv` of a run. Each line holds five fields: the time in microseconds at which a message was sent,
+// the time at which it arrived or the word `lost`, its sender, its receiver, and the beginning of its text.
+//
+// Which messages are relevant to a violation is known only after the run. `long-messages.tsv.gz` therefore repeats
+// every truncated line with its full text, in the same order.
 import { appendFileSync, createReadStream, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -44,7 +46,7 @@ export class Journal {
     );
   }
 
-  /** What the journal lacks, as a sentence. */
+  /** A sentence that says what is missing from the journal, or undefined if it is complete. */
   get gap(): string | undefined {
     if (this.#all.isFull) return `${JOURNAL_FILE} is full, so later messages are missing from it.`;
     return this.#long.isFull
@@ -67,12 +69,12 @@ export class Journal {
   }
 }
 
-/** JSON may contain characters at which a reader ends a line. */
+/** Truncates a line. Also replaces the characters that JSON allows but that a line reader would treat as a line end. */
 function cut(line: string, most: number): string {
   return (line.length > most ? `${line.slice(0, most)}${CUT}` : line).replace(/[\r\u2028\u2029]/g, ' ');
 }
 
-/** A buffered file that takes no more after its limit, or after an error. */
+/** A buffered file that ignores further writes once it has reached its limit, or after an error. */
 class BoundedFile {
   readonly #path: string;
   readonly #encode: (text: string) => string | Uint8Array;
@@ -113,7 +115,7 @@ export async function* readJournal(directory: string): AsyncGenerator<JournalEnt
   const long = readLongLines(join(directory, LONG_MESSAGES_FILE));
   try {
     for await (const line of createInterface({ input: createReadStream(path), crlfDelay: Infinity })) {
-      // A whole message ends with a brace.
+      // A complete message ends with a brace, so a line that ends with `CUT` was truncated.
       const whole = line.endsWith(CUT) ? ((await long.next()).value ?? line) : line;
       const [sent, arrived, from = '', to = '', ...text] = whole.split('\t');
       yield {

@@ -19,7 +19,7 @@ function cluster(): {
       for (const to of NODES) guess.add(from, to, now);
       for (const peer of answering) guess.add(peer, from, now);
     },
-    /** Returns all nodes that were guessed meanwhile. */
+    /** Returns all nodes that were guessed to be the leader during the repetitions. */
     repeat(times, everyMs, act) {
       const guessed = new Set<string>();
       for (let time = 0; time < times; time++) {
@@ -33,7 +33,7 @@ function cluster(): {
 }
 
 it.each([50, 1000])(
-  'guesses that the leader is the node whose heartbeats the others answer every %i ms',
+  'LeaderGuess picks the node whose heartbeats the others answer every %i ms',
   (everyMs) => {
     const { guess, round, repeat } = cluster();
     expect(repeat(20, everyMs, () => round('n1'))).toEqual(new Set(['n1']));
@@ -41,7 +41,7 @@ it.each([50, 1000])(
   },
 );
 
-it('follows a failover, although the former leader keeps sending', () => {
+it('LeaderGuess follows a failover, even though the former leader keeps sending', () => {
   const { round, repeat } = cluster();
   const partitioned = (): void => {
     round('n1', []);
@@ -52,14 +52,14 @@ it('follows a failover, although the former leader keeps sending', () => {
   expect(repeat(20, 100, partitioned)).toEqual(new Set(['n2']));
 });
 
-it('forgets a leader that nobody answers', () => {
+it('LeaderGuess forgets a leader that no node answers', () => {
   const { round, repeat } = cluster();
   repeat(20, 100, () => round('n1'));
   repeat(30, 100, () => round('n1', []));
   expect(repeat(1, 100, () => round('n1', []))).toEqual(new Set());
 });
 
-it('finds no leader in periodic gossip, in bursts, or where each node passes on its own requests', () => {
+it('LeaderGuess finds no leader in periodic gossip, in bursts, or if each node forwards its own requests', () => {
   const { round, repeat } = cluster();
   const random = new SeededRandom(1);
   expect(repeat(50, 100, () => NODES.forEach((node) => round(node)))).toEqual(new Set());

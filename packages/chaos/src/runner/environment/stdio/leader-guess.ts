@@ -1,10 +1,17 @@
-// Guesses the leader from who sends to whom, since a program for Maelstrom has no status. A leader keeps sending to all others, and
-// its followers send only to it. Without followers, a candidate that is cut off, or any node that gossips, would look like one.
+// Guesses the leader from who sends to whom, since a program for Maelstrom has no status. A leader keeps sending to all
+// other nodes, and its followers send only to the leader. The second condition is needed because a candidate that is
+// cut off, or any node that gossips, also sends to all other nodes.
 import type { MessageRelay } from '../message-relay.ts';
 
-/** Messages count as one round unless this many nanoseconds lie between them, so that a burst makes no follower. */
+/**
+ * Messages that are less than this many nanoseconds apart count as one round, so that a single burst does not make a
+ * node look like a follower.
+ */
 const ROUND_NS = 0.08e9;
-/** If each node only forwards its own requests, one node seldom gets this many rounds in a row by chance. */
+/**
+ * A node counts as a follower after this many rounds in a row to the same peer. If each node only forwards its own
+ * requests, that seldom happens by chance.
+ */
 const ROUNDS = 10;
 /** Longer than the usual time between two heartbeats. */
 const SILENCE_NS = 2.5e9;
@@ -30,7 +37,7 @@ export class LeaderGuess {
     this.#sentAt = new Map(nodes.map((node) => [node, new Map()]));
   }
 
-  /** Takes a message between two nodes, also one that will be lost. */
+  /** Records a message between two nodes, even if the message will be lost. */
   add(from: string, to: string, now: number): void {
     if (from === to) return;
     this.#sentAt.get(from)?.set(to, now);

@@ -20,7 +20,7 @@ const MEBIBYTE = 1_048_576;
  */
 const LIMITS = { line: 16 * MEBIBYTE, queued: 64 * MEBIBYTE, stored: 512 * MEBIBYTE };
 
-/** What is printed while the run goes on. */
+/** The kinds of output that can be printed during the run. */
 export type Logged = 'stderr' | 'send' | 'recv';
 
 export interface RouterOptions {
@@ -59,7 +59,7 @@ export class MessageRouter {
     this.journal = new Journal(options.directory);
   }
 
-  /** Takes what a node has printed. */
+  /** Processes the lines that a node has printed. */
   receive(node: StdioNode, lines: readonly string[]): void {
     const { nodes, observer, leaderGuess } = this.#options;
     const now = observer.now();
@@ -78,7 +78,8 @@ export class MessageRouter {
         this.refuse(message, 'its dest is not the name of a node, client or service');
       else {
         if (nodes.has(message.dest)) {
-          // A node that waits for a peer before it answers `init` must hear from it.
+          // A node may wait for a peer before it answers `init`, so once it sends to a peer, it must also receive the
+          // messages of its peers.
           node.admitPeers();
           leaderGuess?.add(node.id, message.dest, now);
         }
@@ -114,7 +115,7 @@ export class MessageRouter {
     this.report({ kind: 'protocol', node: message.from, description: describeLine(message, why) });
   }
 
-  /** Nothing is carried after a flood. */
+  /** Reports that a node floods the network. No further messages are delivered after that. */
   reportFlood({ id, lastLine, partialLine }: StdioNode, how: string): void {
     const line = partialLine.length > LIMITS.line ? partialLine : lastLine;
     this.report({

@@ -2,7 +2,7 @@ import { quote } from '../../../util/quote.ts';
 import type { Body } from '../message-relay.ts';
 import { parseExact, stringifyExact } from './exact-json.ts';
 
-/** A line on its way. */
+/** A message in transit, as the line that was printed. */
 export interface Message {
   /** Who printed it. A node that forwards a request keeps the client's name in `src`. */
   readonly from: string;
@@ -33,7 +33,7 @@ export function readMessage(from: string, line: string): Message | string {
   return { from, src, dest, line, hasId: id !== undefined };
 }
 
-/** `body`: as JSON, unless it is a text already. */
+/** `body` is serialized as JSON, unless it is already a string. */
 export function makeMessage(src: string, dest: string, body: Body | string): Message {
   const text = typeof body === 'string' ? body : stringifyExact(body);
   const line = `{"src":${JSON.stringify(src)},"dest":${JSON.stringify(dest)},"body":${text}}`;

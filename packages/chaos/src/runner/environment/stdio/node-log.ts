@@ -6,8 +6,8 @@ const MEBIBYTE = 1_048_576;
 const KEPT = { head: 2 * MEBIBYTE, tail: MEBIBYTE / 4, most: 8 * MEBIBYTE };
 
 /**
- * Bounds the file to which a node appends its standard error. Many nodes log every message, and a pipe to the runner would
- * double its work.
+ * Limits the size of the file to which a node appends its standard error. The node writes to the file directly, because
+ * many nodes log every message, and piping that through the runner would double the runner's work.
  */
 export class NodeLog {
   readonly path: string;

@@ -1,5 +1,5 @@
-// The services that nodes may use: three stores of different consistency, and a source of timestamps. Keys and values are
-// held as JSON with sorted fields, which compares them by structure.
+// The services that nodes may use: three stores with different consistency, and a source of timestamps. Keys and values
+// are held as JSON with sorted fields, so that comparing the strings compares them by structure.
 import type { Random } from '../../../util/random.ts';
 import type { Body } from '../message-relay.ts';
 import { stringifyExact } from './exact-json.ts';
@@ -8,16 +8,16 @@ export const SERVICE_NAMES: readonly string[] = ['lin-kv', 'seq-kv', 'lww-kv', '
 
 /** A reader of `seq-kv` lags by fewer than this many changes. */
 const KEPT_STATES = 32;
-/** How likely a request to `lww-kv` makes its two copies agree on the key. */
+/** The probability that a request to `lww-kv` makes its two copies agree on the key. */
 const MERGE_CHANCE = 0.25;
-/** About what an entry of a `Map` takes besides its texts. */
+/** The approximate memory that an entry of a `Map` needs in addition to its strings. */
 const ENTRY_BYTES = 100;
 
 /** The fields of a reply as JSON without its braces, and the value that the key has afterwards. */
 type Result = readonly [reply: string, value: string | undefined];
 
 export class Services {
-  /** What the stores hold. */
+  /** The size of the data in the stores. */
   bytes = 0;
   readonly #random: Random;
   readonly #linearizable = new Map<string, string>();
@@ -53,7 +53,10 @@ export class Services {
       : error(10, 'lin-tso only takes ts');
   }
 
-  /** A request that changes nothing may be answered from any state that is not older than one which its sender has seen. */
+  /**
+   * A request that changes nothing may be answered from an old state, but not from a state that is older than the
+   * latest one its sender has seen.
+   */
   #askSequential(sender: string, key: string, request: Body): string {
     const furthest = Math.min(this.#newest - (this.#positions.get(sender) ?? 0), this.#undo.length);
     const behind = this.#random.below(furthest + 1);

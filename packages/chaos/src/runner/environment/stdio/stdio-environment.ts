@@ -155,7 +155,8 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     if (node.runs) return;
     this.stopped.throwIfAborted();
     await node.start();
-    // An exit or a mistake has been reported by then, and the run waits for a node that stays silent.
+    // A failure is ignored here. An exit or a mistake has already been reported by then, and the run keeps waiting for
+    // a node that stays silent.
     this.#initialize(node).catch(() => undefined);
   }
 
@@ -285,7 +286,10 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     );
   }
 
-  /** One timeout may be due to a fault. Nodes that print nothing at all would only let the whole run time out. */
+  /**
+   * Called when a request times out. A single timeout may be due to a fault. But if no node prints anything at all,
+   * every request of the run would time out, so that case is reported.
+   */
   #onTimeout({ dest: id, line }: Message): void {
     const { partialLine, isReady, process } = this.node(id);
     const { at = Infinity, outputs } = this.#started ?? {};

@@ -26,14 +26,17 @@ export class StdioNode {
   readonly id: string;
   readonly process: NodeProcess;
   readonly log: NodeLog;
-  /** Whether it runs, and has answered the requests with which every start begins. */
+  /** Whether the node is running, and has answered the initial requests that it gets at every start. */
   isReady = false;
-  /** How many lines it has printed to other nodes and to clients, and the last of all its lines. */
+  /**
+   * `sent` counts the lines that the node has printed to other nodes and to clients. `lastLine` is its last line to any
+   * receiver.
+   */
   sent = 0;
   lastLine = '';
   /** What it has printed since its last line end. */
   partialLine = '';
-  /** The longest time for which its input was full, except around a pause or a start. */
+  /** The longest time for which the node's input pipe was full, not counting pauses and starts. */
   longestLagMs = 0;
   #lagsSinceMs: number | undefined;
   readonly #dataDir: string;
@@ -41,7 +44,7 @@ export class StdioNode {
   #child: Child | undefined;
   #isEnding = false;
   #input = '';
-  /** The messages of its peers, while it may not know its own name yet. */
+  /** Messages from peers, which are held back while the node may not know its own name yet. */
   #held: string | undefined;
 
   constructor(id: string, argv: readonly string[], folders: NodeFolders, events: NodeEvents) {
@@ -123,7 +126,7 @@ export class StdioNode {
     return `it printed ${what}; read the input line by line, and flush the output after each message`;
   }
 
-  /** The lines of one turn of the event loop take one system call. */
+  /** Buffers the lines of one turn of the event loop, so that they are written with a single system call. */
   #write(text: string): void {
     if (this.#input === '') setImmediate(() => this.#flush());
     this.#input += text;

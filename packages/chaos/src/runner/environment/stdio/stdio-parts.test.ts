@@ -21,14 +21,14 @@ function service(name: string, seed = 1): (request: Body, sender?: string) => Bo
 const times = <Result>(count: number, act: (at: number) => Result): Result[] =>
   Array.from({ length: count }, (_, at) => act(at));
 
-it('keeps integers of 64 bits, and leaves strings and fractions alone', () => {
+it('parseExact and stringifyExact keep 64-bit integers exact, and leave strings and fractions unchanged', () => {
   const text =
     '{"a":[-9223372036854775807,18446744073709551615],"b":"\\" 9223372036854775807","c":0.12345678901234568}';
   expect(stringifyExact(parseExact(text))).toBe(text);
 });
 
 describe('the services', () => {
-  it('compare keys and values by structure, and refuse with the codes of Maelstrom', () => {
+  it("compare keys and values by structure, and refuse requests with Maelstrom's error codes", () => {
     const ask = service('lin-kv');
     expect(ask({ type: 'cas', from: 1, to: 2 })).toMatchObject({ code: 20, in_reply_to: 7 });
     expect(ask({ type: 'cas', to: { a: 1, b: 2n ** 63n }, create_if_not_exists: true })['type']).toBe(
@@ -40,7 +40,7 @@ describe('the services', () => {
     expect([1, '1'].map((key) => ask({ type: 'read', key })['type'])).toEqual(['read_ok', 'error']);
   });
 
-  it('let a reader of seq-kv lag, but never go back or miss what came before its own write', () => {
+  it('let a reader of seq-kv lag, but never let it see an older state again or miss writes that preceded its own', () => {
     const firsts = times(30, (seed) => {
       const ask = service('seq-kv', seed);
       times(100, (value) => ask({ type: 'write', value }));
@@ -79,7 +79,7 @@ describe('the links', () => {
     },
   );
 
-  it('lose, duplicate and cut only on the links of a fault', async () => {
+  it('lose, duplicate and cut messages only on the links that a fault names', async () => {
     const links = new MessageLinks({ meanMs: 0, distribution: 'constant' }, new SeededRandom(1));
     await links.shape('f1', [link], { duplication: 1, delayMs: 30 });
     expect([link, { from: 'n1', to: 'n0' }].map((one) => links.drawDelays(one, 1))).toEqual([[0, 30], [0]]);
@@ -90,7 +90,7 @@ describe('the links', () => {
   });
 });
 
-it('releases delayed items when they are due, also one that is added by a release', () => {
+it('DelayQueue releases items when they are due, including an item that is added during a release', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const [start, released] = [performance.now(), [] as string[]];
@@ -103,7 +103,7 @@ it('releases delayed items when they are due, also one that is added by a releas
   expect(released).toEqual(['b 10', 'd 15', 'a 100', 'c 100']);
 });
 
-it('keeps the beginning and the end of a long log', () => {
+it('NodeLog keeps the beginning and the end of a long log', () => {
   const folder = mkdtempSync(join(tmpdir(), 'seaworthy-log-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const log = new NodeLog(join(folder, 'n0.log'));

@@ -7,7 +7,7 @@ import { send } from './stand-in.test.support.ts';
 /** A node that is starting, or is hit by a fault, does not answer. */
 const RETRY = { retryOnError: true };
 
-/** What every environment must do, tried with three stand-ins named n1, n2 and n3. */
+/** The tests that every environment must pass. They use three stand-in servers named n1, n2 and n3. */
 export function environmentContract(make: () => Promise<Environment>): void {
   let environment: Environment;
 
@@ -72,7 +72,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       expect(await environment.probe({ from: 'n1', to: 'n3' })).toBe(true);
     });
 
-    it('tell what the nodes themselves sent over them, and whether it arrived', async () => {
+    it('report how much the nodes themselves sent over them, and whether it arrived', async () => {
       const carried = async (link: string) => (await environment.witness?.())?.get(link);
       await environment.cut([{ from: 'n1', to: 'n2' }]);
       await until('n1 to lose something', async () => ((await carried('n1>n2'))?.lost ?? 0) > 0, RETRY);
@@ -101,7 +101,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await until('all nodes to hear each other', reachEachOther, RETRY);
     });
 
-    it('is replaced by one that goes on with its data', async () => {
+    it('is replaced by a new process that keeps its data', async () => {
       const { boot } = await send(node('n2'));
       await environment.pause('n2');
       await environment.replace?.('n2');
@@ -131,7 +131,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
   });
 
   describe('a pool of nodes', () => {
-    it('empties one, which starts by the same command', async () => {
+    it('wipes a node, which then restarts with the same command', async () => {
       const pool = environment.pool as NodePool;
       const { boot } = await send(node('n2'));
       expect(boot).toBeGreaterThan(0);
@@ -142,7 +142,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await until('all nodes to hear each other', reachEachOther, RETRY);
     });
 
-    it('adds one, lets it go, and brings its name back without data', async () => {
+    it('adds a node, releases it, and reuses its name for a new node without data', async () => {
       const pool = environment.pool as NodePool;
       await pool.add('n4', ['n1', 'n3']);
       await until('n4 to answer', () => send(node('n4')), RETRY);
@@ -184,7 +184,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       expect(Math.abs(reset.wallOffsetMs)).toBeLessThan(30 + reset.uncertaintyMs);
     });
 
-    it('takes the monotonic clock and its timers along when asked to', async () => {
+    it('also moves the monotonic clock and its timers if the setting asks for that', async () => {
       const before = await environment.readClock('n2');
       await environment.setClock('n2', { offsetMs: 3000, rate: 1, clocks: 'wall-and-monotonic' });
       const jumped = await environment.readClock('n2');
@@ -192,7 +192,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       expect(Math.abs(jumped.monotonicOffsetMs - before.monotonicOffsetMs - 3000)).toBeLessThan(slack);
       await environment.resetClock('n2');
       const after = await environment.readClock('n2');
-      // A monotonic clock keeps what it gained.
+      // A monotonic clock does not go back when it is reset.
       expect(Math.abs(after.monotonicOffsetMs - jumped.monotonicOffsetMs)).toBeLessThan(
         30 + jumped.uncertaintyMs + after.uncertaintyMs,
       );
@@ -201,7 +201,8 @@ export function environmentContract(make: () => Promise<Environment>): void {
 
     it('drifts', async () => {
       await environment.setClock('n3', { offsetMs: 0, rate: 2, clocks: 'wall-and-monotonic' });
-      // At first, the new setting shows the time of the old one, so `setClock` cannot tell whether the node has read it.
+      // At first, a clock with the new rate shows the same time as before, so `setClock` cannot tell whether the node
+      // has read the setting.
       const hasDrifted = async (): Promise<boolean> => {
         const { wallOffsetMs, uncertaintyMs } = await environment.readClock('n3');
         return wallOffsetMs > 30 + uncertaintyMs;
@@ -229,7 +230,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await environment.resetClock('n3');
     });
 
-    it('refuses a setting that means nothing', async () => {
+    it('refuses a setting with a rate of 0', async () => {
       const frozen = environment.setClock('n1', { offsetMs: 0, rate: 0, clocks: 'wall' });
       await expect(frozen).rejects.toMatchObject({ code: 'fault_unsupported' });
     });

@@ -18,7 +18,10 @@ net.createServer((socket) => socket.on('error', () => {}).once('data', (data) =>
 })).listen(port, '0.0.0.0');
 if (lifeMs) setTimeout(panic, lifeMs, 3);`;
 
-/** A script that runs its arguments again and again, as a {@link FRAGILE} that lives for longer than a poll. */
+/**
+ * A script that runs its arguments in a loop. It makes a {@link FRAGILE} server exit each time after living for longer
+ * than one poll.
+ */
 export const IN_A_LOOP = 'while :; do "$@" 1500; done';
 
 /** Resolves with the process id of the server, once one answers. */

@@ -1,6 +1,6 @@
-// A leaderless system for tests of environments. It answers on every port of its own, by a datagram or on a TCP
-// connection, and sends its peers a beat on the last one. Its argument is the JSON of its `SystemNode`, with `udp`: the
-// names of the UDP ports.
+// A leaderless system for tests of environments. A node answers on each of its ports, over UDP or TCP, and sends its
+// peers a heartbeat on the last port. Its argument is the JSON of its `SystemNode`, with an extra field `udp` that
+// lists the names of the UDP ports.
 import { createSocket } from 'node:dgram';
 import { readFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';

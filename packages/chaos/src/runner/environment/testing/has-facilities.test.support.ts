@@ -1,4 +1,4 @@
-// What this computer can do, found without the code under test.
+// The features that this computer supports, detected without using the code under test.
 import { spawnSync } from 'node:child_process';
 
 const succeeds = (script: string): boolean => spawnSync('sh', ['-c', script]).status === 0;

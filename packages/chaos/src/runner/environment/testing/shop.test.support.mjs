@@ -1,5 +1,5 @@
-// Sets over HTTP. A database stores them. An application passes requests on to the address that `/use/HOST:PORT` has
-// named or, after `/redirect/HOST:PORT`, sends its clients there.
+// A service that stores sets, over HTTP. The role `db` stores the sets. The role `app` forwards requests to the address
+// that was set with `/use/HOST:PORT`. After `/redirect/HOST:PORT`, it redirects its clients to that address instead.
 import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 

@@ -38,7 +38,7 @@ export const shopClient: Client = ({ url }) => ({
   },
 });
 
-/** The same client as a program that no hook reaches. `prelude` runs at its start. */
+/** The same client as a Python program, which the route hook cannot affect. `prelude` runs when the program starts. */
 export function pythonClient(prelude = ''): string[] {
   const program = `import json, os, sys, urllib.request as r
 ${prelude}

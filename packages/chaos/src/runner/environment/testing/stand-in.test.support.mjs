@@ -30,7 +30,7 @@ let boot = 1;
 try {
   boot = Number(readFileSync(boots, 'utf8')) + 1;
 } catch {
-  // The first time.
+  // The file does not exist at the first start.
 }
 writeFileSync(boots, String(boot));
 
@@ -98,7 +98,8 @@ function dial(address) {
   socketRequest.once('upgrade', (_, socket) => {
     socketRequest.off('error', again);
     const payload = Buffer.from(values.id);
-    // Masked with zeros, as `ws` can be told to; the length fits the short form.
+    // The frame is masked with zeros, which `ws` can also be configured to do. The payload is short enough for the
+    // one-byte length.
     const frame = Buffer.concat([Buffer.from([0x82, 0x80 | payload.length, 0, 0, 0, 0]), payload]);
     let silent = 0;
     const beat = setInterval(() => {

@@ -27,7 +27,7 @@ export function standIn(): SystemUnderTest {
   };
 }
 
-/** What a stand-in tells beyond its status. */
+/** What a stand-in reports in addition to its status. */
 export interface StandInStatus {
   /** How many beats of each peer have arrived. */
   readonly heard: Readonly<Record<string, number>>;

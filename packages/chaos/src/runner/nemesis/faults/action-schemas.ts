@@ -1,8 +1,8 @@
-// What the `action` of a built-in fault may hold in a stored or edited plan. The faults rely on these values: with a
-// `draw` that is no number, a fault would pick no node, long after the run has begun.
+// The schemas for the `action` of each built-in fault in a stored or edited plan. The faults rely on these values. For
+// example, with a `draw` that is not a number, a fault would fail to pick a node, long after the run has begun.
 //
-// A field that is not listed passes, because another release may have written it. A field that a fault can do
-// without is optional, because people leave it out when they edit a plan.
+// A field that is not listed is accepted, because another release may have written it. A field that a fault does not
+// need is optional, because people leave it out when they edit a plan.
 import { z } from 'zod';
 
 import { trafficOptionsSchema } from './network/choose-links.ts';
@@ -31,7 +31,7 @@ export const targetSchema: z.ZodObject = targetFields.refine(
 const aimed = z.object({ target: targetSchema });
 const { on, port } = trafficOptionsSchema.shape;
 
-/** A fault on all links, or on listed ones, picks no node. */
+/** The schema for a fault on links. It needs no target node if it acts on all links, or on a list of links. */
 function onLinks(fields: z.ZodRawShape = {}): z.ZodObject {
   return z
     .object({ ...fields, target: targetSchema.optional(), on, port, peerDraw: draw.optional() })

@@ -17,7 +17,10 @@ useVirtualTime();
 
 type Action = ScheduledFault['action'] & Record<string, unknown>;
 
-/** Injects each fault within the one before it; returns their last records, the outermost first. */
+/**
+ * Injects the faults nested in one another, each during the previous fault. Returns the last record of each, with the
+ * outermost first.
+ */
 async function nest(
   environment: ScriptedEnvironment,
   actions: readonly Action[],
@@ -41,7 +44,7 @@ function withLeadership(leadership: Leadership): ScriptedEnvironment {
 }
 
 describe('kill-all', () => {
-  it('is followed by no fault until the nodes answer again', async () => {
+  it('delays the next fault until the nodes answer again', async () => {
     const environment = new ScriptedEnvironment();
     environment.restart = () => Promise.resolve();
     const plan = [
@@ -56,7 +59,7 @@ describe('kill-all', () => {
     expect(lines.at(-1)?.value).toMatchObject({ id: 'f2', status: 'installed' });
   });
 
-  it('counts only if no node survives', async () => {
+  it('counts as installed only if no node survives', async () => {
     const environment = new ScriptedEnvironment();
     expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([
       { status: 'installed', measured: { nodes: 5 } },
@@ -66,7 +69,7 @@ describe('kill-all', () => {
   });
 });
 
-describe('a fault on a share of the nodes', () => {
+describe('a fault on a minority or majority of the nodes', () => {
   const plan = { target: LEADER, order: ['n5', 'n1', 'n4', 'n3', 'n2'] };
 
   it.each([
@@ -75,7 +78,7 @@ describe('a fault on a share of the nodes', () => {
     ['pause-minority', ['n1', 'n5'], 'a minority paused: n1 (the leader), n5'],
     ['pause-majority', ['n1', 'n5', 'n4'], 'a majority paused: n1 (the leader), n5, n4'],
   ])(
-    '%s hits its target and the first of the other nodes in a cluster of five',
+    "%s hits its target and the next nodes in the plan's order, in a cluster of five",
     async (kind, nodes, description) => {
       const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
       expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
@@ -84,7 +87,7 @@ describe('a fault on a share of the nodes', () => {
     },
   );
 
-  it('counts only if it reached every one of its nodes', async () => {
+  it('counts as installed only if it has affected every one of its nodes', async () => {
     const environment = new ScriptedEnvironment();
     environment.kill = async (node) => void (node !== 'n5' && environment.down.add(node));
     expect(await nest(environment, [{ kind: 'kill-majority', ...plan }])).toMatchObject([
@@ -94,7 +97,7 @@ describe('a fault on a share of the nodes', () => {
 });
 
 describe('a partition', () => {
-  it('with a bridge leaves one follower all its links', async () => {
+  it('with a bridge leaves one follower connected to all nodes', async () => {
     const bridge = {
       kind: 'partition-bridge',
       target: { prefer: 'follower', draw: 0.5 },
@@ -109,7 +112,7 @@ describe('a partition', () => {
     ]);
   });
 
-  it('that flaps is not mistaken for a leak, and heals once even if its time is up', async () => {
+  it('that flaps is not mistaken for a leaking cut, and heals at least once even if its time is up', async () => {
     const flap = async (cutMs: number, heals: number): Promise<unknown> => {
       const environment = new ScriptedEnvironment();
       const context = contextOf(environment, 'n1');
@@ -143,7 +146,7 @@ describe('a partition', () => {
     ]);
   });
 
-  it('lets a fixed primary keep its role', async () => {
+  it('accepts that a fixed primary keeps its role', async () => {
     expect(await nest(withLeadership('fixed'), [{ kind: 'partition-leader' }])).toMatchObject([
       {
         status: 'installed',
@@ -157,7 +160,7 @@ describe('a partition', () => {
 describe('overlapping faults', () => {
   const killN1 = { kind: 'kill', target: { prefer: 'anybody', draw: 0 } };
 
-  it('keep the losses that a killed node had counted', async () => {
+  it('still confirm a partition by the lost traffic that was counted before its node was killed', async () => {
     const environment = new ScriptedEnvironment();
     const kill = environment.kill.bind(environment);
     environment.kill = (node) => {

@@ -69,8 +69,8 @@ interface Listing {
   /** Set for the faults that Seaworthy's own runs add. A correct system need not promise to survive them. */
   readonly isOfOwnRuns?: boolean;
   /**
-   * For a sequence: the link and clock faults among its steps, which cannot be identified by their effects. Excluding
-   * any of these faults excludes the sequence too.
+   * For a sequence: the link and clock faults among its steps. They are listed because they cannot be identified by
+   * their effects. Excluding any of these faults excludes the sequence too.
    */
   readonly steps?: readonly Fault[];
   /** A default run gets this fault only if the harsher fault named here cannot be injected. */
@@ -135,7 +135,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: newAddress, isHarsh: true, isOfApplications: true },
   { fault: connectionReset(), isHarsh: true, isOfApplications: true },
   { fault: dnsFailure() },
-  // Not in the group `sequence`, which would make the tests that name it longer and harsher.
+  // These are not in the group `sequence`, because that would make the tests that name the group longer and harsher.
   { fault: sequenceCatchUp, isOfThoroughRuns: true, steps: [partitionLeader] },
   { fault: sequenceBareMajority, isOfThoroughRuns: true, steps: [partitionLeader] },
   {

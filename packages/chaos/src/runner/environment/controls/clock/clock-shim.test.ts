@@ -30,7 +30,7 @@ const { createClocks } = createRequire(import.meta.url)(CLOCK_SHIM) as {
   createClocks(host: object): Clocks;
 };
 
-/** A host whose time is moved by the test. */
+/** A fake host whose time is advanced by the test. */
 class VirtualHost {
   #now = 0;
   readonly #timers = new Map<object, { readonly dueMs: number; readonly run: () => void }>();
@@ -72,14 +72,14 @@ function virtual(): { host: VirtualHost; clocks: Clocks; set(setting: Partial<Cl
   return { host, clocks, set };
 }
 
-describe('clocks that a setting moves', () => {
-  it('are the host’s at first', () => {
+describe("the shim's clocks", () => {
+  it("equal the host's clocks at first", () => {
     const { host, clocks } = virtual();
     host.advance(123);
     expect([clocks.wallNow(), clocks.monotonicNow()]).toEqual([1_000_123, 123]);
   });
 
-  it('jump: the wall clock both ways, the monotonic one forward only, and only if asked to', () => {
+  it('jump both ways on the wall clock, but only forward and only on request on the monotonic clock', () => {
     const { clocks, set } = virtual();
     set({ offsetMs: -5000, clocks: 'wall' });
     expect([clocks.wallNow(), clocks.monotonicNow()]).toEqual([995_000, 0]);
@@ -93,7 +93,7 @@ describe('clocks that a setting moves', () => {
     expect([clocks.wallNow(), clocks.monotonicNow()]).toEqual([1_000_000, 4000 + 9000]);
   });
 
-  it('run faster and slower, without a step when the rate changes', () => {
+  it('run faster or slower, and the monotonic clock does not jump when the rate changes', () => {
     const { host, clocks, set } = virtual();
     set({ rate: 2 });
     host.advance(1000);
@@ -116,8 +116,8 @@ describe('clocks that a setting moves', () => {
   });
 });
 
-describe('timers', () => {
-  it('fire at once when a jump takes them past their time', () => {
+describe("the shim's timers", () => {
+  it('fire at once when a jump of the monotonic clock makes them due', () => {
     const { host, clocks, set } = virtual();
     const fired: string[] = [];
     clocks.setTimeout((name: string) => fired.push(name), 5000, 'five seconds');
@@ -133,7 +133,7 @@ describe('timers', () => {
     expect(fired).toEqual(['five seconds', 'twenty']);
   });
 
-  it('keep to a rate that changes while they wait', () => {
+  it("follow a change of the clock's rate while they are pending", () => {
     const { host, clocks, set } = virtual();
     let fired = 0;
     clocks.setTimeout(() => (fired += 1), 1000);
@@ -145,7 +145,7 @@ describe('timers', () => {
     expect(fired).toBe(1);
   });
 
-  it('repeat, until they are cleared, even by themselves', () => {
+  it('repeat until they are cleared, even from their own callback', () => {
     const { host, clocks, set } = virtual();
     let ticks = 0;
     const interval = clocks.setInterval(() => {
@@ -175,7 +175,7 @@ describe('timers', () => {
     expect(host.timers).toBe(0);
   });
 
-  it('outlast the longest delay that a host timer can have', () => {
+  it('can wait for longer than the maximum delay of a host timer', () => {
     const { host, clocks, set } = virtual();
     let fired = 0;
     set({ rate: 0.01 });
@@ -295,7 +295,10 @@ describe('a program with the shim preloaded', () => {
     expect(await send('fired')).toEqual(all);
   });
 
-  /** What a process prints that starts with both clocks a day ahead. `set` changes their offset. */
+  /**
+   * Returns the output of a process that starts with both clocks one day ahead. In `code`, `set` changes the offset of
+   * the clocks.
+   */
   const printedBy = async (code: string): Promise<string> => {
     const own = join(folder, 'own.json');
     await writeFile(own, shimSetting({ ...HOST_CLOCK, offsetMs: 864e5 }, 1, 0));
@@ -313,7 +316,7 @@ describe('a program with the shim preloaded', () => {
     expect(await printedBy(code)).toBe('1 0 1');
   });
 
-  it('follows a setting while it computes, and shares its monotonic clock with a later worker', async () => {
+  it('sees a new setting while it is computing, and shares its monotonic clock with a worker that starts later', async () => {
     const code = `const begin = Date.now(); set(0); while (Date.now() >= begin);
       new worker_threads.Worker('require("worker_threads").parentPort.postMessage(process.hrtime()[0])', { eval: true })
         .on('message', (seconds) => console.log(days(1000 * (seconds - process.hrtime()[0]))));`;
@@ -324,7 +327,7 @@ describe('a program with the shim preloaded', () => {
     ['while it is idle', '', 'wall'],
     ['while it computes for another request', 'while (Date.now() >= begin);', 'wall'],
     ['with its monotonic clock', 'while (Date.now() >= begin);', 'wall-and-monotonic'],
-  ] as const)('runs each timer in its own context after a clock was set %s', async ([, work, clocks]) => {
+  ] as const)('runs each timer in its own async context if a clock is set %s', async ([, work, clocks]) => {
     const code = `const tenant = new async_hooks.AsyncLocalStorage(), begin = Date.now() - 60_000;
       const timer = tenant.run('ann', () => setInterval(() => {
         if (Date.now() >= begin) return;
@@ -335,20 +338,20 @@ describe('a program with the shim preloaded', () => {
     expect(await printedBy(code)).toBe('ann');
   });
 
-  it('keeps the context of a pending timer that another request restarts', async () => {
+  it('keeps the async context of a pending timer when another request restarts that timer', async () => {
     const code = `const tenant = new async_hooks.AsyncLocalStorage();
       const timer = tenant.run('ann', () => setTimeout(() => console.log(String(tenant.getStore())), 1));
       tenant.run('bob', () => timer.refresh());`;
     expect(await printedBy(code)).toBe('ann');
   });
 
-  it('keeps the globals that it gives to a context, and finds no further keys there', async () => {
+  it('keeps the globals that it passes to a vm context, and the shim adds no keys to that context', async () => {
     const code = `console.log(JSON.stringify([vm.runInNewContext('Date', { Date: 7 }), Object.keys(vm.createContext({ a: 1 })),
       vm.runInNewContext('new Date() instanceof Object && Date instanceof Function', Object.freeze({}))]))`;
     expect(await printedBy(code)).toBe('[7,["a"],true]');
   });
 
-  it('gives a context no function of its host', async () => {
+  it('leaks no function of the host realm into a vm context', async () => {
     const inside = `const format = new Intl.DateTimeFormat(), { get } = Object.getOwnPropertyDescriptor(Intl.DateTimeFormat.prototype, 'format');
       [Date, Date.now, format.format, format.formatToParts, get, globalThis.Temporal?.Now.instant ?? Date].every((one) => one instanceof Function)`;
     expect(await printedBy(`console.log(String(vm.runInNewContext(${JSON.stringify(inside)})))`)).toBe(
@@ -356,13 +359,13 @@ describe('a program with the shim preloaded', () => {
     );
   });
 
-  it('starts a worker with its own environment variables, although they hold an option for whole processes', async () => {
+  it('can start a worker with its own environment variables, even if NODE_OPTIONS has a process-wide option', async () => {
     const code = `process.env.NODE_OPTIONS += ' --use-openssl-ca';
       new worker_threads.Worker('console.log(String(Date.now()))', { eval: true, env: process.env })`;
     expect(Number(await printedBy(code))).toBeGreaterThan(Date.now());
   });
 
-  it('runs code in a context whose proxy answers for every name', async () => {
+  it('can run code in a vm context whose Proxy returns a value for every name', async () => {
     const code = `console.log(vm.runInNewContext('a + b', new Proxy({ a: 'A' }, { get: (all, name) => all[name] ?? '' })))`;
     expect(await printedBy(code)).toBe('A');
   });

@@ -7,12 +7,18 @@ import { copyLibrary, faketimeOffset, RENAMED, SITECUSTOMIZE, WAITS } from './fa
 const CREATE = `umask 022; mkdir "$1"; echo +0 >"$1/offset"; printf %s "$2" >"$1/sitecustomize.py"
 : >"$1/pids"; chmod 666 "$1/pids"`;
 
-/** libfaketime 0.9.10 names shared memory after the first process that loads it, and leaves it if that is killed. */
+/**
+ * Records the process id. libfaketime 0.9.10 creates shared memory that is named after the first process to load the
+ * library, and leaves that memory behind if the process is killed.
+ */
 const RECORD_PID = 'echo $$ >>"$0"; exec "$@"';
 const REMOVE = `for pid in $(grep -sx '[0-9]*' "$1/pids"); do rm -f "/dev/shm/faketime_shm_$pid" "/dev/shm/sem.faketime_sem_$pid"; done
 rm -rf "$1" "$3"`;
 
-/** Prints when the former file was read. The new one has an access time of 0 until a process reads it. */
+/**
+ * Replaces the offset file, and prints the access time of the old file. The new file has an access time of 0 until a
+ * process reads it.
+ */
 const REPLACE = `set -e; umask 022
 printf %s "$2" >"$1.new"; touch -a -d @0 "$1.new"
 stat -c %X "$1"; mv "$1.new" "$1"`;
@@ -22,7 +28,9 @@ stat -c %X "$1"; mv "$1.new" "$1"`;
  * process starts or asks for the time, so its access time shows whether the node has applied an offset.
  */
 export class FaketimeFile {
-  /** In memory, where access times are kept even if the disks are mounted with `noatime`. */
+  /**
+   * The folder is on an in-memory filesystem, which records access times even if the disks are mounted with `noatime`.
+   */
   readonly folder: string = `/dev/shm/seaworthy-clock-${randomUUID()}`;
   readonly path: string = `${this.folder}/offset`;
   /** A folder for the library, in case the in-memory filesystem does not allow executing programs. */
@@ -42,7 +50,11 @@ export class FaketimeFile {
     this.#remove = await holdChange(this.#machine, { apply: CREATE, undo: REMOVE, args });
   }
 
-  /** The path of a copy of `library` without {@link WAITS}, and for Python also without {@link RENAMED}; undefined if the machine loads none. */
+  /**
+   * Makes a copy of `library` that does not intercept the functions in {@link WAITS}. The copy for Python does not
+   * intercept those in {@link RENAMED} either. Returns the path of the copy, or undefined if the machine cannot load
+   * it.
+   */
   async copy(library: string, isForPython: boolean): Promise<string | undefined> {
     const script = isForPython ? copyLibrary('python', [...WAITS, ...RENAMED]) : copyLibrary('usual', WAITS);
     const argv = ['sh', '-c', script, 'sh', this.folder, library, this.#onDisk];
@@ -61,7 +73,7 @@ export class FaketimeFile {
     });
   }
 
-  /** The last offset that a process of the node has read; 0 as soon as that is written. */
+  /** The last offset that a process of the node has read. An offset of 0 counts as read as soon as it is written. */
   async takenMs(): Promise<number> {
     return await this.#serialized(async () => {
       if (this.#writtenMs === 0) this.#takenMs = 0;

@@ -13,7 +13,10 @@ const BYPASSES = `bypasses() {
   else false; fi
 }`;
 
-/** jemalloc reads the clock while libfaketime starts, and some versions of the two then wait for each other. */
+/**
+ * Checks a program before it is started. jemalloc reads the clock while libfaketime is initializing, which deadlocks
+ * with some versions of the two libraries.
+ */
 const BEFORE_START = `${BYPASSES}
 file=$(command -v -- "$1") || exit 0
 bypasses "$file" && exit
@@ -28,8 +31,9 @@ for pid; do grep -qs libfaketime "/proc/$pid/maps" && exit; done
 echo 'no process has loaded libfaketime: the command may clear LD_PRELOAD'`;
 
 /**
- * Prints `python` for a Python that ignores the module in the folder `$1` and cannot sleep without it, and `other` for any other
- * code that calls the renamed functions. Without further arguments, it looks at all processes, as suits a container.
+ * Prints `python` for a Python process that ignores the helper module in the folder `$1`, and that cannot sleep without
+ * that module. Prints `other` for any other code that calls the renamed functions. If no process ids are given, the
+ * script inspects all processes, which suits a container.
  */
 const CALLERS = `folder=$1; shift
 [ $# -gt 0 ] || set -- $(ls /proc | grep -x '[0-9]*')
@@ -50,7 +54,10 @@ for pid; do
   break
 done 2>/dev/null; true`;
 
-/** Whether a running node is known to be better off with the copy of {@link RENAMED}. `folder` holds the module for Python. */
+/**
+ * Whether a running node is known to need the copy of the library that is patched with {@link RENAMED}. `folder` holds
+ * the helper module for Python.
+ */
 export async function needsCopy(
   shell: Shell,
   folder: string,
@@ -66,7 +73,10 @@ const WAITS_ALONE = `for pid; do
   grep -qs '^Threads:.1$' "/proc/$pid/status" && grep -qs futex "/proc/$pid/wchan" && echo "$pid"
 done; true`;
 
-/** A program that reads the clock while it holds a lock of its allocator, as mongod does, deadlocks in libfaketime's start. */
+/**
+ * Whether a process of the node seems to be deadlocked. This happens during libfaketime's initialization if a program
+ * reads the clock while it holds a lock of its allocator, as mongod does.
+ */
 export async function seemsDeadlocked(host: NodeHost): Promise<boolean> {
   const pids = (await host.pids()).map(String);
   return (await runIn(host.machine, ['sh', '-c', WAITS_ALONE, 'sh', ...pids])).trim() !== '';
@@ -81,7 +91,10 @@ export async function programObstacle(
   return (await runIn(machine, ['sh', '-c', BEFORE_START, 'sh', program, library])).trim() || undefined;
 }
 
-/** Why libfaketime does not reach a running node, whose command may have been a script; undefined if it does. */
+/**
+ * Returns the reason why libfaketime has no effect on a running node, or undefined if it works. The running processes
+ * are inspected because the node's command may have been a script.
+ */
 export async function processObstacle(host: NodeHost): Promise<string | undefined> {
   const pids = (await host.pids()).map(String);
   return (await runIn(host.machine, ['sh', '-c', WHILE_RUNNING, 'sh', ...pids])).trim() || undefined;

@@ -22,7 +22,7 @@ async function runInFolder(script: string, prefix: readonly string[] = []) {
 }
 
 it.runIf(HAS_FAKETIME && CAN_MOUNT)(
-  'copies the library to another folder if a filesystem forbids executing programs',
+  'copyLibrary uses the second folder if the first is on a filesystem that forbids executing programs',
   async () => {
     const script = `cd "$1"; mkdir forbids allows; mount -t tmpfs -o noexec tmpfs forbids; mount -t tmpfs tmpfs allows
 sh -c "$2" sh "$1/forbids" ${LIBRARY} "$1/allows/copy"`;
@@ -31,7 +31,7 @@ sh -c "$2" sh "$1/forbids" ${LIBRARY} "$1/allows/copy"`;
   },
 );
 
-it.runIf(HAS_FAKETIME)('shows the offset to a signal handler that interrupts a wait', async () => {
+it.runIf(HAS_FAKETIME)('with the patched library, a signal handler that interrupts a wait sees the faked time', async () => {
   // Without PERL_SIGNALS, Perl would call the handler only after the wait.
   const program =
     '$SIG{ALRM} = sub { $seen = time }; alarm 1; select undef, undef, undef, 60; print time - $seen, " ", $seen';
@@ -39,6 +39,6 @@ it.runIf(HAS_FAKETIME)('shows the offset to a signal handler that interrupts a w
 PERL_SIGNALS=unsafe LD_PRELOAD=$copy FAKETIME=+1000 perl -e '${program}'`);
   const [lag, seen = 0] = output.split(' ').map(Number);
   expect(lag).toBeLessThan(500);
-  // Without any library there would be no lag either.
+  // Check that the offset was applied, since there would also be no lag if the library had not loaded at all.
   expect(seen - Date.now() / 1000).toBeGreaterThan(500);
 });

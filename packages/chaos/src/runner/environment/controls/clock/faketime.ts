@@ -3,16 +3,23 @@ export const LIBFAKETIME_PATTERNS: string = ['/usr/lib/*', '/usr/lib64', '/usr/l
   .map((folder) => `${folder}/faketime/libfaketime.so.1`)
   .join(' ');
 
-/** A reason for skipping clock faults names this command if it would help. The summary of a run repeats such reasons. */
+/**
+ * The command that installs libfaketime. It is included in the reason for skipping clock faults if installing the
+ * library would help. The summary of a run repeats any reason that includes it.
+ */
 export const INSTALL_LIBFAKETIME = 'apt-get install libfaketime';
 
-/** Texts to replace in the library. It no longer intercepts the functions whose names they change. */
+/**
+ * Pairs of an old and a new string, to be replaced in the library's binary. The library no longer intercepts a function
+ * whose name has been changed in this way.
+ */
 export type Renamings = readonly (readonly [string, string])[];
 
 /**
- * While a thread waits in `epoll_wait`, `poll`, `select` or one of their variants, libfaketime shows its signal handlers the real
- * clock. PostgreSQL then postpones its timeouts by the offset. The library needs these functions only for rates, which the runner
- * never sets, so every node gets a copy without them.
+ * While a thread waits in `epoll_wait`, `poll`, `select` or one of their variants, libfaketime shows the real clock to
+ * the thread's signal handlers. PostgreSQL then postpones its timeouts by the offset. The library needs to intercept
+ * these functions only to change the clock's rate, which the runner never asks of it. Every node therefore gets a copy
+ * that does not intercept them.
  */
 export const WAITS: Renamings = [
   ['poll', 'Poll'],
@@ -30,7 +37,10 @@ export const RENAMED: Renamings = [
   ['timerfd_settime', 'Timerfd_settime'],
 ];
 
-/** The script that copies `$2` into the folder `$1` or `$3`, and prints the first copy that loads: a filesystem may forbid programs. */
+/**
+ * Returns a script that writes a patched copy of the library `$2` into the folder `$1`, and prints the path of the
+ * copy. A filesystem may forbid executing programs, so if that copy does not load, the script tries the folder `$3`.
+ */
 export function copyLibrary(name: string, renamings: Renamings): string {
   return `umask 022
 for folder in "$1" "$3"; do
@@ -45,16 +55,16 @@ done 2>/dev/null; true`;
 export const FAKETIME_CACHE_MS = 1000;
 
 /**
- * The variables that make the wall clock of a program follow `file`. The monotonic clock is left alone: set back, it
- * would stop all timers until it has caught up.
+ * The variables that make the wall clock of a program follow `file`. The monotonic clock is left alone, because setting
+ * it back would stop all timers until it has caught up.
  */
 export function faketimeVariables(library: string, file: string): Record<string, string> {
   return {
     LD_PRELOAD: library,
     FAKETIME_TIMESTAMP_FILE: file,
     FAKETIME_DONT_FAKE_MONOTONIC: '1',
-    // This fix is turned off. With it, which newer builds enable automatically, every timed wait on the monotonic clock
-    // ends at once, and a JVM spins.
+    // Turn off libfaketime's "monotonic fix", which newer builds enable automatically. When that fix is on, every timed
+    // wait on the monotonic clock ends at once, and a JVM spins.
     FAKETIME_FORCE_MONOTONIC_FIX: '0',
     // Reading the file at each call would make the clock some 65 times slower.
     FAKETIME_CACHE_DURATION: '0',
@@ -62,14 +72,15 @@ export function faketimeVariables(library: string, file: string): Record<string,
   };
 }
 
-/** The content of that file. */
+/** The content of the offset file for this offset. */
 export function faketimeOffset(offsetMs: number): string {
   return `${offsetMs < 0 ? '-' : '+'}${(Math.abs(offsetMs) / 1000).toFixed(3)}\n`;
 }
 
 /**
- * Lets Python run with `clock_nanosleep` intercepted. This module makes `time.sleep` wait as it did before Python 3.11, and then loads the
- * module that it hides. Python ignores it with `-E`, `-I` or `-S`, and if `PYTHONPATH` is replaced.
+ * A Python module that lets Python run while `clock_nanosleep` is intercepted. It makes `time.sleep` wait as it did
+ * before Python 3.11, and then loads any other `sitecustomize` module that it shadows. Python ignores this module if it
+ * is started with `-E`, `-I` or `-S`, or if `PYTHONPATH` is replaced.
  */
 export const SITECUSTOMIZE = `import os, select, sys, time
 def sleep(seconds, select=select.select): select([], [], [], seconds)

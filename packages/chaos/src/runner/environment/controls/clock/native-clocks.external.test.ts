@@ -41,7 +41,10 @@ while True:
   ],
 };
 
-/** Answers with the time that a wait of 0.2 s took: on a condition variable with the monotonic clock, as a JVM waits. */
+/**
+ * A server that answers with the measured duration of a 0.2 s wait. It waits on a condition variable that uses the
+ * monotonic clock, as a JVM does.
+ */
 const timedWait: Partial<SystemDefinition> = {
   command: ({ host }) => [
     ...['python3', '-c'],
@@ -60,7 +63,10 @@ while True:
   ],
 };
 
-/** Answers with its wall clock, and with the time that a timer took whose deadline was 0.05 s ahead on the monotonic clock. */
+/**
+ * A server that answers with its wall clock, and with the measured duration of a timer whose deadline was 0.05 s ahead
+ * on the monotonic clock.
+ */
 const timer: Partial<SystemDefinition> = {
   command: ({ host }) => [
     ...['python3', '-c'],
@@ -77,7 +83,10 @@ while True:
   ],
 };
 
-/** Answers with its wall clock, and with the time that a sleep took whose deadline was 0.05 s ahead on that clock. */
+/**
+ * A server that answers with its wall clock, and with the measured duration of a sleep whose deadline was 0.05 s ahead
+ * on the wall clock.
+ */
 const wallSleep: Partial<SystemDefinition> = {
   command: ({ host }) => [
     ...['python3', '-c'],
@@ -137,12 +146,12 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME && has('erl'))('the wall clock of 
 });
 
 describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native program', () => {
-  it.runIf(has('python3'))('leaves timed waits on the monotonic clock as they are', async () => {
+  it.runIf(has('python3'))('can be controlled without affecting timed waits on the monotonic clock', async () => {
     const { ask } = await startTimeServers(timedWait, ['clock']);
     expect((await ask(0)).time).toBeGreaterThanOrEqual(0.2);
   });
 
-  it('jumps and drifts on one node, with evidence although the system has no status', async () => {
+  it('jumps and drifts on one node, and the fault is confirmed even though the system has no status', async () => {
     const { environment, ask } = await startTimeServers({}, ['clock'], 2);
     const aheadMs = async (node = 0) => (await ask(node)).time * 1000 - Date.now();
     const context = contextOf(environment, 'n1');
@@ -206,7 +215,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     await until('the jump', async () => (await ask(0)).time * 1000 < Date.now() - DAY_MS / 2);
   });
 
-  it.runIf(has('python3'))('moves the deadline of a sleep on the wall clock with it', async () => {
+  it.runIf(has('python3'))('also applies to the deadline of a sleep on the wall clock', async () => {
     const { environment, ask } = await startTimeServers(wallSleep, ['clock']);
     await environment.setClock('n1', JUMP.setting);
     await until('the jump', async () => (await ask(0)).time * 1000 < Date.now() - DAY_MS / 2);
@@ -214,7 +223,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
   });
 
   it.runIf(has('python3'))(
-    'leaves the deadline of a monotonic timer unchanged in a Python program that ignores PYTHONPATH',
+    'jumps without changing the deadline of a monotonic timer in a Python program that ignores PYTHONPATH',
     async () => {
       const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
       await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
@@ -223,7 +232,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     },
   );
 
-  it.runIf(has('python3'))("keeps the variables of the runner's own environment", async () => {
+  it.runIf(has('python3'))("is controlled without dropping the runner's own PYTHONPATH and LD_PRELOAD", async () => {
     vi.stubEnv('PYTHONPATH', '/own');
     vi.stubEnv('LD_PRELOAD', 'libm.so.6');
     onTestFinished(() => void vi.unstubAllEnvs());
@@ -261,16 +270,16 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
       behind('[ -z "$LD_PRELOAD" ] && exec "$@"; python3 -c "import threading; threading.Event().wait()"'),
       /n\d deadlocked with libfaketime/,
     ],
-  ] as const)('is not controlled for %s, which still runs', async ([, program, system, reason], { skip }) => {
+  ] as const)('is left alone if libfaketime cannot be used, and the node still runs: %s', async ([, program, system, reason], { skip }) => {
     skip(!has(program));
     const { environment } = await startTimeServers(system, ['clock']);
     expect(await clockJump.unsupported?.(environment)).toMatch(reason);
     expect(environment.caveats).toHaveLength(/started again|deadlocked/.test(reason.source) ? 1 : 0);
   });
 
-  it.runIf(has('redis-server'))('never keeps Redis from starting', async () => {
+  it.runIf(has('redis-server'))('is left alone if controlling it would prevent Redis from starting', async () => {
     const { environment } = await startTimeServers(redis, ['clock']);
-    // Later versions of libfaketime get along with it.
+    // Later versions of libfaketime work with jemalloc, so the fault may also be supported.
     expect((await clockJump.unsupported?.(environment)) ?? 'jemalloc').toContain('jemalloc');
   });
 
@@ -294,7 +303,7 @@ describe.runIf(HAS_NAMESPACES && HAS_TIME_NAMESPACES)('clock-shift', () => {
     return () => clockShift.stop(state, context);
   }
 
-  it.runIf(has('python3'))('moves the monotonic clock that the program reads, until its end', async () => {
+  it.runIf(has('python3'))('moves the monotonic clock that the program reads, until the fault ends', async () => {
     const { environment, ask } = await startTimeServers(python);
     const before = (await ask(0)).uptime;
     const stop = await shift(environment);
@@ -305,7 +314,7 @@ describe.runIf(HAS_NAMESPACES && HAS_TIME_NAMESPACES)('clock-shift', () => {
     expect((await ask(0)).uptime).toBeLessThan(before + SECONDS);
   });
 
-  it.runIf(has('etcd'))('reaches a Go program', async () => {
+  it.runIf(has('etcd'))('works on a Go program', async () => {
     await shift((await startTimeServers(etcd())).environment);
   });
 });

@@ -34,14 +34,17 @@ export interface ClockAccess {
 
 interface NodeClock {
   readonly file: FaketimeFile;
-  /** As `NAME=value`, for a path of the library. */
+  /** Returns the environment variables, as `NAME=value`, that load the library from the given path. */
   readonly variables: (library: string) => readonly string[];
   /** The installed library, or a copy of it. */
   library: string;
   rate: number;
   /** Ends a drift. */
   drift?: AbortController;
-  /** How the node's machine differs from this computer, by the first reading. */
+  /**
+   * The difference between the clock of the node's machine and the clock of this computer, taken from the first
+   * reading.
+   */
   skewMs?: number;
   caveat?: string | undefined;
 }
@@ -61,8 +64,8 @@ export async function hasLibfaketime(): Promise<boolean> {
 }
 
 /**
- * Sets the wall clock of programs that ask the C library for it, through libfaketime. An environment passes each command
- * through `wrap`, and calls `verify` once all nodes were started.
+ * Uses libfaketime to set the wall clock of programs that get the time from the C library. An environment passes each
+ * command through `wrap`, and calls `verify` once all nodes have been started.
  */
 export class NativeClocks {
   /** Has a caveat if a node was restarted without the library. */
@@ -104,7 +107,10 @@ export class NativeClocks {
     this.#obstacle ??= obstacle;
   }
 
-  /** The command with libfaketime, unless there is a reason against it. Only the system's own program loads it. */
+  /**
+   * Returns the command with libfaketime preloaded, or unchanged if the library cannot be used. Only the system's own
+   * program loads the library.
+   */
   wrap(node: string, argv: readonly string[]): readonly string[] {
     const clock = this.#clocks.get(node);
     if (this.#obstacle !== undefined || clock === undefined) return argv;
@@ -157,7 +163,8 @@ export class NativeClocks {
   }
 
   /**
-   * The clocks that the node's `status` reports. If it reports none, the offset that the node's processes have applied.
+   * Returns the clocks that the node's `status` reports. If it reports none, returns the offset that the node's
+   * processes have applied.
    */
   async read(node: string): Promise<RuntimeClockReading> {
     const clock = this.#clocks.get(node);
@@ -181,7 +188,7 @@ export class NativeClocks {
     await Promise.allSettled([...this.#clocks.values()].map(({ file }) => file.remove()));
   }
 
-  /** Resolves with the obstacle, if there is one. */
+  /** Resolves with the reason why libfaketime cannot be used for the node, if there is one. */
   async #prepare(node: string, command: () => NodeCommand): Promise<string | undefined> {
     const { argv, env } = command();
     const { machine } = this.#access.host(node);
@@ -195,7 +202,7 @@ export class NativeClocks {
     const own = { ...(machine === LOCAL_SHELL && process.env), ...env };
     const variables = (loaded: string): string[] =>
       Object.entries({
-        // A shell on the way drops variables with names such as `node.name`.
+        // Set these again, because an intermediate shell drops variables with names such as `node.name`.
         ...Object.fromEntries(Object.entries(env ?? {}).filter(([name]) => /\W/.test(name))),
         ...faketimeVariables([loaded, own['LD_PRELOAD']].filter(Boolean).join(' '), file.path),
         PYTHONPATH: [file.folder, own['PYTHONPATH']].filter(Boolean).join(':'),
@@ -241,7 +248,10 @@ export class NativeClocks {
   }
 }
 
-/** A step that fails shows in the evidence, as a clock that lags. */
+/**
+ * Writes a new offset at each step. A failed write is ignored here, since it shows up in the fault's evidence as a
+ * clock that lags.
+ */
 async function drift(file: FaketimeFile, offsetMs: () => number, signal: AbortSignal): Promise<void> {
   const pause = (): Promise<void> => delay(DRIFT_STEP_MS, undefined, { ref: false });
   for (await pause(); !signal.aborted; await pause()) await file.write(offsetMs()).catch(() => undefined);

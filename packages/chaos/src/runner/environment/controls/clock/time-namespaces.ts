@@ -5,19 +5,28 @@ import { runIn, type NodeHost } from '../../shell.ts';
 export interface MonotonicControl {
   /** Why it cannot be done; undefined if it can. */
   unsupported(node: string): Promise<string | undefined>;
-  /** For the node's next starts: whole seconds ahead of its machine. 0 ends the shift. */
+  /**
+   * From its next start on, the node's clock is `seconds` ahead of its machine's. `seconds` is a whole number, and 0
+   * ends the shift.
+   */
   shift(node: string, seconds: number): Promise<void>;
   /** By how many seconds the kernel shifts the clock of each of the node's processes. */
   offsets(node: string): Promise<readonly number[]>;
 }
 
-/** The file describes the namespace of a process's children, so it counts only for a process that is in that one too. */
+/**
+ * `timens_offsets` describes the time namespace of a process's children, so it is read only if the process itself is in
+ * that namespace too.
+ */
 const OFFSETS = `for pid; do
   own=$(readlink "/proc/$pid/ns/time") && [ "$own" = "$(readlink "/proc/$pid/ns/time_for_children")" ] &&
     grep -s '^monotonic' "/proc/$pid/timens_offsets"
 done; true`;
 
-/** Gives up after five seconds: the first process of a container may never reap. */
+/**
+ * Waits until the processes are reaped. Gives up after five seconds, because the first process of a container may never
+ * reap its children.
+ */
 const AWAIT_REAPED = `for attempt in $(seq 100); do
   left=; for pid; do [ -e "/proc/$pid" ] && left=1; done
   [ -z "$left" ] && exit
@@ -32,7 +41,10 @@ export class TimeNamespaces implements MonotonicControl {
   /** The processes that a node had when its shift was changed. */
   readonly #former = new Map<string, readonly number[]>();
 
-  /** `isRoot`: whether the wrapped command starts as root. Another user gets the right in a user namespace. */
+  /**
+   * `isRoot`: whether the wrapped command starts as root. For any other user, a user namespace provides the right to
+   * create a time namespace.
+   */
   constructor(hostOf: (node: string) => NodeHost, isRoot: boolean) {
     this.#hostOf = hostOf;
     this.isRoot = isRoot;

@@ -1,10 +1,11 @@
 'use strict';
-// Stands in for libfaketime in a Node.js process. Preloaded with `node --require`; follows the file `setting` in the
-// folder that CHAOS_CLOCK_FOLDER names. The test has not asked for this module, so it replaces the wall clock alone:
-// timers and the monotonic clock remain those of Node.js.
+// Replaces libfaketime in a Node.js process. It is preloaded with `node --require`, and follows the file `setting` in
+// the folder that CHAOS_CLOCK_FOLDER names. The test has not asked for this module, so it replaces only the wall clock.
+// Timers and the monotonic clock are left unchanged.
 //
-// Launchers such as npm load it too. So that the runner can tell them from the server, each process copies the setting
-// that it has taken up to `taken-by-<pid>`. A process with a server socket also copies it to `taken-by-server`.
+// Launchers such as npm load this module too, and the runner must distinguish them from the server. Each process
+// therefore copies the setting that it has applied to the file `taken-by-<pid>`. A process with a server socket also
+// copies it to `taken-by-server`.
 
 const { renameSync, writeFileSync } = require('node:fs');
 const threads = require('node:worker_threads');
@@ -13,7 +14,7 @@ const { createClocks, follow, installInWorkers, installWall, realHost } = requir
 
 const SERVER_POLL_MS = 200;
 
-/** Returns the function that leaves the evidence for a setting. */
+/** Returns a function that records that this process has applied a setting. */
 function createWitness(folder, host) {
   const { pid } = process;
   const draft = `${folder}/draft-${pid}-${threads.threadId}`;
@@ -24,7 +25,7 @@ function createWitness(folder, host) {
       writeFileSync(draft, taken);
       renameSync(draft, `${folder}/taken-by-${name}`);
     } catch {
-      // The process may not write there. Its faults then lack evidence.
+      // The process may not be allowed to write to the folder. Its clock faults then cannot be confirmed.
     }
   };
   const watch = host.setInterval(() => {
@@ -47,7 +48,7 @@ if (folder) {
   const host = realHost();
   const clocks = follow(`${folder}/setting`, createClocks(host), host, createWitness(folder, host));
   installWall(clocks);
-  // Programs add `performance.now()` to it for a finer wall time.
+  // Shift `performance.timeOrigin` too, because programs add `performance.now()` to it to get a more precise wall time.
   const offsetAtStartMs = parent?.offsetAtStartMs ?? clocks.wallOffsetAt(host.wallNow());
   const { performance } = globalThis;
   if (offsetAtStartMs !== 0) {

@@ -8,7 +8,7 @@ import type { NodeHost, Shell } from '../../shell.ts';
 import { cgroupLimiter } from './cgroup-limiter.ts';
 import { quotaFor, readThrottling } from './cgroup.ts';
 
-/** Plain files in the place of a hierarchy of version 2, with a node in `slice/scope`. */
+/** Imitates a cgroup version 2 hierarchy with plain files. The node is in `slice/scope`. */
 function version2(controllers: string): { root: string; host: NodeHost } {
   const root = mkdtempSync(join(tmpdir(), 'seaworthy-cgroup-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
@@ -24,7 +24,7 @@ function version2(controllers: string): { root: string; host: NodeHost } {
 }
 
 it.runIf(process.platform === 'linux')(
-  'with cgroup version 2, sets a quota below the nearest cgroup that delegates the cpu controller',
+  'with cgroup version 2, the limiter sets a quota below the nearest cgroup that delegates the cpu controller',
   async () => {
     const { root, host } = version2('cpuset cpu memory\n');
     const { path, release } = await cgroupLimiter.limit(host, 0.05);
@@ -48,13 +48,13 @@ it.runIf(process.platform === 'linux')(
 );
 
 it.runIf(process.platform === 'linux')(
-  'says what is needed if no cgroup delegates the cpu controller',
+  'the limiter says that it needs root if no cgroup delegates the cpu controller',
   async () => {
     await expect(cgroupLimiter.check(version2('cpuset memory\n').host)).rejects.toThrow('needs root');
   },
 );
 
-it('gives a small share a long period, within the limits of the kernel', () => {
+it('quotaFor gives a small share a long period, within the limits of the kernel', () => {
   expect([0.002, 0].map(quotaFor)).toEqual([
     { quotaUs: 1000, periodUs: 500_000 },
     { quotaUs: 1000, periodUs: 1_000_000 },

@@ -52,7 +52,10 @@ export async function readThrottling(machine: Shell, path: string): Promise<CpuT
   };
 }
 
-/** The kernel accepts quotas from 1 ms and periods up to 1 s, so a small share needs a long period. */
+/**
+ * The quota and period for a share of the processor. The kernel accepts no quota below 1 ms and no period above 1 s, so
+ * a small share needs a long period.
+ */
 export function quotaFor(share: number): { readonly quotaUs: number; readonly periodUs: number } {
   const periodUs = Math.round(Math.min(1e6, Math.max(1e5, 1000 / share)));
   return { quotaUs: Math.max(1000, Math.round(share * periodUs)), periodUs };

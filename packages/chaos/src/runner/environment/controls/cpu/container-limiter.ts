@@ -11,7 +11,10 @@ const POLICY =
 const MIN_CPUS = 0.01;
 const DEFAULT_PERIOD_US = 100_000;
 
-/** Uses the engine's own limit, which needs no root. It ends with the container at the latest. */
+/**
+ * A limiter that uses the container engine's own CPU limit, which does not need root. The limit ends at the latest when
+ * the container does.
+ */
 export function containerLimiter(containerOf: (node: string) => string): CpuLimiter {
   return {
     check: async (host) =>
@@ -36,7 +39,8 @@ export function containerLimiter(containerOf: (node: string) => string): CpuLimi
 }
 
 /**
- * An engine in a virtual machine reports process ids that do not exist on this computer, or belong to other processes.
+ * The path of the container's cgroup. The path is checked to contain the container's id, because an engine in a virtual
+ * machine reports process ids that do not exist on this computer, or that belong to other processes.
  */
 async function cgroupPath(host: NodeHost, container: string): Promise<string> {
   const [pid, id] = await Promise.all([firstPid(host), docker(['inspect', '-f', '{{.Id}}', container])]);
@@ -47,16 +51,19 @@ async function cgroupPath(host: NodeHost, container: string): Promise<string> {
       'fault_unsupported',
       'the cgroup of its container is not on this computer, so the runner cannot measure the throttling',
     );
-  // An init system in the container has cgroups of its own below it.
+  // An init system in the container creates further cgroups below the container's cgroup, so cut those off.
   return path.slice(0, at) + (path.slice(at).split('/')[0] ?? '');
 }
 
-/** The engine refuses a quota for a container that has `--cpus`. To `docker update`, 0 means unchanged. */
+/**
+ * The flags of `docker update` that apply and lift a limit. The engine refuses a quota for a container that already has
+ * `--cpus`. For `docker update`, a value of 0 means that the setting stays unchanged.
+ */
 function flagsFor(
   share: number,
   [nanoCpus = 0, formerQuotaUs = 0, formerPeriodUs = 0]: readonly number[],
 ): { readonly share: number; readonly limited: readonly string[]; readonly restored: readonly string[] } {
-  // Podman reports a quota in both ways.
+  // Podman reports a quota both as a quota and as `--cpus`.
   if (nanoCpus > 0 && formerQuotaUs <= 0) {
     const cpus = Math.max(MIN_CPUS, Number(share.toFixed(2)));
     return { share: cpus, limited: [`--cpus=${cpus}`], restored: [`--cpus=${nanoCpus / 1e9}`] };

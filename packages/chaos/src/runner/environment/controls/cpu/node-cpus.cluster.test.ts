@@ -12,7 +12,7 @@ import { startTimeServers } from '../../testing/start-time-servers.test.support.
 import { cgroupOf } from './cgroup.ts';
 
 describe.runIf(HAS_CPU_QUOTAS && hasNamespaces())('cpu-starve', () => {
-  it('throttles one node, and puts its processes back at the end', async () => {
+  it('throttles one node, and moves its processes back to their cgroup at the end', async () => {
     const { environment, ask } = await startTimeServers({}, ['cpu'], 2);
     const pids = [(await ask(0)).pid, (await ask(1)).pid];
     const cgroups = () => Promise.all(pids.map(async (pid) => (await cgroupOf(LOCAL_SHELL, pid)).path));
@@ -29,7 +29,7 @@ describe.runIf(HAS_CPU_QUOTAS && hasNamespaces())('cpu-starve', () => {
     expect(existsSync(limited)).toBe(false);
   });
 
-  it('does not count while the node stays below its quota, and ends with the environment', async () => {
+  it('is indeterminate while the node stays below its quota, and is lifted when the environment stops', async () => {
     const { environment, ask } = await startTimeServers({}, ['cpu']);
     const { pid } = await ask(0);
     const context = contextOf(environment, 'n1');

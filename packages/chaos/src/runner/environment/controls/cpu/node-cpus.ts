@@ -6,7 +6,7 @@ import { readThrottling, type CpuThrottling } from './cgroup.ts';
 export interface CpuControl {
   /** Why the node cannot be limited; undefined if it can. It must be running. */
   unsupported(node: string): Promise<string | undefined>;
-  /** The share that the node uses, measured for a moment. */
+  /** The share of a processor that the node uses, measured over a short interval. */
   usage(node: string): Promise<number>;
   /** Resolves with the share that is in force, which is at least 0.001. */
   limit(node: string, share: number): Promise<number>;
@@ -29,7 +29,7 @@ interface CpuLimit {
   release(): Promise<void>;
 }
 
-/** Prints the time and the nanoseconds for which each thread has run, twice. */
+/** Takes two samples. Each prints the current time, and the nanoseconds for which each thread has run. */
 const SAMPLE = `sample() {
   date +%s%N
   for pid; do grep -sH . /proc/"$pid"/task/*/schedstat; done
@@ -70,7 +70,7 @@ export class NodeCpus implements CpuControl {
     await this.lift(node);
     const host = this.#hostOf(node);
     const limit = await this.#limiter.limit(host, share);
-    // Recorded first, so that it is lifted even if the counters cannot be read.
+    // Record the limit first, so that it is lifted later even if the counters cannot be read.
     this.#limits.set(node, { limit });
     this.#limits.set(node, { limit, before: await readThrottling(host.machine, limit.path) });
     return limit.share;
@@ -99,7 +99,9 @@ export class NodeCpus implements CpuControl {
   }
 }
 
-/** Throws `fault_unsupported` if the node has no process that its machine shows. */
+/**
+ * The id of the node's first process. Throws `fault_unsupported` if no process of the node is visible on its machine.
+ */
 export async function firstPid(host: NodeHost): Promise<number> {
   const [pid] = await host.pids();
   if (pid === undefined) throw new ChaosError('fault_unsupported', `no process of ${host.id} was found`);

@@ -5,7 +5,10 @@ let program: string | undefined;
 /** Where `disk-tool.pl` acts: on the disk that is kept in a folder, or in an ordinary directory. */
 export type DiskPlace = `disk:${string}` | `plain:${string}`;
 
-/** A command of `disk-tool.pl`. The program is among the arguments, so that no machine needs a copy of it. */
+/**
+ * Builds a command line for `disk-tool.pl`. The program's source is passed as an argument, so that no machine needs a
+ * copy of the file.
+ */
 export function diskTool(command: string, place: DiskPlace, ...args: readonly (string | number)[]): string[] {
   program ??= readFileSync(
     new URL('../../../../../src/runner/environment/controls/disk/disk-tool.pl', import.meta.url),

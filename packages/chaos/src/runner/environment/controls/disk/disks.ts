@@ -3,9 +3,12 @@ export interface PowerLoss {
   readonly files: number;
   /** The files that lost data, or are gone. */
   readonly lostFiles: number;
-  /** Exact for appends; of an overwrite, the whole block of 4 KiB counts. */
+  /** The count is exact for appends. For an overwrite, the whole block of 4 KiB is counted. */
   readonly lostBytes: number;
-  /** Whether the files were unchanged since the {@link Disks.sync} of all disks, which precedes the first operation. */
+  /**
+   * Whether the files have not changed since all disks were synced with {@link Disks.sync}, just before the first
+   * operation.
+   */
   readonly isUnused?: boolean;
 }
 
@@ -20,7 +23,10 @@ export interface DataFile {
   readonly fingerprint: number;
 }
 
-/** `at`, in [0, 1), selects one of the bytes that are not zero; for a truncation, of the last 64 KiB of them. */
+/**
+ * `at` is in [0, 1), and selects one of the file's non-zero bytes. For a truncation, it selects among only the last 64
+ * KiB of those bytes.
+ */
 export type FileDamage =
   | { readonly kind: 'flip'; readonly at: number; readonly bit: number }
   | { readonly kind: 'truncate'; readonly at: number };
@@ -40,15 +46,19 @@ export interface FreezeCycle {
 }
 
 /**
- * A moment at which a crash is most likely to leave files inconsistent. `write`: the node has changed a file, and not yet synced
- * it. `append`: the same, if possible with an append that spans two sectors. `replacement`: the first change after the node has
- * renamed or deleted a file, as snapshots and compactions do. `stall`: a `write` that a slow disk has held up, so that a node which
- * answers before it syncs has had the time to.
+ * A moment at which a crash is most likely to leave files inconsistent.
+ * - `write`: the node has changed a file, and has not yet synced it.
+ * - `append`: like `write`, but if possible the change is an append that spans two sectors.
+ * - `replacement`: the first change after the node has renamed or deleted a file, as snapshots and compactions do.
+ * - `stall`: a `write` that a slow disk has delayed. A node that answers before it syncs has then had time to answer.
  */
 export type CrashPoint = 'write' | 'append' | 'replacement' | 'stall';
 
 export interface InterruptedWrite {
-  /** After a power loss, leaves the first sector of the lost write on the disk. Resolves with false if there is none. */
+  /**
+   * Called after a power loss. Leaves only the first sector of the lost write on the disk. Resolves with false if there
+   * is no write to tear.
+   */
   tear(): Promise<boolean>;
 }
 
@@ -61,18 +71,27 @@ export interface Disks {
    * which all methods except `files` and `damage` need. `files`: the files can be read and changed.
    */
   unavailable(need: 'device' | 'files'): Promise<string | undefined>;
-  /** Writes what is in the page cache to the disk of a node, or of all. Does nothing without devices. */
+  /**
+   * Flushes the page cache to the disk of a node, or to the disks of all nodes. Does nothing if the nodes have no disks
+   * of their own.
+   */
   sync(node?: string): Promise<void>;
   /** Drops what was not synced, and mounts the disk again. The node must be down. */
   powerCycle(node: string): Promise<PowerLoss>;
-  /** Stops the node's processes at its next crash point. The node must then be killed. Undefined if it reached none in time. */
+  /**
+   * Stops the node's processes at its next crash point. The node must then be killed. Resolves with undefined if the
+   * node reaches no crash point within `withinMs`.
+   */
   stopAt?(node: string, point: CrashPoint, withinMs: number): Promise<InterruptedWrite | undefined>;
   /** Takes all free space, until {@link Disks.free}. */
   fill(node: string): Promise<void>;
   free(node: string): Promise<void>;
-  /** Blocks all writes until {@link Disks.thaw}, or again and again. A freeze begins with a sync. */
+  /**
+   * Blocks all writes until {@link Disks.thaw}. With a `cycle`, the disk is instead frozen and thawed repeatedly. Each
+   * freeze begins with a sync.
+   */
   freeze(node: string, cycle?: FreezeCycle): Promise<void>;
-  /** In how many freezes since {@link Disks.freeze} a thread of the node waited for the disk. */
+  /** The number of freezes since {@link Disks.freeze} during which a thread of the node waited for the disk. */
   blocked(node: string): Promise<number>;
   thaw(node: string): Promise<void>;
   files(node: string): Promise<readonly DataFile[]>;

@@ -5,7 +5,7 @@ import { Child } from '../../process/child.ts';
 export class Freezer {
   /** Resolves when the disk is frozen. */
   readonly frozen: Promise<void>;
-  /** In how many freezes a thread of the node waited. */
+  /** The number of freezes during which a thread of the node waited for the disk. */
   blocked = 0;
   readonly #child: Child;
 

@@ -1,4 +1,4 @@
-// A runner to be killed: it freezes a disk and prints its data directory.
+// A runner for a test to kill. It freezes a disk and prints the disk's data directory.
 import { LOCAL_SHELL } from '../../shell.ts';
 import { NodeDisks } from './node-disks.ts';
 

@@ -13,7 +13,10 @@ import { LOCAL_SHELL, runIn, type Shell } from '../../shell.ts';
 import { HAS_DISKS } from './has-disks.test.support.ts';
 import { NodeDisks } from './node-disks.ts';
 
-/** Appends numbered records to a file, overwrites them in a preallocated one, syncs both, and only then prints the number. */
+/**
+ * A program that appends each numbered record to one file, and also writes it in place in a preallocated file. It syncs
+ * both files, and only then prints the number.
+ */
 const WRITER = `
 const fs = require('node:fs');
 const [log, table] = ['log', 'table'].map((name) => fs.openSync(process.argv[1] + '/' + name, 'w'));
@@ -124,7 +127,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     expect(readFileSync(join(data, 'log'), 'utf8')).toBe(written.slice(0, -(written.length % 512)));
   });
 
-  it('loses the answers of a writer that does not wait for its stalled disk', async () => {
+  it('loses acknowledged writes if the writer answers without waiting for a stalled sync', async () => {
     const { disks, data, pids } = await makeDisk();
     const program = `const log = fs.createWriteStream('log', { flags: fs.constants.O_CREAT | fs.constants.O_WRONLY | fs.constants.O_SYNC });
       setInterval(() => (log.write('x'), fs.writeSync(1, 'x')), 5)`;
@@ -161,7 +164,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     expect(readFileSync(file('a'), 'utf8')).toBe('synced and more');
   });
 
-  it('is full for root too, until it is freed', async () => {
+  it('can be filled so that even root cannot write, until the space is freed', async () => {
     const { disks, data, file } = await makeDisk();
     await disks.fill('n1');
     expect(readdirSync(data)).toEqual([]);
@@ -185,7 +188,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     }
   });
 
-  it('touches no other filesystem that is mounted in its place', async () => {
+  it('leaves another filesystem untouched if that is mounted at its mount point', async () => {
     const [own, other] = [await makeDisk(), await makeDisk()];
     writeFileSync(other.file('a'), 'data');
     const mount = dirname(own.data);
@@ -223,7 +226,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     await until('the disk to be gone', () => traces(data).length === 0);
   });
 
-  it('is unavailable without root, with the reason', async () => {
+  it('is unavailable without root, and says so', async () => {
     const nobody: Shell = (argv) => ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups', ...argv];
     const { disks } = await makeDisk({}, nobody);
     expect(disks.dataDir('n1')).toBeUndefined();

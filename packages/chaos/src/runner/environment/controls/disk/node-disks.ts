@@ -21,9 +21,12 @@ import { Freezer } from './freezer.ts';
 import { DEFAULTS } from '../../../../util/defaults.ts';
 
 const MIN_MEGABYTES = 16;
-/** Not the run's folder, which the system's user may not be able to reach, nor `/tmp`, which may be memory. */
+/**
+ * The folder in which disks are created. The run's folder is unsuitable because the system's user may not be able to
+ * reach it, and `/tmp` because it may be in memory.
+ */
 const PARENT = '/var/tmp';
-/** An engine unmounts a container's volumes a moment after its end. */
+/** A container engine unmounts a container's volumes shortly after the container has exited. */
 const RELEASE_SECONDS = 5;
 const OUTPUT_LINES = 2000;
 
@@ -51,8 +54,8 @@ interface Disk {
 }
 
 /**
- * Gives each node an ext4 on a loop device over a sparse file. An environment calls `create` before a node's first start,
- * `thaw` before it kills a node, `sync` after a wipe, and `remove` at its end.
+ * Gives each node an ext4 filesystem on a loop device that is backed by a sparse file. An environment calls `create`
+ * before a node's first start, `thaw` before it kills a node, `sync` after a wipe, and `remove` when it stops.
  */
 export class NodeDisks implements Disks {
   readonly damaged = new Set<string>();
@@ -106,7 +109,7 @@ export class NodeDisks implements Disks {
       this.wereMade = true;
     } catch (cause) {
       this.#noDevice = `${node} cannot have a disk of its own: ${explain(cause)}`;
-      // Without Perl nothing was made, and the removal fails too.
+      // If Perl is missing, nothing was created and the removal fails too, so the disk is simply forgotten.
       await this.#remove(node).catch(() => this.#forget(node).catch(() => undefined));
     }
   }

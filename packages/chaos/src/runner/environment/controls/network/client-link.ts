@@ -1,7 +1,10 @@
 import type { LinkRules } from './link-rules.ts';
 import type { TrafficControl } from './traffic.ts';
 
-/** The bytes that the clients and a node have sent each other so far, and how many were held, or lost with their connection. */
+/**
+ * The bytes that the clients and a node have sent each other so far. `held` counts the bytes that were held back, and
+ * `lost` the bytes that were lost with their connection.
+ */
 export interface ClientBytes {
   readonly sent: number;
   readonly held: number;
@@ -12,8 +15,11 @@ export interface ClientBytes {
 export interface ClientLinks {
   readonly rules: LinkRules;
   readonly traffic: TrafficControl;
-  /** By node; one to which no client has connected is missing. */
+  /** The counts for each node. A node to which no client has connected has no entry. */
   bytes(): Promise<Readonly<Record<string, ClientBytes>>>;
-  /** Until a rule or a shape changes, each connection to the node that is open now loses its next response and is reset. */
+  /**
+   * Makes each currently open connection to the node lose its next response and be reset. This applies until a rule or
+   * a shape changes.
+   */
   breakConnections(node: string): Promise<void>;
 }

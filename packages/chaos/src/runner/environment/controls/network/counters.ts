@@ -1,7 +1,10 @@
 /** One value of a counter in the kernel, such as `['n1>n2', 'lost', 120]`. */
 export type Reading<Name extends string> = readonly [link: string, name: Name, value: number];
 
-/** Totals by link, over counters that start again from 0 whenever a rule is replaced or a namespace is lost. */
+/**
+ * Accumulates totals by link from kernel counters, which restart at 0 whenever a rule is replaced or a namespace is
+ * lost.
+ */
 export class Counters<Name extends string> {
   readonly #carried = new Map<string, number>();
   readonly #latest = new Map<string, readonly Reading<Name>[]>();
@@ -10,7 +13,7 @@ export class Counters<Name extends string> {
     this.#latest.set(source, readings);
   }
 
-  /** Keeps the last readings of a source whose counters start again. */
+  /** Adds the last readings of a source to the totals, because its counters are restarting at 0. */
   carry(source: string): void {
     for (const [link, name, value] of this.#latest.get(source) ?? []) {
       this.#carried.set(`${link} ${name}`, (this.#carried.get(`${link} ${name}`) ?? 0) + value);

@@ -33,7 +33,7 @@ export class DelayLine {
     return this.#session.ended;
   }
 
-  /** Packets from all other addresses pass at once. */
+  /** Sets the shape for the packets from each peer. Packets from all other addresses pass at once. */
   async set(peers: readonly ShapedAddresses[]): Promise<void> {
     const words = peers.flatMap(({ addresses, port = '', shape }) =>
       addresses.flatMap((address) => [

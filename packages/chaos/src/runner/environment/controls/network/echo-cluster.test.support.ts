@@ -27,7 +27,9 @@ export interface Datagram {
   readonly ms: number;
 }
 
-/** Echo nodes `n1`, `n2`, … on a bridge, all inside one user namespace, which goes with this process. */
+/**
+ * Echo nodes `n1`, `n2`, … on a bridge. All are inside one user namespace, which disappears when this process exits.
+ */
 export class EchoCluster {
   readonly #holders: ChildProcess[] = [];
   readonly #nodes = new Map<string, { host: NodeHost; session: LineSession }>();

@@ -62,14 +62,15 @@ export class HostSession {
   async run(script: string): Promise<string | undefined> {
     if (!this.isLive) return undefined;
     return await this.require(script).catch(async (cause: unknown) => {
-      // The command of a container that ends is killed a moment before the shell.
+      // When a container ends, the running command is killed a moment before the shell. A second request shows whether
+      // the shell is still alive.
       await this.require(':').catch(() => undefined);
       if (this.isLive) throw cause;
       return undefined;
     });
   }
 
-  /** As {@link HostSession.run}, but fails if the shell has ended. */
+  /** Like {@link HostSession.run}, but fails if the shell has ended. */
   async require(script: string): Promise<string> {
     await this.#ready;
     return await this.#session.request(
@@ -83,7 +84,7 @@ export class HostSession {
     );
     if (table === undefined) return;
     const found = [...table.matchAll(/^([\da-f]{32}) .* (\S+)$/gm)].filter(([, , device]) => device !== 'lo');
-    // A URL has the short form in which ip6tables prints an address.
+    // `URL` converts the address to the short form that ip6tables prints.
     const shorten = (hex = ''): string =>
       new URL(`http://[${hex.replace(/.{4}(?!$)/g, '$&:')}]`).hostname.slice(1, -1);
     this.ipv6 = [...new Set(found.map(([, hex]) => shorten(hex)))];

@@ -1,20 +1,24 @@
-// Rules do to links what a cut and a shape cannot: they drop the packets of one port, reset connections, or hide a name.
-// Packet filters, the proxies between local nodes, and the proxies between the test and the nodes all implement them.
+// Rules affect links in ways that a cut or a shape cannot: they drop the packets of one port, reset connections, or
+// hide a name. They are implemented by packet filters, by the proxies between local nodes, and by the proxies between
+// the test and the nodes.
 import type { Link } from '../../environment.ts';
 
-/** The end of a link at which the test, or the clients of a run, are. No service or node can have this name. */
+/** The name for the end of a link that is the test, or the clients of a run. No service or node can have this name. */
 export const TEST = '@test';
 
-/** With a `port`, only the traffic of the link that has this port at either end. */
+/**
+ * A link that can be limited to one port. If `port` is set, it covers only the traffic that has this port at either
+ * end.
+ */
 export interface PortLink extends Link {
   readonly port?: number | undefined;
 }
 
 /**
  * - `drop`: what `from` sends does not arrive.
- * - `reset`: the TCP connections between the two ends are reset, and so is each new one.
- * - `reset-open`: the connections that are open now are reset, and new ones work.
- * - `abandon`: the same only at `from`, so that the connections stay half-open at `to`.
+ * - `reset`: the TCP connections between the two ends are reset, and so is each new connection.
+ * - `reset-open`: the connections that are open now are reset, but new connections work.
+ * - `abandon`: the open connections are reset only at `from`, so that they stay half-open at `to`.
  * - `hide-name`: `from` cannot resolve the names of `to`.
  */
 export type LinkAction = 'drop' | 'reset' | 'reset-open' | 'abandon' | 'hide-name';
@@ -30,15 +34,24 @@ export interface LinkRule {
 export interface LinkRules {
   /** Why rules with this action cannot be applied here; undefined if they can. */
   unsupported(action: LinkAction): Promise<string | undefined>;
-  /** Resolves when the rule is in force. It replaces an earlier one of that `id`, and continues its count. */
+  /**
+   * Resolves when the rule is in force. It replaces an earlier rule with the same `id`, and continues that rule's
+   * count.
+   */
   add(id: string, rule: LinkRule): Promise<void>;
   /** How many packets the rule has dropped, connections it has reset, or lookups it has failed. */
   count(id: string): Promise<number>;
   /** Does nothing for an unknown `id`. */
   remove(id: string): Promise<void>;
-  /** From the end that has opened a TCP connection to the other. Packet filters know only the connections that are open now. */
+  /**
+   * The links on which TCP connections were opened, each from the caller to the callee. Packet filters know only the
+   * connections that are open now.
+   */
   callers?(): Promise<readonly Link[]>;
-  /** Whether a node listens on a port that it has not declared. Missing where rules reach only declared ports. */
+  /**
+   * Whether a node listens on a port that it has not declared. This method is missing if rules can apply only to
+   * declared ports.
+   */
   listens?(node: string, port: number): Promise<boolean>;
 }
 

@@ -13,10 +13,13 @@ export const linkShapeSchema = z.strictObject({
   bitsPerSecond: rateSchema.optional(),
 });
 
-/** All shapes of one link together. A `bitsPerSecond` of 0 is no limit. */
+/** The combined effect of all shapes on one link. A `bitsPerSecond` of 0 means no limit. */
 export type CombinedShape = Required<Omit<LinkShape, 'duplication'>>;
 
-/** The shape of what is exchanged with some addresses. In a list, those with a port precede the one for all other ports. */
+/**
+ * The shape of the traffic with some addresses. In a list, the entries with a port come before the entry for all other
+ * ports.
+ */
 export interface ShapedAddresses {
   readonly addresses: readonly string[];
   readonly port?: number | undefined;

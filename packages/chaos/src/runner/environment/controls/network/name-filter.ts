@@ -9,7 +9,7 @@ const PROGRAM = new URL(
 );
 const QUEUE_NUMBER = 17_498;
 
-/** The rule that hands the answers of name servers to the filter. They pass unchanged while it does not run. */
+/** The rule that passes DNS responses to the name filter. While the filter is not running, they pass unchanged. */
 export const FILTER_ANSWERS: string = `-p udp --sport 53 -j NFQUEUE --queue-num ${QUEUE_NUMBER} --queue-bypass`;
 
 /** Hides names from one node; see `name-filter.pl`. */
@@ -26,7 +26,7 @@ export class NameFilter {
     await this.#session.request(['set', ...names].join(' '));
   }
 
-  /** The failed lookups since the last call of either method, by name in lower case. */
+  /** The number of failed lookups since the last call of `set` or `count`, by lower-case name. */
   async count(): Promise<Map<string, number>> {
     const lines = [...(await this.#session.request('count')).matchAll(/^(\S+) (\d+)$/gm)];
     return new Map(lines.map(([, name = '', lookups]) => [name, Number(lookups)]));

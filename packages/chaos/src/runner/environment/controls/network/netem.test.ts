@@ -17,7 +17,7 @@ const SHOWN = [
   ' tokens: -3960087 ctokens: -3960087',
 ].join('\n');
 
-it('reads the counts of one link from tc, without the packets that passed unshaped', () => {
+it('readNetem reads the counts of one link from the output of tc, and ignores the packets that passed unshaped', () => {
   expect([0, 1].map((index) => readNetem(SHOWN, index))).toEqual([
     { sent: 34, dropped: 6, overlimits: 33 },
     { sent: 0, dropped: 0, overlimits: 0 },

@@ -1,7 +1,7 @@
 import type { CombinedShape, ShapedAddresses } from './link-shape.ts';
 import { PROBE_PORT } from './packet-filter.ts';
 
-/** The handle by which the runner knows its own root qdisc. */
+/** The handle by which the runner recognizes its own root qdisc. */
 const ROOT = '5ea';
 /** The class of the n-th link is `5ea:(FIRST + n)`, and its queue has the handle `(FIRST + n):`. */
 const FIRST = 0x1000;
@@ -31,8 +31,9 @@ export interface NetemCount {
 }
 
 /**
- * A script that replaces the shaping of what a node sends: an htb class per link for the rate, with a netem for the
- * delay, on each device that leads to the peer. Packets that no filter puts into a class pass htb unshaped.
+ * A script that replaces the shaping of a node's outgoing traffic. On each device that leads to a peer, the link gets
+ * an htb class that limits its rate, with a netem qdisc that adds its delay. Packets that no filter assigns to a class
+ * pass through htb unshaped.
  */
 export function netemScript(links: readonly ShapedAddresses[], sparedPorts: readonly number[]): string {
   const spared = [
@@ -77,10 +78,11 @@ export function readNetem(shown: string, index: number): NetemCount {
   return { sent, dropped, overlimits };
 }
 
-/** A qdisc that holds what is in flight, and a second of backlog. */
+/** A qdisc that is large enough for the packets in flight, plus one second of backlog. */
 function queueOf({ delayMs, jitterMs }: CombinedShape, rate: number): string {
   if (delayMs + jitterMs === 0) {
-    // The limit of netem is in packets, whatever their size. TCP needs room for two full frames to make progress.
+    // A byte queue is used here, because netem's limit counts packets whatever their size. The queue must hold two full
+    // frames for TCP to make progress.
     const [second, frames] = [Math.round(rate / 8), '2 * (mtu + 14)'];
     return `bfifo limit $((${second} > ${frames} ? ${second} : ${frames}))`;
   }

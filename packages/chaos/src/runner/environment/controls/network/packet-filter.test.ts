@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { readCounters } from './packet-filter.ts';
 
-it('counts the bytes of the nodes separately from the bytes of the probes', () => {
+it('readCounters counts the bytes of the nodes separately from the bytes of the probes', () => {
   const saved = [
     '[3:150] -A SEAWORTHY_INPUT -s 198.18.0.11/32 -p udp -m udp --dport 17499 -j DROP',
     '[1:70] -A SEAWORTHY_INPUT -s 198.18.0.11/32 -p icmp -j DROP',

@@ -20,7 +20,10 @@ export interface FilteredPeer {
   readonly addresses: readonly string[];
   /** Whether what it sends to this node is lost. */
   readonly isCut: boolean;
-  /** Set while the peer has no filter of its own and the link to it is cut, so that the cut holds from its first moment. */
+  /**
+   * Set while the link to the peer is cut but the peer has no filter of its own yet. This node then blocks the traffic,
+   * so that the cut holds from the moment the peer starts.
+   */
   readonly isBlocked?: boolean;
 }
 
@@ -34,7 +37,7 @@ export interface RuleCount {
   readonly source: string;
   /** Set for a rule that matches only this port. */
   readonly port?: number;
-  /** `node`: the rule for the nodes' own packets. `loss`: the one that drops at random. */
+  /** `node`: the rule for the nodes' own packets. `loss`: the rule that drops packets at random. */
   readonly kind: 'node' | 'probe' | 'loss';
   readonly drops: boolean;
   readonly packets: number;
@@ -60,7 +63,10 @@ iptables -w -S INPUT >/dev/null 2>&1 || ! command -v iptables-legacy >/dev/null 
 export const SAVE_CUTS = { 4: '$v4-save -c -t filter', 6: '$v6-save -c -t filter' } as const;
 export const SAVE_SHAPES = '$v4-save -c -t mangle';
 
-/** A script that drops or passes what each peer sends, and counts it from 0. Each table changes in one transaction. */
+/**
+ * A script that drops or passes the packets from each peer, and restarts their counters at 0. Each table changes in one
+ * transaction.
+ */
 export function cutScript(
   family: 4 | 6,
   peers: readonly FilteredPeer[],
@@ -90,9 +96,9 @@ export function cutScript(
 }
 
 /**
- * A script that counts what each peer sends, drops a share, and if `queues` hands the rest to the delay line. It acts
- * at the receiver, since a sender's kernel would report the drop to the program. `--queue-bypass` lets packets pass
- * while no delay line runs.
+ * A script that counts the packets from each peer and drops a fraction of them. If `queues` is set, it passes the rest
+ * to the delay line. The script acts at the receiver, since a sender's kernel would report the drop to the program.
+ * `--queue-bypass` lets packets pass while no delay line is running.
  */
 export function shapeScript(
   peers: readonly ShapedAddresses[],
@@ -116,7 +122,7 @@ export function shapeScript(
     `${PROBE} -j RETURN`,
     '-p icmp --icmp-type port-unreachable -j RETURN',
   ];
-  // Appended, as a packet that returns from the queue skips the rest of its chain.
+  // This chain is hooked in last, because a packet that returns from the queue skips all later rules.
   return `${restore('$v4', 'mangle', { [SHAPE]: [...spared, ...rules] })}\nhook $v4 mangle INPUT ${SHAPE} -A`;
 }
 
@@ -126,7 +132,7 @@ export function rulesScript(
   output: readonly string[],
   sparedPorts: readonly number[],
 ): string {
-  // Docker's name server answers on the loopback, so that is not spared.
+  // Unlike elsewhere, loopback traffic is not spared here, because Docker's name server answers on loopback.
   const spared = sparedPorts
     .flatMap((port) => portMatches(port, ['tcp']))
     .map((match) => `${match} -j RETURN`);
@@ -137,7 +143,7 @@ export function rulesScript(
   ].join('\n');
 }
 
-/** The packets of each rule that {@link rulesScript} was given, those for the input first. */
+/** The packet count of each rule that {@link rulesScript} was given, with the input rules first. */
 export function readRuleCounts(saved: string): number[] {
   return [RULES_IN, RULES_OUT].flatMap((chain) =>
     [...saved.matchAll(new RegExp(`^\\[(\\d+):\\d+\\] -A ${chain} (?!.*-j RETURN)`, 'gm'))].map(
@@ -146,7 +152,10 @@ export function readRuleCounts(saved: string): number[] {
   );
 }
 
-/** The matches for the packets that have this port at either end, each with a leading space. Without a port, all match. */
+/**
+ * The iptables matches for packets that have this port at either end, each with a leading space. Without a port, the
+ * result matches every packet.
+ */
 export function portMatches(
   port: number | undefined,
   protocols: readonly string[] = ['tcp', 'udp'],

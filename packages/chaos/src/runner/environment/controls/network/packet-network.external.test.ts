@@ -15,10 +15,10 @@ const N1_N2 = { from: 'n1', to: 'n2' };
 const N2_N1 = { from: 'n2', to: 'n1' };
 const N3_N2 = { from: 'n3', to: 'n2' };
 const SHOW = 'iptables -S; ip6tables -S; iptables -t mangle -S; tc qdisc show';
-/** Stands for a kernel without netem. */
+/** Simulates `tc` on a kernel without netem. */
 const TC_WITHOUT_NETEM =
   'case "$*" in *netem*) echo "Error: Specified qdisc kind is unknown." >&2; exit 2;; esac';
-/** Lets `tc` parse each netem, and puts a plain queue in its place, so that it works on any kernel. */
+/** Lets `tc` parse each netem command, but installs a plain queue instead, so that the tests work on any kernel. */
 const TC_WITH_NETEM = `case "$*" in *netem*)
   echo "$*" >>"$0.log"
   said=$(tc "$@" 2>&1) || [ "$said" = 'Error: Specified qdisc kind is unknown.' ] || { echo "$said" >&2; exit 1; }
@@ -70,7 +70,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await rm(programs, { recursive: true });
   });
 
-  it('are delayed by a method that works, although support was asked for before any node ran', async () => {
+  it('are delayed by a working method even if support was queried before any node was running', async () => {
     await network.clear();
     network = new PacketNetwork({});
     await network.traffic.unsupported({ delayMs: 1 });
@@ -98,7 +98,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await arrivals('n2', 1);
   });
 
-  it('pass a cut and a loss at a spared port, and from a host that is no node', async () => {
+  it('are not cut or dropped if they use a spared port, or come from a host that is not a node', async () => {
     await reopen({ sparedPorts: [7000] });
     await network.cut([N1_N2, N2_N1]);
     await network.traffic.shape('all', [N1_N2, N2_N1], { loss: 1 });
@@ -130,7 +130,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await network.traffic.measure('slow')).toMatchObject({ packets: 2, delayed: 2 });
   });
 
-  it('stay cut between the start of a new namespace and its filter', async () => {
+  it('stay cut after a node gets a new namespace, even before its filter is installed', async () => {
     await network.cut([N1_N2]);
     await network.detach('n2');
     await runIn(hosts[1].network, ['iptables', '-F', 'SEAWORTHY_INPUT']);
@@ -139,7 +139,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await arrivals('n2', 1)).toHaveLength(1);
   });
 
-  it('show which ports are bound', async () => {
+  it('can be checked for a receiver, since `listens` reports which TCP and UDP ports are bound', async () => {
     const ports = [7000, 7001].flatMap((port) =>
       (['tcp', 'udp'] as const).map((protocol) => ({ port, protocol })),
     );
@@ -151,7 +151,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     ]);
   });
 
-  it('are delayed by the sum of their shapes, on those links only, until these are removed', async () => {
+  it('are delayed by the sum of the shapes on their link, and only on that link, until the shapes are removed', async () => {
     await network.traffic.shape('both', [N1_N2, N2_N1], { delayMs: 40 });
     await network.traffic.shape('one', [N1_N2], { delayMs: 60 });
     expect(await cluster.echo('n1', 'n2')).toBeGreaterThanOrEqual(140);
@@ -192,7 +192,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(numbers).not.toEqual([...numbers].sort((a, b) => a - b));
   });
 
-  it('queue on a narrow link for a second, and are dropped beyond that', async () => {
+  it('are queued for up to a second on a narrow link, and are dropped when the queue is full', async () => {
     await network.traffic.shape('narrow', [N1_N2], { bitsPerSecond: 80_000 });
     await cluster.send('n1', 'n2', 60, 972);
     expect((await arrivals('n2', 10))[9]?.ms).toBeGreaterThan(500);
@@ -200,7 +200,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect([throttled > 0, overflowed > 0]).toEqual([true, true]);
   });
 
-  it('pass when the delay line has died, which is started again for the next shape', async () => {
+  it('pass undelayed if the delay line has died, and the next shape restarts the delay line', async () => {
     await fake('perl', `echo $$ >>${programs}/pids`);
     await network.traffic.shape('long', [N1_N2], { delayMs: 60_000 });
     for (const pid of (await readFile(join(programs, 'pids'), 'utf8')).trim().split('\n'))
@@ -250,7 +250,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await until('all to pass netem', async () => (await network.traffic.measure('slow')).delayed === 5);
   });
 
-  it('queue in tc for a second, whatever their size', async () => {
+  it('are queued in tc for up to a second, whatever their size', async () => {
     await fake('tc', TC_WITH_NETEM);
     const queue = (): Promise<string> => runIn(hosts[0].network, ['tc', 'qdisc', 'show']);
     await network.traffic.shape('narrow', [N1_N2], { bitsPerSecond: 32_000 });
@@ -261,7 +261,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await queue()).toMatch(/bfifo .* limit 3028b/);
   });
 
-  it('stay in their netem, and are counted once, when another shape starts or ends', async () => {
+  it('stay in their netem queue, and are counted only once, when another shape starts or ends', async () => {
     await fake('tc', TC_WITH_NETEM);
     await network.traffic.shape('slow', [N1_N2], { delayMs: 30 });
     await cluster.send('n1', 'n2', 3);
@@ -273,7 +273,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await network.traffic.measure('slow')).toMatchObject({ packets: 3, delayed: 3 });
   });
 
-  it("leave the machine's own rules and qdisc as they are", async () => {
+  it("are filtered and shaped without changing the machine's own rules and qdisc", async () => {
     await network.clear();
     await fake('tc', TC_WITH_NETEM);
     await runIn(hosts[1].network, [
@@ -291,7 +291,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await runIn(hosts[1].network, ['tc', 'qdisc', 'del', 'dev', 'eth0', 'root']);
   });
 
-  it('are left alone once the runner has been killed', async () => {
+  it('are no longer filtered or shaped once the runner has been killed', async () => {
     await network.clear();
     const before = await show();
     const program = `
@@ -312,7 +312,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await cluster.echo('n3', 'n2');
   });
 
-  it('cannot be delayed without netem and perl, nor cut without iptables', async () => {
+  it('cannot be delayed if both netem and Perl are missing, and cannot be cut without iptables', async () => {
     await fake('perl', 'echo no perl >&2; exit 127');
     expect(await network.traffic.unsupported({ delayMs: 1 })).toMatch(
       /qdisc kind is unknown.*no perl.*apt-get install/,

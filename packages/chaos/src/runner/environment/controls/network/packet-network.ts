@@ -18,16 +18,16 @@ import { settleAll } from './settle-all.ts';
 import { TrafficShaper } from './traffic-shaper.ts';
 import type { TrafficControl } from './traffic.ts';
 
-/** A probe that has not been counted at once gets this long, for machines that are far apart. */
+/** How long to wait for a probe that was not counted at once, which happens if the machines are far apart. */
 const PROBE_MS = 300;
 
-/** `lostProbes`: those that the filter dropped. */
+/** `lostProbes`: the probes that the filter dropped. */
 type Count = keyof LinkTraffic | 'probes' | 'lostProbes';
 
 export interface PacketNetworkOptions {
   /** TCP ports whose packets are never cut, shaped or counted, such as that of SSH. */
   readonly sparedPorts?: readonly number[];
-  /** Further IPv4 rules for a node, which close other ways between the nodes. */
+  /** Additional IPv4 rules for a node, which block other paths between the nodes. */
   readonly extraRules?: (node: string) => ExtraRules;
 }
 
@@ -45,7 +45,7 @@ export class PacketNetwork {
   readonly traffic: TrafficControl;
   readonly rules: LinkRules;
   readonly #options: PacketNetworkOptions;
-  /** The session of a node that is down stays, so that its peers keep their rules for its addresses. */
+  /** The session of a node is kept while the node is down, so that its peers keep their rules for its addresses. */
   readonly #sessions = new Map<string, HostSession>();
   readonly #installed = new Map<string, Installed>();
   readonly #counters = new Counters<Count>();
@@ -114,7 +114,7 @@ export class PacketNetwork {
       for (const host of hosts) this.#sessions.set(host.id, new HostSession(host));
       if (this.#capability === undefined) return await this.#detectCapability();
       if (!this.#capability.available) return;
-      // The new namespaces come first, since their nodes may run already.
+      // Filter the new namespaces first, since their nodes may already be running.
       await settleAll(hosts.map(({ id }) => this.#filter(this.#session(id))));
       await this.#filterAll();
       await this.#shaper.apply();
@@ -211,7 +211,8 @@ export class PacketNetwork {
       if (shared !== undefined) throw new Error(`several nodes have the address ${shared}`);
       const check =
         'command -v $v4 >/dev/null || { echo "iptables is not installed (apt-get install iptables)"; false; }';
-      // A node that has exited at once says nothing about packet filters, unless no shell runs at all.
+      // One working shell is enough, since the shell of a node that has exited at once says nothing about packet
+      // filters.
       await Promise.any(this.#all.map((session) => session.require(check))).catch((error: AggregateError) => {
         throw error.errors[0] ?? error;
       });
@@ -230,11 +231,12 @@ export class PacketNetwork {
   async #filter(session: HostSession): Promise<void> {
     const { id } = session;
     const { sparedPorts = [], extraRules } = this.#options;
-    // An address that several nodes have, such as fe80::1 on a bridge of each machine, does not lead to another node.
+    // An address that several nodes share, such as fe80::1 on a bridge of each machine, cannot identify another node,
+    // and is left out.
     const everyIpv6 = this.#all.flatMap(({ ipv6 }) => ipv6);
     const isUnique = (address: string): boolean =>
       everyIpv6.indexOf(address) === everyIpv6.lastIndexOf(address);
-    // The address of a node that is down may have been given to another.
+    // The address of a node that is down may have been given to another node.
     const taken = this.#all.flatMap(({ isLive, host }) => (isLive ? host.addresses : []));
     const others = this.#all.filter((other) => other !== session);
     const peers = (

@@ -21,9 +21,9 @@ const NO_NODE = '192.0.2.255';
 
 interface Entry {
   readonly rule: LinkRule;
-  /** What has been counted apart from the counters of the packet filters. */
+  /** The part of the rule's count that does not come from the counters of the packet filters. */
   count: number;
-  /** The connections that were open when the rule was added, from each end that it resets. */
+  /** The connections that were open when the rule was added, listed once for each end that the rule resets. */
   open: readonly TcpConnection[];
 }
 
@@ -80,7 +80,8 @@ export class PacketRules {
     if (rule.action === 'reset') entry.open = [...entry.open, ...(await this.#connections(rule))];
     entry.count += await this.#provoke(entry.open);
     if (rule.action !== 'reset') return;
-    // The filters have counted both ends of those connections. From now on they count one packet for each new one.
+    // The filters have counted both ends of the connections that were just reset, so subtract that count. From now on
+    // they count one packet for each new connection.
     const counted = entry.count;
     entry.count -= (await this.count(id)) - counted;
   }
@@ -162,7 +163,7 @@ export class PacketRules {
   async #install(session: HostSession, chains: Chains): Promise<void> {
     const texts = (lines: readonly Line[]): string[] => lines.map(({ text }) => text);
     this.#counters.carry(session.id);
-    // Recorded first, so that a script that fails halfway is undone with its rule.
+    // Record the chains first, so that a script that fails halfway is undone when its rule is removed.
     this.#installed.set(session.id, chains);
     await session.run(rulesScript(texts(chains.input), texts(chains.output), this.#sparedPorts));
   }
@@ -198,7 +199,7 @@ export class PacketRules {
     return this.#sessions().find(({ id }) => id === node)?.host.addresses ?? [];
   }
 
-  /** The open connections on the links of a rule, each from both of its ends. */
+  /** The open connections on the links of a rule. Each connection is listed once for each of its two ends. */
   async #connections({ links }: LinkRule): Promise<TcpConnection[]> {
     const ends = this.#live.filter(({ id }) => links.some(({ from, to }) => id === from || id === to));
     const tables = await Promise.all(ends.map((session) => session.run(LIST_CONNECTIONS)));
@@ -233,7 +234,10 @@ export class PacketRules {
     return new Set(connections.map(connectionKey).filter((key) => !left.has(key))).size;
   }
 
-  /** Adds a rule that matches no packet to those in force. It stays until the next change. */
+  /**
+   * Tests for support by adding a reset rule that matches no packet to the current rules. That rule stays until the
+   * next change.
+   */
   async #tryReset(session: HostSession): Promise<void> {
     const { input, output } = this.#installed.get(session.id) ?? EMPTY;
     await session.run(provokeScript([]));

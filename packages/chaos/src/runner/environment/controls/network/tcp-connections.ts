@@ -1,6 +1,9 @@
-// Resets TCP connections from outside their programs. A packet filter answers the next segment that a socket sends with a
-// reset, so the program sees ECONNRESET; `ss --kill` would give it ECONNABORTED, and many kernels lack it. An idle socket is
-// made to send by a SYN, which it must answer with a challenge ACK (RFC 5961). Neither packet leaves the namespace.
+// Resets TCP connections from outside their programs. A packet filter answers the next segment that a socket sends with
+// a reset, so the program sees ECONNRESET. `ss --kill` is not used, because the program would see ECONNABORTED, and
+// many kernels do not support it.
+//
+// To make an idle socket send a segment, it is sent a SYN, which it must answer with a challenge ACK (RFC 5961).
+// Neither packet leaves the namespace.
 
 export interface SocketAddress {
   readonly address: string;
@@ -15,10 +18,13 @@ export interface TcpConnection {
 
 export const LIST_CONNECTIONS = 'cat /proc/net/tcp /proc/net/tcp6 2>/dev/null || :';
 
-/** The end of a rule for outgoing TCP segments. The handshake passes, so that a new connection is reset and not refused. */
+/**
+ * The last part of an iptables rule for outgoing TCP segments. It lets the handshake pass, so that a new connection is
+ * reset and not refused.
+ */
 export const RESET = '--tcp-flags SYN,RST NONE -j REJECT --reject-with tcp-reset';
 
-/** An IPv4 address, also one that is mapped into IPv6, and a port, as a little-endian kernel prints them. */
+/** Matches an IPv4 address and a port as a little-endian kernel prints them. The address may be mapped into IPv6. */
 const END = String.raw`(?:0{16}FFFF0000)?(\w{8}):(\w{4})`;
 /** The states are ESTABLISHED and CLOSE_WAIT. */
 const OPEN_SOCKET = new RegExp(String.raw`^ *\d+: ${END} ${END} 0[18] `, 'gm');
@@ -53,7 +59,7 @@ export function readAccepted(listed: string): TcpConnection[] {
   return readConnections(listed).filter(({ local }) => ports.includes(local.port));
 }
 
-/** The same for both ends of a connection. */
+/** A key that is the same for both ends of a connection. */
 export function connectionKey({ local, remote }: TcpConnection): string {
   return [local, remote]
     .map(({ address, port }) => `${address}:${port}`)

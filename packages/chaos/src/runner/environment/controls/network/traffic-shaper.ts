@@ -159,13 +159,13 @@ export class TrafficShaper {
           ?.set([])
           .catch(() => undefined);
     } catch (cause) {
-      // The delay line ends with its container.
+      // The delay line exits with its container, so a failure is ignored if the namespace is gone.
       if ((await session.run(':')) !== undefined) throw cause;
     }
-    // A qdisc that is replaced drops the packets that it holds.
+    // Replace the qdisc only if its settings have changed, because replacing it drops the packets that it holds.
     const keepsNetem = JSON.stringify(former.outgoing) === JSON.stringify(outgoing);
     const netem = keepsNetem ? '' : netemScript(outgoing, this.#sparedPorts);
-    // Recorded first, so that a script that fails halfway is undone with its shape.
+    // Record the shapes first, so that a script that fails halfway is undone when its shape is removed.
     this.#applied.set(id, { incoming, outgoing });
     this.#counters.carry(`rules ${id}`);
     if (!keepsNetem) this.#counters.carry(`netem ${id}`);
@@ -226,7 +226,7 @@ trap unshape EXIT\n${netemScript(links, this.#sparedPorts)}`);
     return undefined;
   }
 
-  /** Adds rules that match no packet to those in force. They stay until the next change. */
+  /** Tests for support by adding rules that match no packet to the current rules. They stay until the next change. */
   async #tryRules(session: HostSession, shape: CombinedShape, queues: boolean): Promise<void> {
     const { incoming } = this.#applied.get(session.id) ?? NOTHING;
     await this.read(session);

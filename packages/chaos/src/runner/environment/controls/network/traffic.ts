@@ -1,6 +1,9 @@
 import type { Link } from '../../environment.ts';
 
-/** What happens to the packets of a link. On one link delays add up, losses are independent, and the lowest rate holds. */
+/**
+ * What happens to the packets of a link. If several shapes apply to one link, their delays add up, their losses are
+ * independent, and the lowest rate applies.
+ */
 export interface LinkShape {
   readonly delayMs?: number;
   /** Each packet's delay differs from `delayMs` by up to this much, evenly spread, so packets overtake each other. */
@@ -8,13 +11,18 @@ export interface LinkShape {
   /** The probability that a packet is dropped, from 0 to 1. */
   readonly loss?: number;
   readonly bitsPerSecond?: number;
-  /** @internal The probability that a message arrives a second time. The delay is then that of the copy. */
+  /**
+   * @internal The probability that a message arrives a second time. If this is set, the delay applies only to the
+   * duplicate.
+   */
   readonly duplication?: number;
 }
 
 /** The nodes' own packets on the links of a shape, since it was added. */
 export interface ShapedTraffic {
-  /** What delays and throttles packets here; undefined for a shape that only drops them. */
+  /**
+   * The mechanism that delays and throttles packets in this environment. Undefined for a shape that only drops packets.
+   */
   readonly method: 'netem' | 'delay line' | undefined;
   /** The packets that reached the receiver's packet filter, and their bytes. */
   readonly packets: number;
@@ -25,9 +33,12 @@ export interface ShapedTraffic {
   readonly duplicated?: number;
   /** Packets that were held back. */
   readonly delayed: number;
-  /** How long they were held in all. The delay line measures it; for netem it is the delay that was set. */
+  /**
+   * The total time for which packets were held back. The delay line measures this time. For netem, it is computed from
+   * the configured delay.
+   */
   readonly delayedMs: number;
-  /** How often a packet had to wait for the rate. */
+  /** How often a packet had to wait because of the rate limit. */
   readonly throttled: number;
   /** Packets that were dropped because a queue was full. */
   readonly overflowed: number;
@@ -37,7 +48,7 @@ export interface ShapedTraffic {
 export interface TrafficControl {
   /** Why this shape cannot be applied here; undefined if it can. */
   unsupported(shape: LinkShape): Promise<string | undefined>;
-  /** Applies a shape to links until it is removed. It replaces an earlier one of that `id`. */
+  /** Applies a shape to links until it is removed. It replaces an earlier shape with the same `id`. */
   shape(id: string, links: readonly Link[], shape: LinkShape): Promise<void>;
   measure(id: string): Promise<ShapedTraffic>;
   /** Does nothing for an unknown `id`. */

@@ -18,7 +18,7 @@ export class NamespaceHolder {
 
   constructor(argv: readonly string[], channel?: 'ipc') {
     this.child = new Child(argv, {
-      // `--import tsx` is looked up from here.
+      // Node.js resolves `--import tsx` relative to this directory.
       cwd: PACKAGE,
       stdio: ['pipe', 'pipe', 'pipe', channel],
       env: { ...process.env, PATH: pathWithSbin(), NODE_OPTIONS: '' },
@@ -48,7 +48,10 @@ export class NamespaceHolder {
   }
 }
 
-/** The command by which a holder runs the module `name` beside `base`, from the sources or from the build. */
+/**
+ * The command with which a holder runs the module `name`, resolved relative to `base`. It works both from the sources
+ * and from the build.
+ */
 export function nodeProgram(name: string, base: string): readonly string[] {
   const isSource = base.endsWith('.ts');
   const file = fileURLToPath(new URL(`${name}${isSource ? '.ts' : '.js'}`, base));

@@ -32,8 +32,8 @@ const addressOf = (number: number): string => `10.77.${number >> 8}.${number & 2
 const BRIDGE_ADDRESS = '10.77.255.254';
 
 /**
- * Holds a node's namespace. Without IPv6 on its device, no traffic escapes the IPv4 filters; any user may listen on
- * low ports. Both settings belong to the new namespace, and are missing from some kernels.
+ * The script that holds a node's namespace. It disables IPv6, so that no traffic escapes the IPv4 filters, and lets any
+ * user listen on low ports. Both settings apply only to the new namespace, and some kernels lack them.
  */
 const HOLD = `{ echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6
 echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start; } 2>/dev/null
@@ -48,8 +48,8 @@ interface NamespaceNode {
 }
 
 /**
- * A network namespace and an address for each node, on a bridge in a further namespace. This computer's own network
- * is not changed; clients reach the nodes through a {@link Relay}.
+ * Gives each node a network namespace and an address. The nodes are connected by a bridge, which is in a namespace of
+ * its own. This computer's own network is not changed, and clients reach the nodes through a {@link Relay}.
  */
 export class NamespaceNetwork implements LocalNetwork {
   readonly preloads: readonly string[] = [];
@@ -172,7 +172,7 @@ export class NamespaceNetwork implements LocalNetwork {
     return await this.#packets.witness();
   }
 
-  /** A node's only device is the one that is filtered. */
+  /** There are no bypasses, because a node has only one network device, and that device is filtered. */
   bypasses(): Promise<readonly Bypass[]> {
     return Promise.resolve([]);
   }
@@ -181,7 +181,7 @@ export class NamespaceNetwork implements LocalNetwork {
     return await this.#packets.probe(link);
   }
 
-  /** Throws afterwards if a port was lost to another program, so that the run gets no verdict. */
+  /** After stopping, throws if another program has taken one of the nodes' ports, so that the run gets no verdict. */
   async stop(): Promise<void> {
     const nodes = [...this.#nodes.values()];
     try {
@@ -205,7 +205,8 @@ export class NamespaceNetwork implements LocalNetwork {
     await configure(holder, [
       'link add bridge0 type bridge',
       `address add ${BRIDGE_ADDRESS}/16 dev bridge0`,
-      // A bridge otherwise takes the lowest hardware address of its ports, which changes when a node is added.
+      // Fix the hardware address. A bridge otherwise uses the lowest address among its ports, which changes when a node
+      // is added.
       'link set bridge0 address 02:00:0a:4d:ff:fe up',
     ]);
   }

@@ -2,7 +2,10 @@ import { pathWithSbin } from '../../find-program.ts';
 import { LOCAL_SHELL, type Shell } from '../../shell.ts';
 import type { NamespaceHolder } from './namespace-holder.ts';
 
-/** A user other than root gets the right to create networks from a user namespace, in which that user is root. */
+/**
+ * Whether the runner is root. Any other user gets the right to create networks by entering a user namespace, in which
+ * that user is root.
+ */
 export function isRoot(): boolean {
   return process.geteuid?.() === 0;
 }
@@ -18,8 +21,8 @@ export function asAdministrator(holder: NamespaceHolder): Shell {
 }
 
 /**
- * Runs in the holder's namespaces with the runner's user id, since servers such as PostgreSQL refuse to run as root.
- * `prepare` comes first, and still has the right to change them.
+ * Runs a program in the holder's namespaces with the runner's user id, since servers such as PostgreSQL refuse to run
+ * as root. `prepare` runs before the user id is restored, so it still has the right to change the namespaces.
  */
 export function asRunner(holder: NamespaceHolder, prepare: Shell = LOCAL_SHELL): Shell {
   const ids = [`--map-user=${process.geteuid?.()}`, `--map-group=${process.getegid?.()}`];

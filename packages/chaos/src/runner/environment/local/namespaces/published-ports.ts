@@ -44,11 +44,11 @@ export class PublishedPorts {
     this.#isRunning = isRunning;
     this.#pollMs = FIRST_POLL_MS;
     if (isRunning) this.updateSoon();
-    // Without the relay, the ports are closed already.
+    // A failure is ignored, because the ports are already closed if the relay is gone.
     else await this.update().catch(() => undefined);
   }
 
-  /** Opens or closes the ports, as the node's sockets are now. */
+  /** Opens or closes the ports, depending on whether the node is currently listening. */
   async update(): Promise<void> {
     const update = this.#last.then(() => this.#update());
     this.#last = update.catch(() => undefined);
@@ -79,7 +79,7 @@ export class PublishedPorts {
 
   async #open(): Promise<void> {
     try {
-      // The clients' port last: a client that reaches it expects the others too.
+      // Open the clients' port last, because a client that reaches it expects the other ports to be open too.
       for (const forwarding of this.#forwardings.toReversed()) await this.#relay.open(this.#node, forwarding);
       this.#failures = 0;
     } catch (error) {

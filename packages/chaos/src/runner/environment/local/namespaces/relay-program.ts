@@ -1,6 +1,9 @@
-// The process that holds the namespace of a run's bridge, and leads clients to the nodes. A socket stays in the network
-// in which it was made: the runner sends sockets that listen on this computer's loopback, and this process connects from
-// the bridge. It ends with the runner, in whatever way that ends, as the kernel then closes the channel between them.
+// The process that holds the namespace of a run's bridge, and forwards the clients' connections to the nodes. A socket
+// stays in the namespace in which it was created. The runner therefore sends this process sockets that listen on this
+// computer's loopback, and this process connects to the nodes from the bridge.
+//
+// This process exits with the runner, however the runner ends, because the kernel then closes the IPC channel between
+// them.
 import type { Socket as DatagramSocket } from 'node:dgram';
 import { connect, Server } from 'node:net';
 
@@ -8,12 +11,12 @@ import { Connection, type Channel } from '../proxy/connection.ts';
 import type { HostPort } from '../proxy/link-proxy.ts';
 import { relayDatagrams } from '../proxy/relay-datagrams.ts';
 
-/** `open` comes with a listening socket; `close` closes all of a node's. */
+/** `open` is sent with a listening socket. `close` closes all listening sockets of a node. */
 export type RelayRequest =
   | { readonly type: 'open'; readonly node: string; readonly target: HostPort }
   | { readonly type: 'close'; readonly node: string };
 
-/** `done` answers the start of the process, and then each request in order. */
+/** `done` is sent once when the process has started, and then in reply to each request, in order. */
 export type RelayReport = { readonly type: 'done' } | { readonly type: 'refused'; readonly node: string };
 
 const OPEN: Channel = { isOpen: () => true, carried: { arrived: 0, lost: 0 } };

@@ -28,7 +28,7 @@ export class Relay {
     });
   }
 
-  /** To be called at once. */
+  /** Resolves when the relay process has started. Call it immediately after the constructor. */
   async started(): Promise<void> {
     await this.#done();
   }
@@ -51,7 +51,7 @@ export class Relay {
   }
 
   async #request(request: RelayRequest, listener?: Server | DatagramSocket): Promise<void> {
-    // A request that cannot be sent fails through the end of the holder.
+    // A failure to send is ignored here, because the request then fails when the holder process exits.
     this.holder.child.process.send(request, listener, () => undefined);
     await this.#done();
   }

@@ -1,4 +1,5 @@
-// A runner for another user to run. It cuts a link between two nodes, and prints what a node and the filters tell.
+// A runner that a test starts as an unprivileged user. It cuts a link between two nodes, and prints what a node and the
+// packet filters report.
 import { until } from '@seaworthy/test-support';
 
 import { chooseEnvironment } from '../../choose-environment.ts';

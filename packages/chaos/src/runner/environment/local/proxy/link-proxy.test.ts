@@ -61,7 +61,7 @@ describe('a proxy without a fault', () => {
   };
 
   it.each(['N', 'PING\r\n', 'INFO {"id":"x"}\r\n', 'GET / HTTP/1.1\r\n'])(
-    'passes %j at once, from the server first, and counts it',
+    'forwards and counts %j at once, even if the server speaks first',
     async (text) => {
       const [a, b] = await pair();
       b.socket.write(text);
@@ -75,7 +75,7 @@ describe('a proxy without a fault', () => {
     },
   );
 
-  it('passes a long answer after a half-close, to its last byte', async () => {
+  it('forwards a long answer completely after the client has half-closed the connection', async () => {
     const [a, b] = await pair();
     const answer = randomBytes(16 << 20);
     a.socket.end('question');
@@ -85,7 +85,7 @@ describe('a proxy without a fault', () => {
     expect(a.bytes.equals(answer)).toBe(true);
   });
 
-  it('passes a reset as a reset', async () => {
+  it('forwards a reset as a reset', async () => {
     const [a, b] = await pair();
     b.socket.write('last');
     await a.receives('last');
@@ -111,12 +111,13 @@ describe('a proxy without a fault', () => {
     expect(b.bytes.equals(stream)).toBe(true);
   });
 
-  it('keeps what was written to a node that is still starting, and resets once it is down', async () => {
+  it('holds the data for a node that is still starting, but resets connections once that node has gone down', async () => {
     const early = dial();
     await new Promise<void>((resolve) => {
       early.socket.end('hello', resolve);
     });
-    // Two turns of the event loop: the proxy accepts, and is refused.
+    // Wait two turns of the event loop, in which the proxy accepts the connection and its own connection attempt is
+    // refused.
     await new Promise(setImmediate).then(() => new Promise(setImmediate));
     server.listen(port, '127.0.0.1');
     await (await accept()).receives('hello');

@@ -13,18 +13,18 @@ export interface Destination extends HostPort {
   hasListened: boolean;
 }
 
-/** What a packet filter counts for a lost attempt to connect. */
+/** The number of bytes that a packet filter would count for a lost connection attempt. */
 const SYN_BYTES = 60;
 const STARTUP_MS = 3000;
 const REDIAL_MS = 20;
 
 /**
- * The address at which one node finds another. It knows no protocol, and connects to its destination only on behalf
- * of a node.
+ * The address at which one node reaches another. The proxy is protocol-agnostic, and connects to its destination only
+ * on behalf of a node.
  *
- * A proxy cannot refuse a connection that the kernel has accepted for it. The dialling node takes itself for
- * connected and may have written already, so its connection waits for a destination that is still starting. If the
- * destination has listened before, it is down, and the connection is reset at once.
+ * A proxy cannot refuse a connection that the kernel has already accepted for it. The dialling node believes that it is
+ * connected, and may already have written data. If the destination is still starting, the connection therefore waits
+ * for it. If the destination has listened before, it must now be down, and the connection is reset at once.
  */
 export class LinkProxy {
   wasDialled = false;
@@ -38,7 +38,9 @@ export class LinkProxy {
   /** Every open socket, on either side. */
   readonly #sockets = new Set<Socket>();
 
-  /** `resetsNew` is asked whenever a new connection has crossed the link. */
+  /**
+   * `resetsNew` is called whenever a new connection has crossed the link, and returns whether to reset that connection.
+   */
   constructor(destination: Destination, channels: Channels, resetsNew: () => boolean = () => false) {
     this.#resetsNew = resetsNew;
     this.#destination = destination;
@@ -89,7 +91,8 @@ export class LinkProxy {
 
   #track(socket: Socket): Socket {
     this.#sockets.add(socket);
-    // An error is followed by 'close', which is where it is handled. The nodes' connections keep no test alive.
+    // An error is followed by 'close', where it is handled. The socket is unreferenced so that the nodes' connections
+    // do not keep a test process alive.
     socket.on('error', () => undefined).unref();
     return socket.once('close', () => {
       this.#sockets.delete(socket);

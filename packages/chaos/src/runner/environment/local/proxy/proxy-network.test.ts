@@ -7,7 +7,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 
 import { ProxyNetwork } from './proxy-network.ts';
 
-/** A node that keeps account of what its peers send, and answers each message. */
+/** A node that records what its peers send, and answers each message. */
 class Peer {
   readonly server = new WebSocketServer({ port: 0, host: '127.0.0.1' });
   readonly received: string[] = [];
@@ -38,7 +38,7 @@ class Peer {
   }
 }
 
-/** Unlike `once`, this takes a reset for an end too. */
+/** Resolves when the socket closes. Unlike `once`, it does not reject if the connection is reset. */
 const ended = (socket: WebSocket): Promise<void> =>
   new Promise((resolve) => {
     socket.once('close', () => resolve());
@@ -146,12 +146,12 @@ describe('a network of proxies', () => {
     expect(b.connections).toBe(1);
   });
 
-  it('hides the end of a connection behind a cut', async () => {
+  it('does not pass on the close of a connection until the cut has healed', async () => {
     const socket = await open();
     network.cut([AB]);
     socket.terminate();
     await ended(socket);
-    // A handshake in the other direction gives the end time to arrive.
+    // Wait for a handshake in the other direction, which would give the close enough time to arrive.
     dial(BA);
     await until('a to be dialled', () => a.connections === 1);
     expect(b.closed).toBe(0);
@@ -189,7 +189,7 @@ describe('a network of proxies', () => {
     expect(() => network.cut([{ from: 'a', to: 'c' }])).toThrow(/a>c/);
   });
 
-  it('ends a connection whose node has gone', async () => {
+  it('closes a connection whose destination node has gone down', async () => {
     const socket = await open();
     const closed = ended(socket);
     b.close();

@@ -16,9 +16,9 @@ interface RuleEntry extends LinkRule {
 }
 
 /**
- * A network of one proxy per directed link and port, in this process. A cut of a → b loses all that a sends to b: on the
- * connections that a dialled, and on those that b dialled. It does not model what TCP does underneath: b's own
- * messages to a still arrive though a's acknowledgements do not reach b.
+ * A network in this process, with one proxy for each directed link and port. A cut of a → b loses everything that a
+ * sends to b, whichever of the two opened the connection. The network does not model TCP's acknowledgements: b's
+ * messages still reach a, although a's acknowledgements would not reach b.
  */
 export class ProxyNetwork {
   readonly rules: LinkRules = {
@@ -41,7 +41,7 @@ export class ProxyNetwork {
   readonly #proxies = new Map<string, LinkProxy[]>();
   #cut: ReadonlySet<string> = new Set();
 
-  /** Listens for every pair of a new node and one that is there. */
+  /** Adds a node, and starts proxies in both directions between it and each existing node. */
   async add(node: string, ...targets: readonly HostPort[]): Promise<void> {
     const destinations = targets.map((target) => ({ ...target, hasListened: false }));
     for (const [other, where] of this.#destinations) {
@@ -51,7 +51,7 @@ export class ProxyNetwork {
     this.#destinations.set(node, destinations);
   }
 
-  /** The port of the loopback at which `from` finds the target of `to` with this index. */
+  /** The loopback port at which `from` reaches `to`. `index` selects one of the targets that `to` was added with. */
   port(link: Link, index = 0): number {
     return (this.#proxiesOf(link)[index] as LinkProxy).port;
   }
@@ -115,7 +115,7 @@ export class ProxyNetwork {
     return [...this.#rules.values()].filter((rule) => rule.action === action && applies(rule.links, link));
   }
 
-  /** Counts an event for the rules that cause it, and returns whether there are any. */
+  /** Adds one to the count of each rule with this action on this link, and returns whether there is such a rule. */
   #countFor(action: LinkAction, link: PortLink): boolean {
     const rules = this.#rulesFor(action, link);
     for (const rule of rules) rule.count += 1;

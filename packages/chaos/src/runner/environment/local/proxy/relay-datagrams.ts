@@ -2,7 +2,10 @@ import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 
 import type { HostPort } from './link-proxy.ts';
 
-/** UDP has no end of a conversation, so the client that was silent longest is forgotten. */
+/**
+ * UDP has no connections that close, so beyond this many clients, the client that has been silent for longest is
+ * forgotten.
+ */
 const MAX_UDP_CLIENTS = 1024;
 const ignore = (): void => undefined;
 

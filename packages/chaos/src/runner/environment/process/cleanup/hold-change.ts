@@ -12,8 +12,9 @@ export interface Change {
 }
 
 /**
- * Applies a change where `shell` leads, and resolves with how to undo it. A shell there waits for the end of its
- * input, so it also undoes the change after SIGKILL of the runner. Both fail with `environment_failed`.
+ * Applies a change through `shell`, and resolves with a function that undoes it. A shell process on the target waits
+ * until its input closes and then undoes the change, so the change is undone even after SIGKILL of the runner. Both
+ * applying and undoing fail with `environment_failed`.
  */
 export async function holdChange(shell: Shell, { apply, undo, args }: Change): Promise<() => Promise<void>> {
   const script = `trap '' HUP INT TERM PIPE

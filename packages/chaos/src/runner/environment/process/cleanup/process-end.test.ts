@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 const MODULE = moduleOf(new URL('process-end.ts', import.meta.url)).href;
 
-/** Runs a program that has something to tidy up, and sends it `signal` when it is ready. */
+/** Runs a program that registers a cleanup task, and sends it `signal` when it is ready. */
 async function end(program: string, signal?: NodeJS.Signals): Promise<{ said: string; how: unknown[] }> {
   const text = `
     import { atProcessEnd } from ${JSON.stringify(MODULE)};
@@ -20,7 +20,7 @@ async function end(program: string, signal?: NodeJS.Signals): Promise<{ said: st
   return { said: running.stdout, how };
 }
 
-it('the processes that a program has started end with the program, however it ends', async () => {
+it('a cleanup task runs when the program exits or gets a signal, unless the task was cancelled', async () => {
   const waiting = 'setInterval(() => undefined, 1000);';
   expect(await end(waiting, 'SIGINT')).toEqual({ said: 'ready;tidied up;', how: [null, 'SIGINT'] });
   expect(await end('')).toEqual({ said: 'ready;tidied up;', how: [0, null] });

@@ -3,8 +3,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const tasks = new Set<() => void>();
 
 /**
- * Calls `cleanUp` when this process exits, also on a signal without another listener: nodes must not outlive
- * the program that started them. Returns the function that cancels this.
+ * Calls `cleanUp` when this process exits, including on a signal that has no other listener. Nodes must not outlive the
+ * program that started them. Returns a function that cancels the call.
  */
 export function atProcessEnd(cleanUp: () => void): () => void {
   if (tasks.size === 0) listen();

@@ -46,16 +46,16 @@ function publish(): void {
 function startWatchdog(): Child {
   const loader = RUNS_FROM_SOURCE ? ['--import', 'tsx'] : [];
   const child = new Child([process.execPath, ...loader, WATCHDOG, thisOwner()], {
-    // `--import tsx` is looked up from here.
+    // Node.js resolves `--import tsx` relative to this directory.
     cwd: PACKAGE,
-    // Also on Windows, where it would otherwise end with the runner.
+    // Detach on Windows too, where the watchdog would otherwise be ended together with the runner.
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
     env: { ...process.env, NODE_OPTIONS: '' },
   });
   void child.ended.then((end) => {
     if (watchdog !== child) return;
-    // The next change of the resources starts another one.
+    // The next change to the resources starts a new watchdog.
     watchdog = undefined;
     process.emitWarning(`the watchdog that cleans up after SIGKILL has ended: ${child.explain(end)}`);
   });

@@ -15,8 +15,8 @@ export type Resource =
   | { readonly kind: 'folder'; readonly path: string };
 
 /**
- * Disks precede containers, which cannot end while their disk is frozen. Folders are last, because processes and
- * containers write to them.
+ * The order of removal. Disks come before containers, because a container cannot exit while its disk is frozen. Folders
+ * are last, because processes and containers write to them.
  */
 const ORDER: readonly Resource['kind'][] = ['processes', 'disk', 'containers', 'tag', 'folder'];
 

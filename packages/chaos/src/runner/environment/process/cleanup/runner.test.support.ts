@@ -1,4 +1,5 @@
-// A runner to be killed: it starts two nodes, pauses one, and prints a line. Arguments: the environment, the run's id and folder.
+// A runner for a test to kill. It starts two nodes, pauses one of them, and prints a line. Its arguments are the
+// environment, the run's id and the run's folder.
 import { until } from '@seaworthy/test-support';
 
 import { seaworthyServer } from '../../../../seaworthy/system/server.ts';
@@ -8,9 +9,14 @@ import type { NodeCommand } from '../../system.ts';
 import { temporaryFolder } from './temporary-folder.ts';
 
 const [choice, runId, directory] = process.argv.slice(2) as [EnvironmentChoice, string, string];
-/** Its command line has the id of the run, as a file that does not exist. */
+/**
+ * A process that waits forever. Its command line contains the id of the run, as the name of a file that does not exist.
+ */
 const waiter = `tail -f /dev/null ${runId}`;
-/** A shell, a daemon and two children. dash starts a child in the foreground with vfork, and cannot stop until that has called exec. */
+/**
+ * A shell with a daemon and two children. The children run in the background, because dash starts a foreground child
+ * with vfork, and cannot be stopped until that child has called exec.
+ */
 const command = (): NodeCommand => ({
   argv: ['sh', '-c', `(setsid ${waiter} &); ${waiter} & ${waiter} & wait`],
 });

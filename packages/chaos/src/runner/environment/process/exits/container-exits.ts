@@ -40,7 +40,7 @@ export class ContainerExits {
   #seenAtMs = 0;
   /** When the runner last started the container. */
   #begunMs = 0;
-  /** What the container printed before this moment belongs to an earlier start, or to an exit that is reported. */
+  /** Output before this moment belongs to an earlier start, or has already been quoted for an exit. */
   #quotedMs = 0;
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -57,9 +57,11 @@ export class ContainerExits {
     this.#sinceMs = this.#seenAtMs = this.#begunMs = this.#quotedMs = Date.now();
   }
 
-  /** The quote for an exit at `epochMs`, of the container or of a server in it. */
+  /**
+   * The log excerpt to quote for an exit at `epochMs`. The exit may be that of the container or of a server inside it.
+   */
   async takeLog(epochMs = Date.now()): Promise<readonly string[]> {
-    // An exit may be noticed after a later one, and is then quoted from the start of the container.
+    // An exit may be noticed after a later exit. Its excerpt is then taken from the start of the container's output.
     const sinceMs = this.#quotedMs <= epochMs ? this.#quotedMs : this.#begunMs;
     this.#quotedMs = Math.max(this.#quotedMs, epochMs);
     return await readContainerLog(this.#container, sinceMs, epochMs);
@@ -72,7 +74,7 @@ export class ContainerExits {
     const done = this.#queue.then(async () => {
       const state = known ?? (await containerState(this.#container));
       const before = this.#seen;
-      // A process that no call has seen has started since the last call.
+      // If the last call saw no running process, the first process must have started after that call.
       const firstStartMs = (before.runs && Date.parse(before.startedAt ?? '')) || this.#seenAtMs;
       [this.#seen, this.#seenAtMs] = [state, nowMs];
       const count = wasKilled ? state.restarts - before.restarts : countExits(before, state);
@@ -117,13 +119,13 @@ export class ContainerExits {
   }
 }
 
-/** The quote of what a container printed between two moments. Without an end, up to now. */
+/** An excerpt of what a container printed between two moments. Without `untilMs`, it extends to the present. */
 export async function readContainerLog(
   container: string,
   sinceMs = 0,
   untilMs?: number,
 ): Promise<readonly string[]> {
-  // The engine takes the tail before it applies `--until`, so the lines of later starts count too.
+  // The engine applies `--tail` before `--until`, so the lines of later starts count towards the limit too.
   const flags = ['--tail', String(SEARCHED_LINES)];
   if (sinceMs > 0) flags.push('--since', seconds(sinceMs));
   if (untilMs !== undefined) flags.push('--until', seconds(untilMs));

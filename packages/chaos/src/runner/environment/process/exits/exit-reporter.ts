@@ -4,7 +4,10 @@ import type { NodeExit } from '../../environment.ts';
 export interface RestartedExit extends NodeExit {
   /** How long the process had run. */
   readonly ranMs: number;
-  /** Set if the process had started while the runner kept another node down, and has exited during or soon after that. */
+  /**
+   * Set if the process started while the runner was keeping another node down, and exited during that outage or soon
+   * after it.
+   */
   readonly lackedPeer?: boolean;
 }
 
@@ -16,7 +19,7 @@ export function isRestarted(exit: NodeExit): exit is RestartedExit {
 export class ExitReporter {
   readonly #listeners: ((exit: NodeExit) => void)[] = [];
 
-  /** Without a listener, an environment saves itself the polls. */
+  /** Whether there is a listener. Without one, an environment does not need to poll for exits. */
   get isWatched(): boolean {
     return this.#listeners.length > 0;
   }

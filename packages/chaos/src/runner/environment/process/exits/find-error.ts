@@ -1,4 +1,4 @@
-// Finds, in what a program printed before its exit, the error that ended it.
+// Searches a program's output for the error that made the program exit.
 
 import { anyOf, findLocation, isInLibrary, isTrace, pythonTraceBefore } from './stack-frames.ts';
 
@@ -20,15 +20,18 @@ const SEVERE = anyOf([
 const LOGGED =
   /^.{0,80}?(?:\b(?:ERROR|SEVERE|ERR)\b|(?:\[|\t|level=)error\b| E \| )|^E\d{4} |^(?:\S+: )?(?:error|fatal)\b/;
 
-/** A line of a logger, with its time or level. It shows that the program was still at work. */
+/** A log line with a time or a level. It shows that the program was still working. */
 const RECORD = /^\{"|^(?!\s).{0,40}?\d\d:\d\d:\d\d|^\[?(?:TRACE|DEBUG|INFO|WARN)/;
 
-/** A first line that leaves the message to the next. */
+/** The first line of an error whose message follows on the next line. */
 const HEADING = /(?::|===|\*\*\*)$|^terminate called after/;
 
 interface Kind {
   readonly test: (line: string, at: number, lines: readonly string[]) => boolean;
-  /** After more unindented lines than this, or more records, the program has survived the error. */
+  /**
+   * If more than `maxLines` unindented lines or more than `maxRecords` log records follow the error, the program is
+   * assumed to have survived it.
+   */
   readonly maxLines: number;
   readonly maxRecords: number;
   /** Whether the rest of the output belongs to the error. */
@@ -37,7 +40,7 @@ interface Kind {
 
 const EXCEPTION: Kind = { test: isSevere, maxLines: 20, maxRecords: 20, isFinal: false };
 
-/** The most telling first. */
+/** The kinds of error, with the most informative first. */
 const KINDS: readonly Kind[] = [
   { test: (line) => CRASH.test(line), maxLines: 2000, maxRecords: 60, isFinal: true },
   EXCEPTION,
@@ -58,17 +61,29 @@ const MAX_CHAIN_LINES = 400;
 const MAX_DETAILS = 8;
 const MAX_VALUE_LINES = 200;
 const EXCEPTION_LINES = 3;
-/** A panic of Rust, whose trace has no lines of the program unless it was built with debug information. */
+/**
+ * Matches a Rust panic, which names its own location. Its stack trace has no lines of the program unless the program
+ * was built with debug information.
+ */
 const NAMES_LOCATION = /panicked at .*:\d/;
 const NODE_LOCATION = /^(?:file:|\/|[A-Z]:\\).*\.[cm]?[jt]s:\d+$/;
 
 /** All numbers are indexes of lines. */
 export interface FoundError {
-  /** The error, its location, the rest of its message and the errors of its chain, the most telling first. */
+  /**
+   * The lines of the error, its location, the rest of its message and the other errors in its chain, with the most
+   * informative first.
+   */
   readonly core: readonly number[];
-  /** The rest of its location, the location of the chain's first error, and the other lines of its paragraph. */
+  /**
+   * Less important lines: the rest of the error's location, the location of the first error in its chain, and the other
+   * lines of its paragraph.
+   */
   readonly details: readonly number[];
-  /** The last line that is worth quoting: the error's own if only its dump follows, else the last of all. */
+  /**
+   * The last line that is worth quoting. This is the error's line if only its dump follows, and otherwise the last line
+   * of the output.
+   */
   readonly end: number;
 }
 
@@ -78,7 +93,7 @@ export function findError(lines: readonly string[]): FoundError | undefined {
   if (thrown !== undefined) return thrown;
   for (const kind of KINDS) {
     const error = findLast(lines, kind);
-    // A later exception shows that the crash was that of a child process.
+    // If an exception follows the crash report, it must have been a child process that crashed.
     if (error === undefined || (kind.isFinal && (findLast(lines, EXCEPTION) ?? 0) > error)) continue;
     return explain(lines, error, kind);
   }
@@ -103,7 +118,8 @@ function explain(lines: readonly string[], error: number, { isFinal }: Kind): Fo
   const message = HEADING.test(lines[error] ?? '') ? details[0] : undefined;
   const chain = chainBefore(lines, error);
   const locations = [error, ...chain.slice(0, 1)].map((at) => findLocation(lines, at, isForeign));
-  // The JVM prints the frames that a cause shares with its effect only once, so the program's own may be the effect's.
+  // The JVM prints the frames that a cause shares with the wrapping exception only once. The program's own frame may
+  // therefore appear only under the wrapping exception.
   const own = locations.find(([at]) => at !== undefined && !isInLibrary(lines[at] ?? ''));
   const isLocated = own === undefined && NAMES_LOCATION.test(lines[error] ?? '');
   const frames = isLocated ? [] : [...(own ?? []), ...locations.flat()];
@@ -114,7 +130,10 @@ function explain(lines: readonly string[], error: number, { isFinal }: Kind): Fo
   };
 }
 
-/** Node.js prints a thrown value that is no `Error` after its file and line, without a trace. A field with text tells most. */
+/**
+ * Finds a thrown value that is not an `Error`. Node.js prints such a value after its file and line, without a stack
+ * trace. A field that contains text is the most informative part.
+ */
 function findThrownValue(lines: readonly string[]): FoundError | undefined {
   const from = Math.max(0, lines.length - MAX_VALUE_LINES);
   const file = lines.findLastIndex((line, at) => at >= from && NODE_LOCATION.test(line));
@@ -136,7 +155,7 @@ function isSevere(line: string, at: number, lines: readonly string[]): boolean {
   return SEVERE.test(line) || headsTrace || pythonTraceBefore(lines, at).length > 0;
 }
 
-/** Whether the line says something new, and does not continue the one before. */
+/** Whether the line starts a new message, instead of continuing the previous line. */
 function isOwnLine(lines: readonly string[], at: number): boolean {
   return /^[^\s#}\]+-]/.test(lines[at] ?? '') && !isTrace(lines, at);
 }
@@ -167,7 +186,10 @@ function paragraphAfter(
   return paragraph;
 }
 
-/** The errors that the runtime printed together with this one, as its causes or effects. The first printed comes first. */
+/**
+ * The errors that the runtime printed together with this one, as its causes or wrappers, in the order in which they
+ * were printed.
+ */
 function chainBefore(lines: readonly string[], error: number): number[] {
   const chain: number[] = [];
   let links = 0;

@@ -1,4 +1,5 @@
-// A JSON logger writes the message behind fields that fill a quoted line, and the stack trace inside a string.
+// Makes the error records of JSON loggers readable. Such a logger writes so many fields before the message that a
+// truncated quote would miss it, and it writes the stack trace inside a string.
 
 const MAX_LENGTH = 65_536;
 /** Pino and Bunyan write levels as numbers, and MongoDB as letters. */
@@ -8,7 +9,10 @@ const MESSAGE = /^(?:msg|message|err|error|reason)$/;
 const STACK = /^(?:stack|stack_?trace|exception|exc_info)$/;
 const ROUTINE = /^(?:level|levelname|severity|lvl|s|t|ts|@?time(?:stamp)?|pid|hostname|v)$/;
 
-/** A record of an error as text: its level, message and other fields, then its trace. Any other line stays as it is. */
+/**
+ * Converts a JSON error record into lines of text: first its level, message and other fields, then its stack trace. Any
+ * other line is returned unchanged.
+ */
 export function unfoldRecord(line: string): string[] {
   const level = line.startsWith('{') && line.length <= MAX_LENGTH ? LEVEL.exec(line) : null;
   if (level === null) return [line];

@@ -28,7 +28,7 @@ async function start(script: string): Promise<Monitored> {
 }
 
 describe.runIf(process.platform === 'linux')('the exits of a local node', () => {
-  it('are recorded with their code or signal, and not if the runner caused them', async () => {
+  it('are recorded with their code or signal, unless the runner caused them', async () => {
     const { environment, crashes, said } = await start('exec "$@"');
     await environment.kill('n1');
     await environment.restart('n1');
@@ -42,7 +42,7 @@ describe.runIf(process.platform === 'linux')('the exits of a local node', () => 
     await environment.restart('n1');
     const pid = await tell(environment, 'n1', 'pid');
     process.kill(pid, 'SIGKILL');
-    // The event loop stands still, so the runner has not been told of the exit when it kills the node.
+    // Block the event loop, so that the runner has not yet been told of the exit when it kills the node.
     while (stateOf(pid) !== 'gone');
     await environment.kill('n1');
     await environment.restart('n1');
@@ -65,7 +65,8 @@ describe.runIf(process.platform === 'linux')('the exits of a local node', () => 
     await tell(environment, 'n1', 'pid');
     await environment.kill('n1');
     await environment.restart('n1');
-    // A daemon that exits before the runner has seen its launcher end is reported with the launcher's code.
+    // Wait until the runner has seen the launcher exit. A daemon that exits before that is reported with the launcher's
+    // exit code.
     await tell(environment, 'n1', 'pid');
     await tell(environment, 'n1', 1);
     await until('the end', async () => (await environment.pool?.fate('n1'))?.runs === false);

@@ -12,7 +12,10 @@ function work(count: number): string {
   return Array.from({ length: count }, (_, at) => `12:00:00 INFO applied ${at}\n`).join('');
 }
 
-/** Excerpts of real output. `>` marks the three lines of a summary, and `~` the place of much more of the same. */
+/**
+ * Excerpts of real output. `>` marks the three lines that a summary should quote. `~` marks a line that is repeated
+ * many times.
+ */
 const CRASHES: Readonly<Record<string, string>> = {
   'a signal in Redis': `
 === REDIS BUG REPORT START: Cut & paste starting from here ===
@@ -132,8 +135,8 @@ stack backtrace:
 Node.js v20.20.2`,
 };
 
-describe('the quote of a log', () => {
-  it.each(Object.entries(CRASHES))('holds the error and location of %s', (_, excerpt) => {
+describe('the excerpt that is quoted from a log', () => {
+  it.each(Object.entries(CRASHES))('contains the error and its location for %s', (_, excerpt) => {
     const output = excerpt
       .replace(/^>/gm, '')
       .replace(/^~(.*\n?)/gm, (_, line: string) => `${line.trimEnd()}\n`.repeat(300));
@@ -141,7 +144,7 @@ describe('the quote of a log', () => {
     expect(withError(quote, 3)).toEqual(excerpt.match(/(?<=^>).*/gm));
   });
 
-  it('keeps an uncaught error that its details would push out', () => {
+  it('keeps an uncaught error even if many lines of details follow it', () => {
     const error = ['Error: no such file', '    at open (fs.js:1:1) {'];
     const quote = lastLines(['listening', ...error, ...DETAILS, '}'].join('\n'));
     expect(quote).toEqual([...error, ...DETAILS.slice(0, 6)]);
@@ -152,16 +155,16 @@ describe('the quote of a log', () => {
     expect(withError(lastLines(output), 1)).toEqual(['Error: no such file']);
   });
 
-  it('gives the last lines if there is no error', () => {
+  it('consists of the last lines if there is no error', () => {
     expect(lastLines(DETAILS.join('\r\n'))).toEqual(DETAILS.slice(-8));
   });
 
-  it('says why a program printed its usage', () => {
+  it('includes the reason why a program printed its usage', () => {
     const output = `flag provided but not defined: -x\nUsage:\n\n${DETAILS.join('\n')}`;
     expect(lastLines(output)).toEqual(['flag provided but not defined: -x', 'Usage:']);
   });
 
-  it('gives the record of a JSON logger as text, and the last line after it', () => {
+  it('shows the error record of a JSON logger as text, followed by the last line of the log', () => {
     const err = { message: 'wal is corrupt', stack: 'Error: wal is corrupt\n    at open (/src/n.js:10:1)' };
     const record = JSON.stringify({ level: 60, time: 1, pid: 2, segment: 4, err, msg: 'cannot go on' });
     expect(withError(lastLines(`${record}\n${work(9)}`), 4)).toEqual([

@@ -32,7 +32,7 @@ export function withError(lines: readonly string[], count: number): readonly str
   const latest: number[] = [];
   for (let at = end; at >= 0 && latest.length < count; at--)
     if (/[\p{L}\p{N}]/u.test(lines[at] ?? '') && !isTrace(lines, at)) latest.push(at);
-  // A program may have survived the error, so its last line comes before the details.
+  // The program may have survived the error, so its last line has priority over the details of the error.
   const last = latest.slice(0, 1).filter((at) => /^\S/.test(lines[at] ?? ''));
   const chosen = new Set([...new Set([...core, ...last, ...details, ...latest])].slice(0, count));
   return lines.filter((_, at) => chosen.has(at));
@@ -67,7 +67,10 @@ export function readEnd(path: string, fromByte: number): string {
   }
 }
 
-/** Quotes a log file that all starts of a node share, so that no exit is explained by the error of an earlier one. */
+/**
+ * Quotes from a log file that all starts of a node share. It skips old output, so that an exit is never explained by
+ * the error of an earlier exit.
+ */
 export class LogTail {
   readonly #path: string;
   #fromByte = 0;
@@ -85,7 +88,10 @@ export class LogTail {
     }
   }
 
-  /** The quote for an exit. It skips what it has read, since a supervisor may start the server again. */
+  /**
+   * The excerpt to quote for an exit. Later calls skip the output that this call has read, since a supervisor may start
+   * the server again.
+   */
   take(): readonly string[] {
     const fromByte = this.#fromByte;
     this.skip();

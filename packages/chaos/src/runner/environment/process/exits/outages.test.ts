@@ -22,7 +22,7 @@ function setUp(...nodes: string[]) {
   return { outages, comesUp, isExcused };
 }
 
-it('excuses the exit of a process that started while another node was down, until shortly after that outage', () => {
+it('Outages excuses the exit of a process that started while another node was down, until shortly after that outage', () => {
   const { comesUp, isExcused } = setUp('db');
   expect(isExcused('api', 21, 22)).toBe(true);
   comesUp('db', 30);
@@ -33,27 +33,27 @@ it('excuses the exit of a process that started while another node was down, unti
   ]);
 });
 
-it('does not excuse a process that started before the outage, the node that was down, or an exit without a restart', () => {
+it('Outages does not excuse a process that started before the outage, the node that was down, or an exit without a restart', () => {
   const { outages, isExcused } = setUp('db');
   expect(outages.explain({ node: 'api', description: '' })).not.toHaveProperty('lackedPeer');
   expect([isExcused('api', 5, 21), isExcused('db', 20, 21)]).toEqual([false, false]);
 });
 
-it('excuses a chain of nodes that come up one after the other', () => {
+it('Outages excuses the exits in a chain of nodes that come up one after the other', () => {
   const { comesUp, isExcused } = setUp('db', 'api', 'web');
   expect([isExcused('api', 20, 21), isExcused('web', 20, 21)]).toEqual([true, true]);
   comesUp('db', 30);
   expect(isExcused('web', 40, 41)).toBe(true);
 });
 
-it('does not let two crash loops excuse each other', () => {
+it('Outages does not let two crash-looping nodes excuse each other', () => {
   const { comesUp, isExcused } = setUp('db', 'api-1', 'api-2');
   comesUp('db', 21);
   for (const node of ['api-1', 'api-2']) isExcused(node, 24, 25);
   expect([isExcused('api-1', 28, 29), isExcused('api-2', 28, 29)]).toEqual([false, false]);
 });
 
-it('reports when an outage has ended, so that a new start may succeed', () => {
+it('Outages reports when an outage has ended, so that a new start may succeed', () => {
   const { outages, comesUp } = setUp('db');
   expect(outages.hasEndedSince('api', 21_000)).toBe(false);
   comesUp('db', 30);

@@ -48,7 +48,10 @@ export class Outages {
       if (outage.node === node) outage.to = this.#lastRecovery = this.#now();
   }
 
-  /** The same exit, marked if its process started during the outage of another node, and ended during or soon after it. */
+  /**
+   * Returns the exit, with `lackedPeer` set if its process started during another node's outage and exited during or
+   * soon after that outage.
+   */
   explain(exit: NodeExit): NodeExit | RestartedExit {
     if (!isRestarted(exit)) return exit;
     const exitedAt = this.#now() - (exit.agoMs ?? 0);

@@ -25,7 +25,7 @@ async function exitsIn(polls: readonly Poll[]): Promise<number> {
   const left = [...polls];
   let isDone = (): void => undefined;
   const done = new Promise<void>((resolve) => (isDone = resolve));
-  // Each pause brings the next poll, and the one after the last never ends.
+  // Each pause advances to the next poll. The pause after the last poll never ends.
   const watch = new ServerWatch(node, exits, async () => {
     const next = left.shift();
     if (next === undefined) return await new Promise(isDone);
@@ -51,7 +51,7 @@ it.each<[string, number, Poll[]]>([
 });
 
 it.runIf(process.platform === 'linux')(
-  'treats only the process that holds the socket as the server',
+  'the watch treats only the process that holds the socket as the server',
   async () => {
     const server = createServer().listen(0, '127.0.0.1');
     onTestFinished(() => void server.close());

@@ -4,7 +4,10 @@ import type { SocketRow } from '../../local/socket-table.ts';
 import { describeExit, type ExitReporter } from './exit-reporter.ts';
 
 const POLL_MS = 1000;
-/** A server closes its port a while before it exits. After this many polls, it has closed the port on purpose. */
+/**
+ * A server may close its port a while before it exits. If it is still running after this many polls, it is assumed to
+ * have closed the port on purpose.
+ */
 const MAX_CLOSED_POLLS = 5;
 
 export interface WatchedNode {
@@ -106,7 +109,8 @@ export class ServerWatch {
       over.abort();
     } else if (sockets !== undefined) {
       start.hasOneProcess = pids.length === 1 && sockets.length > 0;
-      // Without a survivor the whole node was restarted, as by Docker, and its environment reports that.
+      // If none of the earlier processes has survived, the whole node was restarted, for example by Docker. The
+      // environment reports that exit itself.
       if (node.isCommandWatched() && !pids.some((pid) => start.pids.includes(pid))) servers.clear();
       start.pids = pids;
       const ports = update(servers, sockets, pids, holdersOf);
@@ -138,8 +142,9 @@ function isUnchanged(servers: ReadonlyMap<number, Server>, sockets: readonly Soc
 type HoldersOf = (inodes: readonly string[]) => readonly number[];
 
 /**
- * A server that closes its port may end helpers too, as RabbitMQ does, so only the holders of its socket count. Where
- * their descriptors cannot be read, any of `pids` may be one.
+ * Returns a function that finds the processes which hold a server's socket. Only these count as the server, because a
+ * server that closes its port may also end helper processes, as RabbitMQ does. If the file descriptors cannot be read,
+ * every process in `pids` counts as a holder.
  */
 async function readHolders(node: string, pids: readonly number[]): Promise<HoldersOf> {
   const held = await Promise.all(
@@ -163,7 +168,8 @@ function update(
     const inodes = inodesAt(sockets, port);
     const survivors = server.pids.filter((pid) => pids.includes(pid));
     if (inodes.some((inode) => server.inodes.includes(inode))) {
-      // Workers that have a socket each replace each other.
+      // The set of sockets may change without an exit of the server, because workers that each have their own socket
+      // replace one another.
       const isSame = inodes.join() === server.inodes.join();
       servers.set(port, {
         inodes,

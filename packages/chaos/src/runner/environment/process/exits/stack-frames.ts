@@ -10,7 +10,10 @@ const FRAME = anyOf([
   /^# [VvCJj] {1,2}\S/, // the JVM's problematic frame
 ]);
 
-/** A frame of a traceback. Those of a fatal signal lack the second comma, and follow their error. */
+/**
+ * A frame of a Python traceback. The frames that are printed for a fatal signal do not match: they lack the second
+ * comma, and come after their error.
+ */
 const PYTHON_FRAME = /^\s+File ".*", line \d+(?:,|$)/;
 
 /** The lines of a trace that hold no location. */
@@ -52,7 +55,10 @@ function isStatement(lines: readonly string[], at: number): boolean {
   return (lines[at] ?? '').startsWith('    ') && PYTHON_FRAME.test(lines[at - 1] ?? '');
 }
 
-/** Python prints the trace before the error, with the innermost frame last. Empty if the line ends no such trace. */
+/**
+ * The frames of the Python traceback that ends at this line, or none if no traceback ends here. Python prints the
+ * traceback before the error, with the innermost frame last.
+ */
 export function pythonTraceBefore(lines: readonly string[], at: number): number[] {
   if (!/^[A-Za-z_][\w.<>]*(?::|$)/.test(lines[at] ?? '')) return [];
   const frames: number[] = [];
@@ -62,8 +68,9 @@ export function pythonTraceBefore(lines: readonly string[], at: number): number[
 }
 
 /**
- * The index of the error's innermost frame in the program, or else in a library. A second index follows if the frame has
- * a second line: the function in Go, the statement in Python. `isForeign` tells where the error's report has ended.
+ * The index of the error's innermost frame in the program's own code, or else in a library. A second index follows if
+ * the frame has a second line, which names the function in Go and shows the statement in Python. `isForeign` recognizes
+ * a line that no longer belongs to the error's report.
  */
 export function findLocation(
   lines: readonly string[],

@@ -27,7 +27,8 @@ async function skew(setting: ClockSetting, report: Report, lengthMs = 3000): Pro
   environment.readClock = () => readNodeClock({ ...environment.system, status }, '');
   const context = contextOf(environment, 'n1');
   const state = await CLOCK_FAULT.prepare({ target: LEADER, setting }, context);
-  // Not `runAllTimers`: the worker is shared, and a periodic timer of another file would never let it end.
+  // `runAllTimers` is not used, because the worker is shared, and a periodic timer from another test file would keep it
+  // running forever.
   let isInjected = false;
   const injection = CLOCK_FAULT.start(state, context).finally(() => (isInjected = true));
   await vi.advanceTimersByTimeAsync(0);
@@ -71,7 +72,7 @@ describe('a clock fault', () => {
     ]);
   });
 
-  it('keeps the first reading of a clock if its repetition fails', async () => {
+  it('keeps the first reading of a clock if a second reading fails', async () => {
     const status = vi
       .fn<() => Promise<NodeStatus>>()
       .mockRejectedValue(new Error('connection reset'))
@@ -85,7 +86,7 @@ describe('a clock fault', () => {
     expect(status).toHaveBeenCalledTimes(2);
   });
 
-  it('counts a drift that a busy node applied late', async () => {
+  it('counts as installed if a busy node applied the drift late', async () => {
     const late: Report = (skewMs) => ({
       wallMs: Date.now() + skewMs,
       monotonicMs: performance.now() + Math.max(0, skewMs - 900),
@@ -102,11 +103,11 @@ describe('a clock fault', () => {
     expect(await skew(DRIFT, wallOnly)).toMatchObject(indeterminate(/found 3000 ms \(wall\) and 0 ms/));
   });
 
-  it.each([JUMP, DRIFT])('does not count for a node that ignores it: %o', async (setting) => {
+  it.each([JUMP, DRIFT])('is indeterminate if the node ignores the setting %o', async (setting) => {
     expect(await skew(setting, () => obeys(0))).toMatchObject(indeterminate(/did not move.*node itself/));
   });
 
-  it('does not count if it is within the tolerance', async () => {
+  it('is indeterminate if the change is within the measurement tolerance', async () => {
     const ignores: Report = () => obeys(0);
     expect(await skew({ ...JUMP, offsetMs: 80 }, ignores)).toMatchObject(indeterminate(/too small/));
     expect(await skew({ ...JUMP, offsetMs: 120 }, (skewMs) => obeys(skewMs / 4))).toMatchObject(

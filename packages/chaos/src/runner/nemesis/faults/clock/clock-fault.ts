@@ -71,7 +71,10 @@ export const CLOCK_FAULT = {
   },
 } satisfies Omit<Fault<ClockPlan, ClockState>, 'name' | 'plan'>;
 
-/** Without a node's own reading, a clock fault has no evidence. */
+/**
+ * Returns the reason why the nodes' clocks cannot be read, if there is one. Without such a reading, a clock fault
+ * cannot be confirmed.
+ */
 async function whyUnreadable(environment: Environment): Promise<string | undefined> {
   for (const reading of await Promise.allSettled(
     environment.nodes.map(({ id }) => environment.readClock(id)),
@@ -119,8 +122,8 @@ function difference(before: ClockReading, now: RuntimeClockReading): Shift {
 }
 
 /**
- * Installed if the clocks moved as requested, `elapsedMs` after the setting, and by more than the measurement
- * error.
+ * The fault counts as installed if, `elapsedMs` after the setting was made, the clocks have moved as requested and by
+ * more than the measurement error.
  */
 function judge(node: string, setting: ClockSetting, elapsedMs: number, reached: Shift): Evidence {
   const { offsetMs, rate, clocks } = setting;

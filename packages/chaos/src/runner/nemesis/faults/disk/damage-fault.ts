@@ -44,8 +44,9 @@ const schema = z.strictObject({
 });
 
 /**
- * Kills a node, damages one of its files, and starts it. A node may refuse to run on damaged data; at the end, the damage is
- * then undone. A wipe would instead make the node forget its promises, which few systems claim to survive.
+ * Kills a node, damages one of its files, and restarts the node. A node may refuse to run on damaged data. In that case
+ * the damage is undone when the fault ends. The node is not wiped instead, because it would forget its promises, which
+ * few systems claim to survive.
  */
 export function damageFault(kind: DamageKind, options: DamageOptions): Fault<DamagePlan, DamageState> {
   const { name, colour, plan } = kind;
@@ -101,7 +102,7 @@ export function damageFault(kind: DamageKind, options: DamageOptions): Fault<Dam
     },
     stop: async ({ node, done, isUp = true }, context) => {
       if (isUp && (await isRunning(context, node))) return;
-      // A restart policy may be starting it again and again.
+      // Kill the node first, because a restart policy may be restarting it in a loop.
       await context.environment.kill(node);
       await done?.repair();
       await context.environment.restart(node);

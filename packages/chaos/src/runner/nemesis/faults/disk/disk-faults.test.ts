@@ -44,7 +44,10 @@ function makeCluster() {
     mkdirSync(join(directory, node));
     writeFileSync(wal(node), RECORDS);
   }
-  /** Injects a fault whose every draw is the middle one; `meanwhile` is what happens while it is in force. */
+  /**
+   * Injects a fault for which every random choice is the middle value. `meanwhile` is called while the fault is in
+   * force.
+   */
   const inject = async (
     fault: Fault,
     node = 'n1',
@@ -72,7 +75,7 @@ function makeCluster() {
 }
 
 describe.runIf(process.platform === 'linux')('damage to files', () => {
-  it('flips a bit among the data, not in preallocated zeros, empty files or the target of a link', async () => {
+  it('flips a bit in the data, and never in preallocated zeros, in an empty file or in the target of a symbolic link', async () => {
     const { inject, wal, directory, environment } = makeCluster();
     for (const name of ['x', 'y']) writeFileSync(join(directory, 'n1', name), Buffer.alloc(10));
     for (const name of ['z', 'zz']) symlinkSync(wal('n2'), join(directory, 'n1', name));
@@ -82,7 +85,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
     expect(readFileSync(wal('n1'), 'latin1')).toBe(RECORDS.toString('latin1').replace('e', 'd'));
   });
 
-  it('undoes a truncation for a node that exits on it, unless the node has changed the file', async () => {
+  it('undoes a truncation that makes the node exit, unless the node has changed the file since', async () => {
     const { inject, wal, environment } = makeCluster();
     const { evidence } = await inject(truncate(), 'n1', () => environment.down.add('n1'));
     expect(evidence).toBe('wal was cut at byte 4, and lost 4 bytes; with the damaged file, n1 exited');
@@ -92,7 +95,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
     expect(readFileSync(wal('n1'), 'utf8')).toBe('abcdnew');
   });
 
-  it('damages only a minority in a whole run, unless asked for all', async () => {
+  it('affects only a minority of the nodes in a whole run, unless all nodes are requested', async () => {
     const { inject, disks } = makeCluster();
     await inject(bitFlip(), 'n1');
     await inject(truncate(), 'n2');
@@ -102,7 +105,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
     expect(disks.damaged).toContain('n3');
   });
 
-  it('does not count if no file matches, and refuses a pattern that is not a regular expression', async () => {
+  it('is indeterminate if no file matches, and refuses a pattern that is not a regular expression', async () => {
     const { inject, environment } = makeCluster();
     expect(await inject(bitFlip({ files: /\.blk$/ }))).toMatchObject({ status: 'indeterminate' });
     expect(environment.isWhole).toBe(true);
@@ -122,7 +125,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
 });
 
 describe('a power loss on all nodes', () => {
-  it('stops all nodes before it kills one, and does not count if they store nothing', async () => {
+  it('pauses all nodes before it kills any, and is indeterminate if they store nothing', async () => {
     const { inject, environment, disks } = makeCluster();
     const seen: string[] = [];
     vi.spyOn(disks, 'powerCycle').mockImplementation(() => {
@@ -137,7 +140,7 @@ describe('a power loss on all nodes', () => {
     expect([...new Set(seen)]).toEqual(['5 stopped', '5 down']);
   });
 
-  it('does not count if the disks hold only what was there before the first operation', async () => {
+  it('is indeterminate if the disks hold only what was there before the first operation', async () => {
     const { inject, disks } = makeCluster();
     vi.spyOn(disks, 'powerCycle').mockResolvedValue({ files: 1, lostFiles: 0, lostBytes: 0, isUnused: true });
     expect(await inject(powerLossAll)).toMatchObject({ status: 'indeterminate' });

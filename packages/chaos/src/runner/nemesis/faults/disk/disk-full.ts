@@ -63,7 +63,8 @@ async function evidence({ node, before }: State, context: FaultContext): Promise
     if (last !== undefined && isNew) return felt('logged', `logged: ${last.slice(0, 300)}`);
     const former = content;
     content = await readContent(context, node);
-    // Another fault may have taken the node's work away.
+    // A node that stops writing proves nothing if another fault overlapped, since that fault may have left the node
+    // without work.
     if (content === former && before.wrote && !context.overlapped())
       return felt('stalled', 'stopped changing its files');
     await context.wait(ROUND_MS);

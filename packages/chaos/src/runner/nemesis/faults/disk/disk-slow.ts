@@ -3,7 +3,10 @@ import { FREEZE_FAULT, type FreezePlan, type FreezeState } from './freeze-fault.
 
 const THAWED_MS = 20;
 
-/** A node's writes stall for 50 to 500 ms at a time. Short freezes need no cgroup, and delay buffered writes too. */
+/**
+ * A node's writes stall for 50 to 500 ms at a time. The fault uses short filesystem freezes, which need no cgroup and
+ * also delay buffered writes.
+ */
 export const diskSlow: Fault<FreezePlan, FreezeState> = {
   ...FREEZE_FAULT,
   name: 'disk-slow',

@@ -22,7 +22,8 @@ export const POWER_CUT: Omit<Fault<object, PowerCutState>, 'name' | 'plan' | 'ad
   start,
   evidence,
   stop: async ({ nodes }, context) => {
-    // The sync fails unless the disk is mounted again: a node must never start on the empty mount point.
+    // The sync fails unless the disk has been mounted again. This ensures that a node never starts on the empty mount
+    // point.
     await Promise.all(nodes.map((node) => disksOf(context).sync(node)));
     await Promise.all(nodes.map((node) => context.environment.restart(node)));
   },

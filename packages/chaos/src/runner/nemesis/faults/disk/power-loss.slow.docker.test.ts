@@ -27,7 +27,8 @@ describe.runIf(HAS_DISKS && process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
           nodes: ['n1', 'n2', 'n3'],
           workload: 'kv',
           seed: 1,
-          // The nodes are down for half of the run, and only one operation in twenty is a delete. A run in which none succeeds is `unknown`.
+          // The run is this long because it is `unknown` unless a delete succeeds. The nodes are down for half of the
+          // run, and only one operation in twenty is a delete.
           timeLimitSeconds: 16,
           concurrency: 9,
           ratePerSecond: 200,

@@ -17,7 +17,10 @@ interface AddPlan {
   /** In [0, 1); picks the members through which the node joins. */
   readonly draw: number;
   readonly stays: boolean;
-  /** The new node does not stay if the cluster already has this size. Otherwise it would keep growing in a long run. */
+  /**
+   * The new node is removed again if the cluster already has this size. Otherwise the cluster would keep growing in a
+   * long run.
+   */
   readonly maxNodes?: number;
 }
 

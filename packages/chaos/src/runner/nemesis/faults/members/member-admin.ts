@@ -11,7 +11,10 @@ const POLL_MS = 100;
 const LIST_MS = { least: 2000, most: 8000 };
 /** The cluster may wait for another change to finish, and for a new node to respond. */
 const CHANGE_MS = 15_000;
-/** Error codes of a legitimate rejection, which indicate no fault of the cluster or the caller. */
+/**
+ * The error codes with which a cluster may legitimately reject a change. They do not indicate a bug in the cluster or
+ * the caller.
+ */
 export const REJECTION_CODES: readonly unknown[] = ['quorum_at_risk', 'change_in_progress'];
 
 /** Why the members cannot be changed; undefined if they can. */
@@ -80,7 +83,7 @@ export class MemberAdmin {
 
   /** Polls `probe`, at least once, until it returns a value; undefined on timeout or abort. */
   async until<Found>(withinMs: number, probe: () => Promise<Found | undefined>): Promise<Found | undefined> {
-    // The value is boxed, because `poll` would take `false` for no answer.
+    // The value is wrapped in an object, because `poll` would treat `false` as no answer.
     const look = async (): Promise<{ readonly found: Found } | undefined> => {
       const found = await probe().catch(() => undefined);
       return found === undefined ? undefined : { found };
@@ -94,7 +97,7 @@ export class MemberAdmin {
 
   async #change(request: (end: AbortSignal) => Promise<void>): Promise<void> {
     try {
-      // Not aborted with the nemesis: the outcome of a cancelled change would be unknown.
+      // A change is not aborted when the nemesis is, because the outcome of a cancelled change would be unknown.
       await withDeadline(CHANGE_MS, undefined, request);
     } catch (cause) {
       const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
@@ -105,9 +108,9 @@ export class MemberAdmin {
 }
 
 /**
- * Whether the cluster can lose the data of member `id`: a majority of the voters, not counting it, has
- * replicated the leader's log up to `mark`. Then no write acknowledged by that index is lost, even after
- * earlier wipes.
+ * Whether the cluster can afford to lose the data of the member `id`. It can if a majority of the voters, not counting
+ * that member, has replicated the leader's log up to `mark`. No write that was acknowledged up to that index is then
+ * lost, even after earlier wipes.
  */
 export function canSpare(members: readonly ClusterMember[], id: string, mark: number): boolean {
   const voters = members.filter(({ votes }) => votes);
