@@ -16,7 +16,7 @@ export interface PlanSource extends Pick<Nemesis, 'names' | 'facilities' | 'plan
   /** The faults that a plan for this particular system may have. Default: all of `faults`. */
   faultsIn?(environment: Environment): readonly Fault[];
   readonly repeats: number;
-  /** Whether faults wait for failovers and restarts, and overlapping ones prefer different nodes. */
+  /** Whether faults wait for failovers and restarts, and whether overlapping faults prefer different nodes. */
   readonly reacts: boolean;
   /** Called once for each environment. `run` is missing if the nemesis is used outside `runExperiment`. */
   plan(environment: Environment, run: RunParameters | undefined, policy: Policy): Promise<Plan>;
@@ -31,7 +31,8 @@ interface PlannedRun {
 /** The kinds that must take effect. */
 export function requiredKinds({ faults, leftOut, named }: Plan): string[] {
   const required = faults.filter(({ need }) => need === 'required');
-  // A run in which no fault took effect is never valid.
+  // If all faults are optional, they are all treated as required, because a run in which no fault took effect must
+  // never be valid.
   const planned = (required.length > 0 ? required : faults).map(({ action }) => action.kind);
   return [
     ...new Set([...planned, ...leftOut.map(({ kind }) => kind).filter((kind) => named.includes(kind))]),
@@ -72,7 +73,8 @@ export function followPlan(source: PlanSource): Nemesis {
       const plan = await drawn;
       return {
         seed: run.seed,
-        // A run that follows the plan names services, and not their replicas.
+        // The plan lists services instead of their replicas, because that is how a run that follows the plan names its
+        // nodes.
         nodes: [...new Set(environment.nodes.map(({ id, service = id }) => service))],
         timeLimitSeconds: Math.max(
           run.timeLimitSeconds,

@@ -60,7 +60,7 @@ describe('nemesis()', () => {
   it.each([
     ['known', () => threeNodes('elected')],
     ['guessed', guessing],
-  ])('aims a short run at a leader that is %s', async (_, environmentOf) => {
+  ])('aims the faults of a short run at a leader that is %s', async (_, environmentOf) => {
     const target = { prefer: 'leader' };
     for (let seed = 1; seed <= 20; seed++) {
       const { faults } = await planOf({ faults: ['partition-halves', 'kill'] }, environmentOf(), 15, seed);
@@ -76,7 +76,7 @@ describe('nemesis()', () => {
     ['isolation', { faults: ['partition'] }, guessing],
     ['pause', {}, () => threeNodes('none')],
   ])(
-    'lets the seed choose the victim of the first %s of %j if no leader is known',
+    'lets the seed choose the victim of the first %s if the options are %j and no leader is known',
     async (what, options, environmentOf) => {
       const hit = new Set<string | undefined>();
       for (let seed = 1; seed <= 12; seed++) {
@@ -100,7 +100,7 @@ describe('nemesis()', () => {
     },
   );
 
-  it('isolates a guessed primary second if a short plan has no fault for another node', async () => {
+  it('isolates a guessed primary with the second fault if a short plan has no fault for another node', async () => {
     for (const seed of seedsUpTo(20)) {
       const { faults } = await planOf({}, threeNodes('none'), 27, seed);
       expect(faults[1]?.goal).toBe('long isolation: n1');
@@ -147,13 +147,13 @@ describe('nemesis()', () => {
     expect(await planNamed('crash')).toContain('kill: the leader');
   });
 
-  it('reduces a group to the kinds that fit, unless none of them fits', async () => {
+  it('reduces a group of faults to the kinds that fit the system', async () => {
     const { required } = await planOf({ faults: ['partition', 'network'] }, threeNodes('none'));
     expect(required).toEqual(expect.arrayContaining(['partition-one', 'latency']));
     expect(required).not.toContain('partition-leader');
   });
 
-  it.each([1, 2, 3])('lets named faults visit the nodes in turn: seed %i', async (seed) => {
+  it.each([1, 2, 3])('aims each named kind of fault at every node in turn: seed %i', async (seed) => {
     const plan = await planOf({ faults: ['partition-one', 'kill'] }, new ScriptedEnvironment(), 90, seed);
     for (const kind of ['partition-one', 'kill'])
       expect(victims(plan, kind).slice(0, 5).sort()).toEqual(plan.nodes);
@@ -174,7 +174,7 @@ describe('nemesis()', () => {
     );
   });
 
-  it.each([1, 2, 3])('has all of FAULT_KINDS, latency and overlaps: seed %i', async (seed) => {
+  it.each([1, 2, 3])('plans all of FAULT_KINDS, latency and overlapping faults: seed %i', async (seed) => {
     const plan = await planOf({ faults: ['single'], overlap: 2 }, shaping(), 90, seed, OPEN);
     expect([...kindsOf(plan)]).toEqual(expect.arrayContaining([...FAULT_KINDS, 'latency']));
     expect(together(plan).filter((kinds) => kinds.length === 2).length).toBeGreaterThanOrEqual(4);
@@ -184,7 +184,7 @@ describe('nemesis()', () => {
     );
   });
 
-  it('has every single fault if it has no time limit', async () => {
+  it('plans every fault of the group `single` if the run has no time limit', async () => {
     for (const seed of seedsUpTo(30))
       expect((await planOf({ faults: ['single'], overlap: 2 }, shaping(), 30, seed, OPEN)).leftOut).toEqual(
         [],
@@ -198,7 +198,7 @@ describe('nemesis()', () => {
     expect(JSON.stringify(await planOf({ faults: ['clock'] }, environment))).toContain('monotonic');
   });
 
-  it('leaves out by default what does not fit, says why, and requires the rest', async () => {
+  it('leaves out the default faults that do not fit, gives the reasons, and requires the other faults', async () => {
     const environment = new ScriptedEnvironment();
     environment.nodes = ['n1', 'n2'].map(addressOf);
     environment.system = { ...environment.system, leadership: 'none' };
@@ -214,7 +214,7 @@ describe('nemesis()', () => {
     expect(new Set(plan.required)).toEqual(kindsOf(plan));
   });
 
-  it('overlaps named faults that do not fit into the time one by one', async () => {
+  it('overlaps named faults if there is no time to run them one after another', async () => {
     const faults = ['partition-one', 'kill', 'pause'];
     for (let seed = 1; seed <= 20; seed++) {
       const plan = await planOf({ faults, overlap: 2 }, undefined, 15, seed);
@@ -224,7 +224,7 @@ describe('nemesis()', () => {
     }
   });
 
-  it('prolongs a run without a time limit for the kinds that it names, and not for its goals', async () => {
+  it('prolongs a run without a time limit to fit the named kinds, but not to fit the goals', async () => {
     const lengthOf = async (seconds: number): Promise<number> =>
       (await planOf({ faults: ['partition-one', 'kill', 'pause'] }, undefined, seconds, 1, OPEN))
         .timeLimitSeconds;
@@ -236,7 +236,7 @@ describe('nemesis()', () => {
     expect([[...kindsOf(plan)], plan.required, plan.leftOut]).toEqual([['kill'], ['kill', 'latency'], []]);
   });
 
-  it('sets up disks and clocks, and kills all nodes, but not for the single faults', () => {
+  it('sets up disks and clocks and kills all nodes by default, but does neither for the group `single`', () => {
     expect(nemesis().facilities?.toSorted()).toEqual(['clock', 'disk']);
     expect(nemesis({ except: ['kill'] }).names.join()).not.toMatch(/kill|power|lagging|restarts/);
     expect(nemesis({ faults: ['single'] }).facilities).toEqual([]);
@@ -254,7 +254,7 @@ describe('nemesis()', () => {
     ['kill-all', undefined, 'kill-all power-loss-all'],
     ['pause', undefined, 'pause sequence-pauses'],
     ['partition-one', undefined, 'partition-one'],
-  ])('excludes with %s, among %j, the faults that do all that it does', (name, faults, excluded) => {
+  ])('given %s in `except` and the faults %j, also excludes the faults that include its effects', (name, faults, excluded) => {
     const left = nemesis({ faults, except: [name] }).names;
     expect(
       nemesis({ faults })
@@ -296,7 +296,7 @@ describe('nemesis()', () => {
     expect(plan.leftOut.filter(({ lacksTime }) => lacksTime)).toEqual([]);
     expect(plan.faults.at(-1)?.stopMs).toBeGreaterThan(6 * 3600_000 - 20_000);
     const again = await planOf({ plan: JSON.parse(JSON.stringify(plan)) as FaultPlan }, shaping(), 1, 99);
-    // A stored plan is played whole, so it has no fillers.
+    // A stored plan is played in full, so none of its faults is marked as a filler.
     const whole = plan.faults.map(({ isFiller: _, ...fault }) => fault);
     expect([JSON.stringify(again.faults), again.required]).toEqual([JSON.stringify(whole), required]);
   });
@@ -313,7 +313,7 @@ describe('nemesis()', () => {
   });
 });
 
-it.each(['disk', 'clock'])('sets up no %s of its own for default faults without that group', (group) => {
+it.each(['disk', 'clock'])('nemesis() does not set up its own %s if that group is excluded from the default faults', (group) => {
   const without = nemesis({ except: [group] });
   expect([...(without.facilities ?? []), ...(without.thorough?.().facilities ?? [])]).not.toContain(group);
 });

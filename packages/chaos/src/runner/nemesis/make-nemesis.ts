@@ -24,17 +24,18 @@ import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from '.
 
 export interface NemesisOptions {
   /**
-   * Names of built-in faults or of their groups, and faults of your own. Each fault must take effect, or the run
-   * is inconclusive. A group, like the default, means the kinds that fit the system, the environment and the time.
+   * The names of built-in faults or of groups of faults, and faults of your own. Each fault must take effect, or the
+   * run is inconclusive. A group stands only for those of its kinds that fit the system, the environment and the
+   * available time. The same is true of the default faults.
    */
   readonly faults?: readonly (string | ListedFault)[] | undefined;
   /** Names of built-in faults or groups to leave out. */
   readonly except?: readonly string[] | undefined;
-  /** The most faults at once. Default 1. */
+  /** The maximum number of faults that are active at once. Default 1. */
   readonly overlap?: number | undefined;
   /**
-   * About how long a fault, and the gap after it, lasts; at least 2000. Default: 3000, or three election timeouts of the
-   * system if that is more.
+   * The approximate length of a fault, and also of the gap after it. It must be at least 2000. Default: 3000, or three
+   * election timeouts of the system if that is longer.
    */
   readonly intervalMs?: number | undefined;
   /** Default: the seed of the run. */
@@ -98,8 +99,9 @@ export function makeNemesis(
       hasTimeLimit: given.timeLimitSeconds !== undefined,
     },
     names: faults.map(({ name }) => name),
-    // The group `single` must not change how the nodes store data or read clocks. Neither must a sequence for which the
-    // disk is optional.
+    // If the test lists its faults, the group `single` adds no facilities, because it must not change how the nodes
+    // store data or read clocks. If the test uses the default faults but excludes `disk`, the disk is not set up, not
+    // even for a sequence that would use it optionally.
     facilities: listsFaults
       ? facilitiesOf([
           ...named,
@@ -133,7 +135,8 @@ export function makeNemesis(
         gapMs,
         leadership: guessesLeader(environment) ? ('guessed' as const) : leadership,
         listsFaults,
-        // Maelstrom's partitions last from no time to twice the interval.
+        // Vary the lengths for a Maelstrom program, because Maelstrom's own partitions last anywhere from zero to twice
+        // the interval.
         hasUnevenLengths: environment.relay !== undefined,
         application: run?.application,
         policy,
@@ -151,7 +154,8 @@ export function makeNemesis(
       });
       const facts = { environment, run, options: planner, selection, suitable };
       const { faults: allowed, rounds } = await roundsOfRun(facts);
-      // The planner finds the faults that the test names by their identity.
+      // The planner recognizes the named faults by object identity, and some faults were replaced by copies above. Map
+      // the named faults to these copies.
       const inRun = (some: readonly Fault[]): Fault[] =>
         some.map((one) => allowed[needed.indexOf(one)] ?? one);
       const fitted = await fitPlan(allowed, environment, planner, (some) =>
@@ -190,7 +194,8 @@ export function makeNemesis(
 }
 
 /**
- * Why one of the harsher default faults does not fit, if it does not. These faults count a majority within one role.
+ * Why one of the harsher default faults does not fit the system, or undefined if it fits. A fault that needs three
+ * nodes needs them within one role, because a majority is counted among the nodes of a role.
  */
 function obstacleOfDefault(
   fault: Fault,
@@ -233,7 +238,10 @@ function namedKinds({ named, groups }: FaultSelection, { leftOut }: FittedPlan):
   return [...named, ...inVain.flat()].map(({ name }) => name);
 }
 
-/** A plan names its faults, so the system must recover from each by itself. */
+/**
+ * Makes a nemesis that follows a stored plan. Every fault in the plan counts as explicitly requested, so the system is
+ * expected to recover from each fault without help.
+ */
 function replay({ faults: planned, isThorough }: FaultPlan, given: readonly Fault[]): Nemesis {
   const names = [...new Set(planned.map(({ action }) => action.kind))];
   const own = given.filter(({ name }) => names.includes(name));

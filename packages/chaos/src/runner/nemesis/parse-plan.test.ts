@@ -27,7 +27,10 @@ function actionOf(fault: Fault, seed: number): object {
   return JSON.parse(JSON.stringify(fault.plan(context))) as object;
 }
 
-/** For each value in `value`, its path and a copy of `value` that has a wrong value there. */
+/**
+ * For each primitive value inside `value`, returns its path and a copy of `value` in which that primitive has the wrong
+ * type.
+ */
 function spoil(value: unknown, path: string): (readonly [path: string, spoilt: unknown])[] {
   if (typeof value !== 'object' || value === null) return [[path, typeof value === 'string' ? 7 : 'n/a']];
   return Object.entries(value).flatMap(([key, part]) =>
@@ -49,7 +52,7 @@ describe('parseFaultPlan', () => {
     ...FAULTS.map(({ fault }) => (fault.name === round.name ? round : fault)),
     partition(),
   ])
-    it(`accepts what ${fault.name} plans, and refuses a wrong value in each field`, () => {
+    it(`accepts the plans of ${fault.name}, and refuses a wrong value in any field`, () => {
       const kind = fault.name;
       expect(actionSchemaOf(kind)).toBeDefined();
       for (let seed = 1; seed <= 10; seed++) {
@@ -77,7 +80,7 @@ describe('parseFaultPlan', () => {
       );
   });
 
-  it('refuses a missing field unless the test brings a fault of that name', () => {
+  it('refuses an action with a missing field, unless the test defines its own fault of that name', () => {
     const plan = planWith({ kind: 'kill' });
     expect(() => parseFaultPlan('plan', plan, [])).toThrow('plan.faults.0.action.target: ');
     expect(parseFaultPlan('plan', plan, ['kill'])).toEqual(plan);
@@ -111,11 +114,11 @@ describe('parseFaultPlan', () => {
   it.each([
     ['target.draw', { kind: 'kill', target: { prefer: 'leader' } }],
     ['target', { kind: 'latency', on: 'link', shape: { delayMs: 50 } }],
-  ])('refuses an action that needs %s to pick a node', (path, action) => {
+  ])('refuses an action that lacks %s, which is needed to pick a node', (path, action) => {
     expect(() => parseFaultPlan('plan', planWith(action), [])).toThrow(`plan.faults.0.action.${path}: `);
   });
 
-  it("leaves the fields of a user's fault alone", () => {
+  it("does not validate the fields of a user's fault", () => {
     const plan = planWith({ kind: 'sequence-of-mine', target: 'the database', draw: 'n/a' });
     expect(parseFaultPlan('plan', plan, [])).toEqual(plan);
   });

@@ -18,8 +18,9 @@ const withOurTarget = z.object({
 /**
  * Validates a stored or edited plan. Throws `bad_arguments`, with `source` in the message.
  *
- * @param ownKinds the names of the faults that the test brings itself. Such a fault may have the name of a built-in one and
- *   other fields. So until these names are known, an action of another form than the built-in one is no mistake.
+ * @param ownKinds the names of the faults that the test defines itself. Such a fault may share its name with a built-in
+ * fault but have different fields. If `ownKinds` is not given, an action whose shape differs from the built-in action
+ * is therefore accepted.
  */
 export function parseFaultPlan(source: string, given: unknown, ownKinds?: readonly string[]): FaultPlan {
   const schema = faultPlanSchema.superRefine(({ faults }, context) => {

@@ -12,7 +12,7 @@ const CLI = fileURLToPath(new URL('../../../bin/seaworthy-chaos.js', import.meta
 const RUN_MS = 300_000;
 
 it.skipIf(!HAS_REDIS)(
-  'the fault of the guide makes Redis refuse writes',
+  'the example fault from the guide makes Redis refuse writes',
   async () => {
     const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-sample-'));
     onTestFinished(() => rm(cwd, { recursive: true }));

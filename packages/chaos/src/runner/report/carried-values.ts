@@ -1,5 +1,6 @@
-// Finds the values of a violation in messages whose format only the program knows. A small number is also a term, an index or an id,
-// so a value with a key counts only beside that key, and no value counts in a field that is named like a counter of the protocol.
+// Searches for the values of a violation in messages whose format only the tested program knows. A small number could
+// also be a term, an index or an id, so two rules limit false matches. A value that has a key counts only next to that
+// key. No value counts in a field whose name looks like a counter of the protocol.
 import { parseExact, stringifyExact } from '../environment/stdio/exact-json.ts';
 import type { CompletedOperation } from '../history/completed-operation.ts';
 
@@ -10,12 +11,18 @@ export interface KeyedValue {
 }
 
 const KEY_FIELD = /^k(ey)?$/i;
-/** `from` is what a compare-and-set expects, and not what it writes. */
+/**
+ * The fields that belong to the protocol. `from` is included because it holds the value that a compare-and-set expects,
+ * and not the value that it writes.
+ */
 const PROTOCOL_FIELD =
   /^(from|in_?reply_?to|code)$|(^|_|[a-z](?=id$))id$|(term|index|idx|commit(ted)?|seq|offset|version|clock)$/i;
 const MAX_DEPTH = 12;
 
-/** The single values that an operation wrote or read. The many that a read of a set or a list returns would mark every message. */
+/**
+ * The scalar values that an operation wrote or read. The elements that a read of a set or a list returns are ignored,
+ * because so many values would match every message.
+ */
 export function valuesOf({ f, key, value, result }: CompletedOperation): KeyedValue[] {
   const steps = f === 'txn' ? ((result ?? value) as readonly (readonly unknown[])[]) : [];
   const own = f === 'cas' && Array.isArray(value) ? (value[1] as unknown) : (value ?? result);
@@ -53,14 +60,14 @@ function search(part: unknown, wanted: KeyedValue, depth: number): unknown {
   return undefined;
 }
 
-/** An element of a set, or a step such as `["w", key, value]`. */
+/** Matches an element of a set, or a transaction step such as `["w", key, value]`. */
 function matchList(list: readonly unknown[], { key, value }: KeyedValue): unknown {
   if (key === '') return list.find((one) => equals(one, value));
   const isStep = list.length === 2 || (list.length === 3 && typeof list[0] === 'string');
   return isStep && equals(list.at(-2), key) && holds(list.at(-1), value) ? list : undefined;
 }
 
-/** A request such as `{key, value}`, or a map from keys to their values. */
+/** Matches a request such as `{key, value}`, or a map from keys to their values. */
 function matchObject(object: object, { key, value }: KeyedValue): unknown {
   const fields: [string, unknown][] = Object.entries(object);
   const keyField = fields.find(([name, one]) => KEY_FIELD.test(name) && equals(one, key));
@@ -74,7 +81,10 @@ function matchObject(object: object, { key, value }: KeyedValue): unknown {
   return field && Object.fromEntries(keyField === undefined ? [field] : [keyField, field]);
 }
 
-/** Whether the state of a key has the value: as itself, in a list, or in a pair of an offset and a message. */
+/**
+ * Whether the state of a key contains the value. The state may be the value itself, a list of values, or a list of
+ * pairs of an offset and a message.
+ */
 function holds(state: unknown, value: string): boolean {
   const all: readonly unknown[] = Array.isArray(state) ? state : [state];
   return all.some((one) => equals(Array.isArray(one) ? one.at(-1) : one, value));

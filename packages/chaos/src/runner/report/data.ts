@@ -1,7 +1,10 @@
 import type { CheckReport, ExperimentRecord, Results } from '../verdict/results.ts';
 import type { FaultRecord, NoteRecord, OperationEvent, Value } from '../history/event.ts';
 
-/** What the page is given: plain JSON, embedded in it. Times are nanoseconds since the start of the run. */
+/**
+ * The data of the report page, which is embedded in the page as plain JSON. Times are nanoseconds since the start of
+ * the run.
+ */
 export interface ReportData {
   readonly experiment: ExperimentRecord;
   readonly results: Results;
@@ -13,7 +16,7 @@ export interface ReportData {
   readonly notes: readonly (NoteRecord & { readonly time: number })[];
   /** When a node was stopped, or crashed. */
   readonly stops: readonly { readonly node: string; readonly time: number }[];
-  /** From 0 to the last thing that was seen. */
+  /** The time from the start of the run to the last recorded event. */
   readonly duration: number;
   /** The shell command that runs this experiment again; null if it is not known. */
   readonly command: string | null;
@@ -28,7 +31,9 @@ export interface ReportData {
 /** Messages from and to a node, in the order in which they were sent. */
 export interface MessageExcerpt {
   readonly node: string;
-  /** The history index of the operation that they surround, or what happened after them. */
+  /**
+   * The history index of the operation that the messages surround, or a description of the event that followed them.
+   */
   readonly subject: number | string;
   /** The time of the subject. */
   readonly from: number;
@@ -48,9 +53,9 @@ export interface MessageExcerpt {
 /** The rate and latency of a whole run, in bins of equal width. Latencies are nanoseconds, within 5 %. */
 export interface Overview {
   readonly widthSeconds: number;
-  /** By outcome and bin. */
+  /** The number of completed operations, indexed by outcome and then by bin. */
   readonly completions: readonly (readonly number[])[];
-  /** Of the `ok` operations of each function, by bin; null for an empty bin. */
+  /** The latencies of the `ok` operations of each function, by bin. An empty bin has null. */
   readonly latencies: readonly {
     readonly f: string;
     readonly p50: readonly (number | null)[];
@@ -65,7 +70,7 @@ export interface NodeLog {
   readonly path: string;
 }
 
-/** What the report holds of a log. */
+/** The part of a log that the report contains. */
 export interface LogExcerpt {
   readonly node: string;
   /** The size of the whole log. */
@@ -73,34 +78,40 @@ export interface LogExcerpt {
   readonly lines: readonly LogLine[];
 }
 
-/** A line of a log, or a part that is left out. The times of a log without stamps are null. */
+/** A line of a log, or a marker for an omitted part. The times are null if the log has no timestamps. */
 export type LogLine = readonly [
   time: number | null,
   content: string | { readonly bytes: number; readonly until: number | null },
 ];
 
-/** The first violation of a run, in the order of time. */
+/** The events of a run's first violation, in chronological order. */
 export interface Story {
   readonly sentence: string;
-  /** The range of time on which the report opens. It ends where the violation shows. */
+  /**
+   * The time range that the report shows when it opens. The range ends at the moment when the violation becomes
+   * visible.
+   */
   readonly from: number;
   readonly to: number;
   readonly events: readonly StoryEvent[];
   /** The key and the values of the violation. */
   readonly words: readonly string[];
   readonly key?: string | undefined;
-  /** How the faults relate in time to the write of the violation, if none was in force then. */
+  /**
+   * Set if no fault was active during the write that the violation concerns. It says whether the faults came before or
+   * after that write.
+   */
   readonly remark?: string;
 }
 
 export interface StoryEvent {
   readonly time: number;
   readonly kind: 'operation' | 'fault' | 'step' | 'heal' | 'leader' | 'crash' | 'exit' | 'finding' | 'log';
-  /** Of an operation: a remark, or empty. */
+  /** The text of the event. For an operation, it is a remark or empty. */
   readonly text: string;
-  /** Of an operation: the history index of its invocation. */
+  /** For an operation: the history index of its invocation. */
   readonly index?: number;
-  /** Of a fault whose injection took long. */
+  /** For a fault whose injection took a long time: when the fault took effect. */
   readonly inForceFrom?: number;
   /** Set if this event is part of the violation itself, and not only of its context. */
   readonly isEvidence: boolean;
@@ -113,8 +124,9 @@ export type Outcome = 'ok' | 'fail' | 'info';
 export const outcomes: readonly Outcome[] = ['ok', 'fail', 'info'];
 
 /**
- * All operations, one column per field, in the order of their invocations: a tenth of the size of one object each, and
- * drawn from without touching objects. Names are numbers that point into the lists beside them; -1 is "none".
+ * All operations in the order of their invocations, stored as one column per field. This takes a tenth of the space of
+ * one object per operation, and the page can draw directly from the columns. A name is stored as an index into the
+ * corresponding list of names, and -1 means "none".
  */
 export interface OperationColumns {
   readonly count: number;
@@ -128,17 +140,17 @@ export interface OperationColumns {
   readonly outcome: readonly number[];
   /** Nanoseconds since the previous operation's invocation. */
   readonly startDelta: readonly number[];
-  /** Nanoseconds from invocation to completion; -1 where nothing ever completed it. */
+  /** Nanoseconds from invocation to completion, or -1 if the operation never completed. */
   readonly duration: readonly number[];
   readonly node: readonly number[];
   readonly error: readonly number[];
   readonly revision: readonly number[];
-  /** History index of the invocation, less that of the previous operation's. */
+  /** The history index of the invocation, minus the index of the previous invocation. */
   readonly indexDelta: readonly number[];
   readonly value: readonly OperationEvent['value'][];
   /** The results of `ok` operations; null for all others. */
   readonly result: readonly OperationEvent['value'][];
-  /** With a refused `cas`: what was there instead, by operation number. */
+  /** For each refused `cas`, the value that the key actually had, keyed by operation number. */
   readonly current: Readonly<Record<number, Value>>;
   /** The workload's own words for each operation, if it has any. */
   readonly text?: readonly string[];
@@ -147,6 +159,9 @@ export interface OperationColumns {
 export type FaultWindow = FaultRecord & {
   readonly from: number;
   readonly to: number | null;
-  /** Set once `from` has been moved to the start of the injection: the time that the history records. */
+  /**
+   * The time at which the fault took effect, as the history records it. Set once `from` has been moved back to the
+   * start of the injection.
+   */
   readonly inForceFrom?: number;
 };

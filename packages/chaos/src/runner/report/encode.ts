@@ -2,7 +2,7 @@ import type { OperationEvent, Value } from '../history/event.ts';
 import { outcomes, type FunctionName, type OperationColumns, type Outcome } from './data.ts';
 import type { PairedOperation } from './pair.ts';
 
-/** Numbers names in the order in which they are first seen. */
+/** Assigns a number to each name, in the order in which the names are first seen. */
 class Names<T extends string> {
   readonly list: T[] = [];
   readonly #numbers = new Map<T, number>();
@@ -16,7 +16,7 @@ class Names<T extends string> {
   }
 }
 
-/** Reads first, so that the same functions have the same places and colours in every report. */
+/** A fixed order, starting with the reads, so that each function has the same position and colour in every report. */
 const functionOrder: readonly FunctionName[] = ['read', 'get', 'write', 'put', 'append', 'delete', 'cas'];
 
 /** Turns operations, in the order of their invocations, into the columns that the page reads. */

@@ -11,11 +11,11 @@ const history = Array.from({ length: 7200 }, (_, index): HistoryEvent => {
 });
 const last = { index: 7199, time: 3599e9 + 2e6 };
 
-it('keeps a small history whole', () => {
+it('excerptOf keeps all of a small history', () => {
   expect(excerptOf(history, { bytes: 1e6, last }, [])).toEqual({ history });
 });
 
-it('keeps the ends of a large history and the surroundings of violations, and sums up all of it', () => {
+it('excerptOf keeps both ends of a large history and the events around violations, and summarizes the whole history', () => {
   const violation = { sentence: 'wrong', operations: [1000, 2500, 4000] };
   const { history: kept, overview } = excerptOf(history, { bytes: 1e9, last }, [violation]);
   expect(kept.length).toBeLessThan(130);
@@ -24,7 +24,7 @@ it('keeps the ends of a large history and the surroundings of violations, and su
   expect(Math.abs((overview?.latencies[0]?.p99[100] ?? 0) / 2e6 - 1)).toBeLessThan(0.05);
 });
 
-it('keeps all transactions of a long cycle', () => {
+it('excerptOf keeps all transactions of a long cycle', () => {
   const operations = Array.from({ length: 50 }, (_, i) => 100 + i * 100);
   const cycle = operations.map((from, i) => ({
     from,

@@ -5,14 +5,17 @@ import { OverviewBuilder } from './overview.ts';
 
 /** A history of up to this size is shown whole. */
 const WHOLE_BYTES = 32 * 1_048_576;
-/** What is shown of a larger one, at most. */
+/** The maximum size of the excerpt of a larger history. */
 const EXCERPT = { events: 80_000, bytes: 16 * 1_048_576 };
-/** How many violations are shown with their surroundings; further ones have only their own operations. */
+/**
+ * How many violations are shown with the surrounding operations. Further violations are shown with only their own
+ * operations.
+ */
 const SURROUNDED = 10;
 const LISTED = 50;
 /** A violation that is not minimal may name thousands of operations. */
 const OPERATIONS_EACH = 40;
-/** The maximum number of transactions of a cycle that are drawn, in its order. */
+/** The maximum number of transactions that are drawn for one cycle. They are taken in the order of the cycle. */
 const TRANSACTIONS_EACH = 100;
 
 export interface HistorySize {

@@ -1,4 +1,4 @@
-// The time and the words of a fault, which all parts of a report share.
+// The times and descriptions with which all parts of a report display a fault.
 import type { Effect } from '../history/effects.ts';
 import { hasEffect } from '../history/fault-record.ts';
 import { startOfInjection } from '../history/start-of-injection.ts';
@@ -17,7 +17,9 @@ export function lateEffectOf({ from, inForceFrom = from }: FaultWindow): { inFor
   return inForceFrom - from < NOTABLE_INJECTION_NS ? {} : { inForceFrom };
 }
 
-/** What the end of a fault does. Its description alone would read like a second injection. */
+/**
+ * Describes what happens when a fault ends. Repeating the fault's own description would read like a second injection.
+ */
 export function describeEnd(fault: FaultWindow): string {
   const has = (...effects: Effect[]): boolean => effects.some((effect) => hasEffect(fault, effect));
   const nodes = fault.nodes.join(', ');

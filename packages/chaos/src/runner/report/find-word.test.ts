@@ -8,6 +8,6 @@ it.each([
   ['r1.20 "r1.2"', 'r1.2', 7],
   ['+a+b', '+b', 2],
   ['anything', '', -1],
-])('finds in %j the word %j at %i', (text, word, at) => {
+])('findWord searches %j for the word %j and returns %i', (text, word, at) => {
   expect(findWord(text, word)).toBe(at);
 });

@@ -7,7 +7,10 @@ export interface FinishedRun {
   readonly results: Results;
 }
 
-/** A broken system has thousands of similar violations; `results.json` has them all. */
+/**
+ * Keeps only the first few lines, because a broken system may have thousands of similar violations. `results.json` has
+ * them all.
+ */
 export function firstFew(lines: readonly string[], most = 10): string[] {
   if (lines.length <= most + 1) return [...lines];
   return [...lines.slice(0, most), `and ${lines.length - most} more in results.json`];

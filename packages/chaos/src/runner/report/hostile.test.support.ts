@@ -4,7 +4,7 @@ import { synthesize } from './synthetic.test.support.ts';
 
 const attack = `</script><img src=x onerror="window.pwned=true"><script>window.pwned=true</script>\u2028<!--\u202e&lt;`;
 
-/** A run in which every piece of text attacks. */
+/** A run in which every piece of text contains an attempt to inject markup. */
 export function hostileRun(): ReportInput {
   const input = synthesize({ seconds: 75, operations: 500, processes: 3, stale: true });
   const history = input.history.map((event): HistoryEvent => {

@@ -18,7 +18,7 @@ describe('escapeJson', () => {
 });
 
 describe('escapeHtml', () => {
-  it('leaves nothing that begins a tag, an entity or ends an attribute', () => {
+  it('escapes every character that could begin a tag or an entity, or end an attribute', () => {
     expect(escapeHtml(`<a href="x" title='y'>&`)).toBe('&#60;a href=&#34;x&#34; title=&#39;y&#39;&#62;&#38;');
   });
 });

@@ -16,7 +16,10 @@ export function escapeJson(value: unknown): string {
   );
 }
 
-/** Refuses code that would end its own element early; what is inlined comes from the package, so this is a mistake of ours. */
+/**
+ * Throws if the code would end its own element early. All inlined code comes from this package, so such code is a bug
+ * in the package.
+ */
 export function assertInline(code: string, element: 'script' | 'style'): string {
   if (new RegExp(`</${element}|<!--`, 'i').test(code)) {
     throw new Error(`code to be inlined must not contain "</${element}" or "<!--"`);
@@ -25,8 +28,8 @@ export function assertInline(code: string, element: 'script' | 'style'): string 
 }
 
 /**
- * A Content-Security-Policy that allows these very scripts and styles, by their hashes, and nothing else: no request
- * to any network, no handler or script that a value might smuggle in.
+ * A Content-Security-Policy that allows exactly these scripts and styles, identified by their hashes. It forbids all
+ * network requests, and any handler or script that a value might inject.
  */
 export function contentSecurityPolicy(scripts: readonly string[], styles: readonly string[]): string {
   const hashes = (codes: readonly string[]): string =>

@@ -12,8 +12,9 @@ interface TestCase {
 }
 
 /**
- * JUnit XML: a suite for each run, with a case for each check and one for whether the run was conclusive. `invalid`
- * is a failure, and `unknown` an error. `error`: why further runs have no verdict.
+ * Renders JUnit XML. Each run is a suite, with one case for each check and one case for whether the run was conclusive.
+ * The verdict `invalid` becomes a failure, and `unknown` becomes an error. The parameter `error` says why further runs
+ * have no verdict.
  */
 export function renderJunit(runs: readonly FinishedRun[], error?: string): string {
   const suites = runs.map(({ folder, experiment, results }) => {
@@ -46,7 +47,7 @@ function caseOf(check: CheckReport, crashes: readonly Crash[] = []): TestCase {
   const { name, model, verdict, violations, reason, milliseconds } = check;
   const head = { name: model === undefined ? name : `${name} (${model})`, milliseconds };
   if (verdict === 'valid') return head;
-  // The rule has a violation for each crash after the start, in their order.
+  // The check `crashes` has one violation for each crash after startup, in the same order as the crashes.
   const logs = name === 'crashes' ? crashes.filter(({ isAtStart }) => !isAtStart).map(({ log }) => log) : [];
   const sentences = violations.map((one, at) =>
     [describeViolation(one), ...describeEdges(one), ...(logs[at] ?? [])].join('\n  '),

@@ -39,7 +39,7 @@ function isTrue([time, text]: LogLine): boolean {
   return typeof text !== 'string' || !text.startsWith('line') || text.startsWith(`line ${time} `);
 }
 
-it('gives each line the time of its first byte, as plain text', () => {
+it('a log excerpt gives each line the time of its first byte, and converts the line to plain text', () => {
   const file = writeLog(run, 'n1', [
     [5, '\x1b[31mred\x1b[0m\r\n\nbegun'],
     [7, Buffer.from([32, 0xff, 10])],
@@ -52,12 +52,12 @@ it('gives each line the time of its first byte, as plain text', () => {
   ]);
 });
 
-it('has no times for a log without stamps, and nothing of a missing one', () => {
+it('a log without timestamps gets an excerpt without times, and a missing log gets no excerpt', () => {
   expect(linesOf(writeLog(run, 'n1', [[null, 'old\n']]), storyAt(1))).toEqual([[null, 'old']]);
   expect(excerptLogs([{ node: 'n2', file: join(run, 'none.log') }], undefined, END)).toEqual([]);
 });
 
-it('keeps of a large log the surroundings of the violation and the lines with its value, and counts the rest', () => {
+it('the excerpt of a large log keeps the lines around the violation and the lines with its value, and counts the omitted bytes', () => {
   const lines = linesOf(writeLog(run, 'n1', chatter(10_000)), storyAt(6000, '1234'));
   const kept = lines.filter(([, text]) => typeof text === 'string').map(([time]) => time);
   const omitted = lines.reduce((sum, [, gap]) => sum + (typeof gap === 'string' ? 0 : gap.bytes), 0);
@@ -67,12 +67,12 @@ it('keeps of a large log the surroundings of the violation and the lines with it
   expect(lines.every(isTrue)).toBe(true);
 });
 
-it('bounds the number of lines and the length of each', () => {
+it('a log excerpt limits the number of lines and the length of each line', () => {
   expect(linesOf(writeLog(run, 'n1', [[1, '.\n'.repeat(20_000)]])).length).toBeLessThan(5010);
   expect(JSON.stringify(linesOf(writeLog(run, 'n2', [[1, 'x'.repeat(5e6)]]))).length).toBeLessThan(5000);
 });
 
-it('has true times after the middle of a log was dropped', () => {
+it('a log excerpt has correct times after the middle of the log was dropped', () => {
   const file = writeLog(run, 'n1', [...chatter(8999), [null, 'line 8999 has a queued stamp\n']]);
   queueStamp(file, { time: 8999, size: statSync(file).size });
   new NodeLog(file).trim();

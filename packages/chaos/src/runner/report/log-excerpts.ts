@@ -1,5 +1,5 @@
-// Chooses the part of each log that fits into a report, and assigns a time to each line. The work is bounded like the
-// result, because a large log is read only around the moments that matter.
+// Chooses the part of each log that fits into a report, and assigns a time to each line. A large log is read only
+// around the moments that matter, so the amount of work is bounded as well as the size of the result.
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 
@@ -7,12 +7,15 @@ import { StampReader } from '../environment/logs/stamps.ts';
 import type { LogExcerpt, LogLine, Story } from './data.ts';
 import { findWord } from './find-word.ts';
 
-/** For all logs together. */
+/** The limits for the excerpts of all logs together. */
 const MOST = { bytes: 3 * 1_048_576, lines: 30_000 };
-/** A run without a violation gets this share of it. */
+/** A run without a violation gets only this share of the limits in `MOST`. */
 const VALID_SHARE = 1 / 6;
 const LINE_CHARACTERS = 2000;
-/** The search for the violation's key and values reads this much of a log, and what it finds may take this share of the excerpt. */
+/**
+ * The search for the violation's key and values reads at most `bytes` of a log. The matching lines may take up at most
+ * `share` of the excerpt.
+ */
 const SEARCH = { bytes: 16 * 1_048_576, share: 1 / 4 };
 /** How much is kept around a moment, relative to the other moments. */
 const WEIGHT = { violation: 16, other: 1, ends: 2 };
@@ -31,7 +34,10 @@ interface OpenLog {
   readonly stamps: StampReader | undefined;
 }
 
-/** The excerpts of those logs that exist and are not empty. `end`: the time for what was logged after the last stamp. */
+/**
+ * Returns excerpts of the logs that exist and are not empty. `end` is the time that is assigned to lines which were
+ * logged after the last timestamp.
+ */
 export function excerptLogs(
   logs: readonly { readonly node: string; readonly file: string }[],
   story: Story | undefined,
@@ -43,7 +49,7 @@ export function excerptLogs(
   try {
     const share = story === undefined ? VALID_SHARE : 1;
     const left = { bytes: MOST.bytes * share, lines: MOST.lines * share };
-    // The smallest come first, so that the large ones get what those leave.
+    // Process the smallest logs first, so that the large logs get the space that the small logs do not use.
     return opened
       .toSorted((a, b) => a.size - b.size)
       .map((log, done) => {
@@ -70,7 +76,7 @@ function openLog(path: string): OpenLog[] {
     const stats = fstatSync(file);
     if (stats.isFile() && stats.size > 0) return [{ file, size: stats.size, stamps: StampReader.open(path) }];
   } catch {
-    // A node that logged nothing may have no file, and a report is worth having without a log.
+    // Ignore the error. A node that logged nothing may have no file, and the report is still useful without the log.
   }
   if (file !== undefined) closeSync(file);
   return [];
@@ -135,8 +141,8 @@ function merge(ranges: readonly Range[]): Range[] {
 }
 
 /**
- * The lines that mention the violation's key or a value, around its first moment and before its last one. Each word has its share, so
- * that a common one hides no rare one.
+ * Finds the lines that mention the violation's key or one of its values. It searches around the start of the violation
+ * and before its end. Each word gets its own share of the space, so that a common word cannot crowd out a rare word.
  */
 function findMatches(log: OpenLog, { words, from, to }: Story, most: typeof MOST): Range[] {
   if (words.length === 0) return [];
@@ -183,7 +189,9 @@ interface Part {
   readonly lines: readonly { readonly offset: number; readonly text: string }[];
 }
 
-/** The whole lines of a range that are not blank. A range inside one line gives that piece of it. */
+/**
+ * Reads the complete, non-blank lines in a range. If the range lies inside one line, it returns that piece of the line.
+ */
 function readLines(log: OpenLog, [from, to]: Range): Part {
   const before = Math.min(from, 1);
   const bytes = read(log, [from - before, to]);

@@ -3,7 +3,10 @@ import { join } from 'node:path';
 
 import { appendStamps } from '../environment/logs/stamps.ts';
 
-/** Writes a log of a run whose pieces arrived at these times, and returns its path. Pieces without a time get no stamp. */
+/**
+ * Writes a node's log from pieces that arrived at the given times, and returns the log's path. A piece without a time
+ * gets no timestamp.
+ */
 export function writeLog(
   run: string,
   node: string,

@@ -4,11 +4,14 @@ import { describeCrash, quoteCrash } from '../verdict/rules/crashes.ts';
 import { firstFew, type FinishedRun } from './finished-run.ts';
 import { ownCommand } from '../../util/own-command.ts';
 
-/** GitHub takes a summary of at most 1 MiB. */
+/** GitHub accepts a summary of at most 1 MiB. */
 const MAX_CHARACTERS = 600;
 const MAX_DETAILED = 20;
 
-/** A table of the runs, and the details of the last one and of those that are not valid. `error`: why further runs have no verdict. */
+/**
+ * Renders a table of the runs, followed by details of the last run and of the runs that are not valid. `error` says why
+ * further runs have no verdict.
+ */
 export function renderMarkdown(runs: readonly FinishedRun[], error?: string): string {
   const rows = runs.map(({ experiment, results: { verdict, operations, faults } }) => [
     code(experiment.name),
@@ -69,7 +72,10 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   return [head, head.map(() => '---'), ...rows].map(line).join('\n');
 }
 
-/** Text of the test or the system as a code span, in which no link, mention or tag takes effect. */
+/**
+ * Formats text that comes from the test or the system as a code span, so that no link, mention or tag in it takes
+ * effect.
+ */
 function code(text: string, most = MAX_CHARACTERS): string {
   if (text === '') return '';
   const line = (text.length > most ? `${text.slice(0, most)}…` : text).replace(/\p{Cc}/gu, ' ');

@@ -21,11 +21,11 @@ it.each([
   ['7', { key: 7, from: 3, to: 1, msg_id: 3 }, undefined],
   ['7', { msgs: { 7: [[3, 0]] } }, undefined],
   ['', { message: 33, msg_id: 3, in_reply_to: 3, prevLogIndex: 3 }, undefined],
-])('looks for the value 3 of the key "%s" in %j', (key, body, part) => {
+])('findCarried looks for the value 3 of the key "%s" in %j', (key, body, part) => {
   expect(findCarried(textOf(body), [{ key, value: '3' }])).toBe(part);
 });
 
-it('shows a message with the value of the violation, however many heartbeats are nearer', async () => {
+it("a message excerpt includes a message with the violation's value, however many heartbeats are closer in time", async () => {
   const write = { process: 0, f: 'write', key: '7', value: 3, node: 'n0' };
   const history = [
     { ...write, index: 0, time: 100, type: 'invoke' },
@@ -45,7 +45,7 @@ it('shows a message with the value of the violation, however many heartbeats are
 it.each([
   ['the answer that contradicts the others', {}, [2, 0]],
   ['a write that dates the violation', { at: 0 }, [0, 2]],
-])('begins with the messages around %s', async (_, dated, subjects) => {
+])('the message excerpts begin with the messages around %s', async (_, dated, subjects) => {
   const history = ['write', 'read'].flatMap((f, at) =>
     ['invoke', 'ok'].map((type, end) => {
       const index = 2 * at + end;

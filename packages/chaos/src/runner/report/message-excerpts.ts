@@ -6,7 +6,10 @@ import type { CheckReport } from '../verdict/results.ts';
 import { findCarried, valuesOf, type KeyedValue } from './carried-values.ts';
 import type { MessageExcerpt } from './data.ts';
 
-/** `carriers` are the messages with a value of the violation. They come in addition, since heartbeats would crowd them out. */
+/**
+ * `carriers` limits the messages that contain a value of the violation. They have a separate limit, because heartbeats
+ * would otherwise crowd them out.
+ */
 const MOST = { excerpts: 6, operations: 4, messages: 16, carriers: 8 };
 
 interface Focus extends Omit<MessageExcerpt, 'messages'> {
@@ -15,11 +18,17 @@ interface Focus extends Omit<MessageExcerpt, 'messages'> {
    * it is not shown.
    */
   readonly distance: (sent: number) => number;
-  /** The values of the violation, and when its first operation began. An equal value before that is of another operation. */
+  /**
+   * The values of the violation, and the time at which its first operation began. An equal value in an earlier message
+   * belongs to a different operation.
+   */
   readonly sought?: { readonly values: readonly KeyedValue[]; readonly since: number };
 }
 
-/** The messages of a node around each operation of each check's first violation, and before a crash or a malformed line. */
+/**
+ * Selects the messages that a node sent and received around each operation of the first violation of each check. It
+ * also selects the messages before a crash or a malformed line.
+ */
 export async function excerptMessages(
   journal: AsyncIterable<JournalEntry>,
   history: Iterable<HistoryEvent>,
@@ -103,7 +112,8 @@ function findFocuses(history: Iterable<HistoryEvent>, checks: readonly CheckRepo
     const operations = indices.flatMap((index) => completed.get(index) ?? []);
     const values = operations.flatMap(valuesOf).filter((one) => !isCounter && one.key === (key ?? one.key));
     const sought = { values, since: Math.min(...operations.map(({ time }) => time)) };
-    // The operation that dates the violation tells most: a write that was lost, or else the answer that contradicts the others.
+    // Put the most informative operation first, which is the one that gives the violation its time. This is either a
+    // lost write or the answer that contradicts the other operations.
     for (const operation of operations.toSorted((a, b) => Number(b.index === at) - Number(a.index === at)))
       if (focuses.every(({ subject }) => subject !== operation.index))
         focuses.push({ ...focusOn(operation), sought });
@@ -112,7 +122,7 @@ function findFocuses(history: Iterable<HistoryEvent>, checks: readonly CheckRepo
 }
 
 function focusOn({ index, node = '', time, endTime }: CompletedOperation): Focus {
-  // What a node sends because of a request often follows its reply.
+  // Favour later messages, because the messages that a request causes are often sent after the node has replied.
   const distance = (sent: number): number =>
     sent < time ? 4 * (time - sent) : Math.min(sent - time, Math.abs(sent - endTime));
   return { node, subject: index, from: time, to: endTime, distance };

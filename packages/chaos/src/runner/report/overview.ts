@@ -2,7 +2,10 @@ import type { OperationEvent } from '../history/event.ts';
 import { outcomes, type Outcome, type Overview } from './data.ts';
 
 const BINS = 360;
-/** Latencies are counted in buckets that are this much wider each, from one microsecond on. */
+/**
+ * Latencies are counted in buckets that start at one microsecond. Each bucket is wider than the previous bucket by this
+ * factor.
+ */
 const GROWTH = 1.1;
 const BUCKETS = 220;
 

@@ -23,11 +23,11 @@ describe('pairHistory', () => {
     expect(unplaced).toBe(0);
   });
 
-  it('leaves an operation open that nothing completed', () => {
+  it('leaves an operation open if it has no completion', () => {
     expect(pairHistory([event(0, 1, 'invoke')]).operations[0]?.completion).toBeUndefined();
   });
 
-  it('shows a malformed history as far as it goes and counts the rest', () => {
+  it('pairs what it can in a malformed history, and counts the remaining events', () => {
     const history = [event(0, 1, 'ok'), event(1, 1, 'invoke'), event(2, 1, 'invoke'), event(3, 1, 'ok')];
     const { operations, unplaced } = pairHistory(history);
     expect(operations.map(({ invoke, completion }) => [invoke.index, completion?.index])).toEqual([

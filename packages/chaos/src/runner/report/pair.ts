@@ -15,8 +15,8 @@ export interface PairedHistory {
 }
 
 /**
- * Pairs each invocation with the completion of the same process. A report has to be readable exactly when something
- * went wrong, so a malformed history is shown as far as it goes and what is left over is counted, not refused.
+ * Pairs each invocation with the completion of the same process. A report is needed most when something has gone wrong,
+ * so a malformed history is not rejected. The events that can be paired are shown, and the others are counted.
  */
 export function pairHistory(history: readonly HistoryEvent[]): PairedHistory {
   const operations: { invoke: OperationEvent; completion?: OperationEvent }[] = [];

@@ -18,7 +18,7 @@ describe('renderReport', () => {
     ]);
   });
 
-  it('holds data and four pieces of code, whatever the values are', () => {
+  it('cannot be made to add scripts, styles or images by hostile values', () => {
     const hostile = { ...input.experiment, name: '</script><script>alert(1)</script></style><img src=x>' };
     const html = renderReport({ ...input, experiment: hostile });
     expect(html.match(/<script/g)).toHaveLength(3);
@@ -27,7 +27,7 @@ describe('renderReport', () => {
     expect(html).not.toContain('<img');
   });
 
-  it('says the verdict without scripts, too', () => {
+  it('shows the verdict even if scripts are disabled', () => {
     const noscript = /<noscript>(.*)<\/noscript>/.exec(renderReport(input))?.[1];
     expect(noscript).toContain('Valid');
     expect(noscript).toContain('can be put in one order');
@@ -35,7 +35,7 @@ describe('renderReport', () => {
 });
 
 describe('reportData', () => {
-  it('keeps every operation, with its times and outcome, through the columns', () => {
+  it('preserves the times and outcome of every operation when it encodes the columns', () => {
     const { operations } = reportData(input);
     const invocations = input.history.filter((event) => event.type === 'invoke');
     expect(operations.count).toBe(invocations.length);
@@ -73,7 +73,7 @@ describe('reportData', () => {
 });
 
 describe('the bundled page', () => {
-  it('is fresh: made from the sources beside it', async () => {
+  it('is up to date with its sources', async () => {
     const script = fileURLToPath(new URL('../../../build-report.mjs', import.meta.url));
     await expect(promisify(execFile)(process.execPath, [script, '--check'])).resolves.toBeDefined();
   });

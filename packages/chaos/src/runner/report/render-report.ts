@@ -31,7 +31,7 @@ export interface ReportInput {
   readonly overview?: Overview | undefined;
   /** @internal */
   readonly messages?: ReportData['messages'];
-  /** The workload's own words for an operation. */
+  /** Returns the workload's own description of an operation. */
   readonly describe?: ((operation: PairedOperation) => string) | undefined;
 }
 

@@ -2,7 +2,10 @@ import type { HistoryEvent } from '../history/event.ts';
 import { noteOf } from '../history/run-notes.ts';
 import type { ReportData } from './data.ts';
 
-/** Each crash, and both ends of each time in which the runner kept a node down, also within a sequence. */
+/**
+ * The times of all crashes, and the start and end of each period in which the runner kept a node down. This includes
+ * periods within a sequence.
+ */
 export function stopsOf(history: readonly HistoryEvent[]): ReportData['stops'] {
   let before: readonly string[] = [];
   return history.flatMap((event) => {

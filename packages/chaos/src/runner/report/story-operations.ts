@@ -7,15 +7,15 @@ import type { PairedOperation } from './pair.ts';
 /** An operation of a story. */
 export interface Told {
   readonly operation: PairedOperation;
-  /** Set if the checker names it. */
+  /** Set if the checker names this operation in the violation. */
   readonly isEvidence: boolean;
-  /** Why it is told, unless that is obvious. */
+  /** Why the story includes this operation, unless that is obvious. */
   readonly remark?: string;
 }
 
 /**
- * If a violation has too many operations, the story shows only the `first` and the `last` ones. A failure belongs to a
- * stall only if it is among the first `attempts`.
+ * If a violation has too many operations, the story shows only the `first` and the `last` ones. A failed operation is
+ * shown for a stall only if it is among the first `attempts` operations after the stall began.
  */
 const MOST = { first: 3, last: 9, attempts: 20, words: 6, wordLength: 200 };
 /** How the sentences of the linearizability checker refer to an operation. */
@@ -24,8 +24,8 @@ const REFERENCE = /process \d+'s [^()]*\(index (\d+)/g;
 const OTHER_NUMBERS = /\(index [^)]*\)|\b(?:process|position) \d+|\b[\d.]+ (?:ms|s|min)\b/g;
 
 /**
- * The operations that tell a violation, and its key and values. `stalledAt` is set for a stall or an outage: when the service should have
- * worked, and did not.
+ * The operations that make up the story of a violation, and the violation's key and values. `stalledAt` is set for a
+ * stall or an outage. It is the time from which the service should have worked but did not.
  */
 export function findOperations(
   check: CheckReport,
@@ -56,8 +56,9 @@ export function findOperations(
 }
 
 /**
- * Of an element that was acknowledged and that a read lacks: the last read that has it, and the first one since that does not. Outside a
- * set each node has its own copy, so only the reads on the node that lacks the element count.
+ * For an element that was acknowledged but is missing from a read, finds the last read that contains it and the first
+ * later read that does not. In workloads other than a set, each node has its own copy, so only reads on the node that
+ * lacks the element count.
  */
 export function findReadsOfLost(
   check: CheckReport,
@@ -96,7 +97,7 @@ function nodeOf({ invoke, completion }: PairedOperation): string | undefined {
   return completion?.node ?? invoke.node;
 }
 
-/** The arguments and results of these operations that the sentence mentions, in its order. */
+/** The arguments and results of these operations that the sentence mentions, in the order in which it mentions them. */
 function mentioned(sentence: string, operations: readonly PairedOperation[]): string[] {
   const text = sentence.replace(OTHER_NUMBERS, '');
   const values = operations.flatMap(({ invoke, completion }) => [
@@ -120,7 +121,10 @@ function scalarsOf(value: Json): string[] {
   return parts.slice(isStep ? 1 : 0).flatMap(scalarsOf);
 }
 
-/** Where reads disagree about a value, the operation that wrote it, if only one on that key had it as its argument. */
+/**
+ * For each value on which reads disagree, finds the operation that wrote it. The writer is known only if exactly one
+ * operation on that key had the value as its argument.
+ */
 function findOrigins(
   values: readonly string[],
   key: string,
@@ -141,7 +145,7 @@ function argumentOf({ invoke: { value } }: PairedOperation): string | undefined 
   return typeof value === 'string' || typeof value === 'number' ? String(value) : undefined;
 }
 
-/** The last operation like a failed one that succeeded before it, through the same node. */
+/** The last successful operation before `failed` that is similar to it and went through the same node. */
 function lastSuccess(failed: PairedOperation | undefined, operations: readonly PairedOperation[]): Told[] {
   if (failed === undefined) return [];
   const operation = operations.findLast(
@@ -154,7 +158,10 @@ function lastSuccess(failed: PairedOperation | undefined, operations: readonly P
   return operation === undefined ? [] : [{ operation, isEvidence: false, remark: 'an earlier success' }];
 }
 
-/** A stall names no operations. Its sentence may name a job that was accepted; otherwise the first failure since is told. */
+/**
+ * Finds operations for the story of a stall, which names none itself. If the stall's sentence names an accepted job,
+ * the story shows that job. Otherwise it shows the first operation that failed after the stall began.
+ */
 function aroundStall(
   sentence: string,
   operations: readonly PairedOperation[],

@@ -48,7 +48,7 @@ function tell(
   });
 }
 
-/** Evidence has an exclamation mark. */
+/** Summarizes each event in one line. Events that are evidence end in an exclamation mark. */
 function outline(story: Story | undefined): string[] | undefined {
   return story?.events.map(
     ({ time, kind, index, text, isEvidence }) =>
@@ -56,7 +56,7 @@ function outline(story: Story | undefined): string[] | undefined {
   );
 }
 
-it('tells the write, the faults, steps and leaders since, and the read that lacks it', () => {
+it('the story of a lost write shows the write, the later faults, steps and leaders, and the read that lacks the write', () => {
   const leader = (description: string, at: number) =>
     ({ kind: 'leader', description, time: at * SECOND }) as const;
   const story = tell(
@@ -89,7 +89,7 @@ it('tells the write, the faults, steps and leaders since, and the read that lack
   expect(story?.words).toEqual(['k', '7']);
 });
 
-it('adds the write of a value on which two reads disagree', () => {
+it('a story includes the write of a value on which two reads disagree', () => {
   const operations = [
     operation(1, 'add', 7),
     operation(5, 'read', null, { value: [7] }),
@@ -103,7 +103,7 @@ it('adds the write of a value on which two reads disagree', () => {
   expect(outline(story)).toEqual(['2 operation 1', '6 operation 5!', '8 operation 7!']);
 });
 
-it('adds a failed write to which only the sentence refers', () => {
+it("a story includes a failed write that only the violation's sentence mentions", () => {
   const operations = [operation(1, 'write', 0, { type: 'fail' }), operation(5, 'read', null, { value: 0 })];
   const sentence = "only process 0's write of 0 (index 1–2) wrote that.";
   expect(outline(tell('linearizable', { sentence, operations: [5] }, { operations }))).toEqual([
@@ -112,7 +112,7 @@ it('adds a failed write to which only the sentence refers', () => {
   ]);
 });
 
-it('tells a crash after the last faults, with the steps that an older release listed as text', () => {
+it('the story of a crash includes the preceding faults, and the steps that an older release stored as text', () => {
   const evidence = 'at 500 ms n1 paused; at 1 min 2 s n1 resumed';
   const story = tell(
     'crashes',
@@ -136,7 +136,7 @@ it('tells a crash after the last faults, with the steps that an older release li
   ]);
 });
 
-it('tells a loss of service from the success before it', () => {
+it('the story of a loss of service begins with the last successful operation', () => {
   const operations = [
     operation(1, 'write', 1),
     operation(3, 'write', 1, { node: 'n2' }),
@@ -156,7 +156,7 @@ it('tells a loss of service from the success before it', () => {
   ]);
 });
 
-it('tells a stall with the job that it names', () => {
+it('the story of a stall includes the job that the violation names', () => {
   const story = tell(
     'liveness',
     { sentence: '2 jobs were not done (order 3 was not shipped).' },
@@ -175,7 +175,7 @@ it('tells a stall with the job that it names', () => {
   expect(story?.words).toEqual(['3']);
 });
 
-it('tells the transactions of a cycle, but none of an anomaly that is allowed', async () => {
+it('a story shows the transactions of a cycle, and an allowed anomaly gets no story', async () => {
   const { story } = reportData(await skewedRun('serializable'));
   expect(story?.events.map(({ index }) => index)).toEqual([2, 3]);
   expect(story?.words).toEqual(['1', 'y']);
@@ -186,7 +186,7 @@ const LOST = { sentence: 'add of 7 to k is lost.', key: 'k', operations: [10, 30
 const ADD = operation(10, 'add', 7);
 const FINAL_READ = operation(30, 'read', null, { value: [] });
 
-it('gives a fault the time at which its injection began, in the story and in the data of the page', () => {
+it("a fault is dated from the start of its injection, both in the story and in the page's data", () => {
   const windows = [fault('slow', 15, 40, { measured: { injectMs: 3000 } })];
   expect(tell('set', LOST, { operations: [ADD, FINAL_READ], windows })?.events[1]).toMatchObject({
     time: 12 * SECOND,
@@ -206,12 +206,12 @@ it.each([
   [['cuts-links', 'isolates'], 'n1 reconnected'],
   [['cuts-links'], 'the cut links are restored'],
   [['pauses', 'interrupts-recovery'], 'no longer in force: it'],
-] as const)('words the end of a fault that %j by its effect', (effects, text) => {
+] as const)('a story describes the end of a fault according to its effects: %j', (effects, text) => {
   const windows = [fault('it', 15, 20, { effects, nodes: ['n1'] })];
   expect(outline(tell('set', LOST, { operations: [ADD, FINAL_READ], windows }))).toContain(`20 heal ${text}`);
 });
 
-it('tells the last read that has a lost element and the first that lacks it', () => {
+it('a story shows the last read that contains a lost element and the first read that lacks it', () => {
   const read = (at: number, value: number[], node = 'n1') => operation(at, 'read', null, { value, node });
   const reads = [read(12, []), read(14, [7]), read(16, [7], 'n2'), read(18, []), read(20, [])];
   const operations = [read(1, []), ADD, ...reads, FINAL_READ];
@@ -224,7 +224,7 @@ it('tells the last read that has a lost element and the first that lacks it', ()
   ]);
 });
 
-it('says that no fault was in force at the write, unless one was being injected', () => {
+it('a story remarks that no fault was active during the write, unless a fault was being injected at that time', () => {
   const remark = (window: FaultWindow) =>
     tell('set', LOST, { operations: [ADD, FINAL_READ], windows: [window] })?.remark;
   expect(remark(fault('later', 15, 20))).toMatch(

@@ -1,5 +1,6 @@
-// Tells the first violation of a run in the order of time: the operations that show it, and what happened to the cluster
-// meanwhile. Every event is a fact of the history. None is said to be the cause.
+// Builds the story of a run's first violation. The story lists, in chronological order, the operations that show the
+// violation and what happened to the cluster meanwhile. Every event is a fact from the history, and the story does not
+// claim that any of them is the cause.
 import type { CheckerViolation } from '../checkers/checker.ts';
 import { displayText } from '../history/display-text.ts';
 import type { CheckReport, Results } from '../verdict/results.ts';
@@ -16,7 +17,10 @@ type Notes = PairedHistory['notes'];
  */
 const NEAREST_FAULTS = 2;
 
-/** Undefined unless the run is invalid and a violation has a place in time. `isWhole`: the history is no excerpt. */
+/**
+ * Returns undefined unless the run is invalid and has a violation with a known time. `isWhole` says that `history` is
+ * the complete history and not an excerpt.
+ */
 export function tellViolation(
   checks: readonly CheckReport[],
   results: Results,
@@ -64,7 +68,7 @@ function toEvent({ operation: { invoke, completion }, isEvidence, remark }: Told
   return { time, kind: 'operation', index: invoke.index, text: remark ?? '', isEvidence };
 }
 
-/** What shows a violation that names no operations. */
+/** The events that show a violation which names no operations, such as a crash or a stall. */
 function momentsOf(
   { name }: CheckReport,
   { period, sentence }: CheckerViolation,
@@ -90,7 +94,10 @@ function momentsOf(
   }
 }
 
-/** The faults in force between two moments, or else the last one before. `looksBack`: at least the last few. */
+/**
+ * The faults that were active between two times or, if there were none, the last fault before them. With `looksBack`,
+ * the last few faults are always included.
+ */
 function faultsOf({ faults }: Results, from: number, to: number, looksBack: boolean): FaultWindow[] {
   const begun = faults.windows
     .map(fromInjection)
@@ -117,7 +124,10 @@ function faultEvents(fault: FaultWindow, until: number): StoryEvent[] {
   ].filter(({ time }) => time <= until);
 }
 
-/** A fault between a write and a read looks like the cause, although the write may have been lost before it. */
+/**
+ * Adds a remark if no fault was active during the write. A fault between the write and the read looks like the cause,
+ * although the write may have been lost before that fault.
+ */
 function remarkOnFaults(told: readonly Told[], faults: readonly FaultWindow[]): { remark?: string } {
   const named = told.filter(({ isEvidence }) => isEvidence).map(({ operation }) => operation);
   const [write, other] = named.filter(({ invoke }) => invoke.value !== null);
@@ -138,7 +148,7 @@ function remarkOnFaults(told: readonly Told[], faults: readonly FaultWindow[]): 
   };
 }
 
-/** Adds to the story of a stall what each stalled service had logged last when the runner gave up. */
+/** Extends the story of a stall with the last line that each stalled service had logged when the runner gave up. */
 export function withLastLogLines(story: Story, notes: Notes, logs: readonly LogExcerpt[]): Story {
   const stalled = notes.find(({ kind, time }) => kind === 'stall' && time === story.to)?.nodes ?? [];
   const lastLines = logs.flatMap(({ node, lines }): StoryEvent[] => {
@@ -150,7 +160,7 @@ export function withLastLogLines(story: Story, notes: Notes, logs: readonly LogE
   return { ...story, events: [...lastLines, ...story.events].sort((a, b) => a.time - b.time) };
 }
 
-/** Who led at the beginning, and every change of leader and every exit from then on. */
+/** The events for the leader at the beginning of the story, and for every later change of leader and every exit. */
 function noteEvents(notes: Notes, from: number, to: number): StoryEvent[] {
   const leaderBefore = notes.findLast(({ kind, time }) => kind === 'leader' && time < from);
   const staleBefore = notes.findLast(({ kind, time, at = time }) => kind === 'stale-leader' && at < from);

@@ -10,13 +10,16 @@ export interface SyntheticOptions {
   readonly processes: number;
   readonly seed?: number;
   readonly faults?: boolean;
-  /** Makes one read return an overwritten value, and the verdict say so. */
+  /** Makes one read return an overwritten value, and makes the verdict report that. */
   readonly stale?: boolean;
 }
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** A run as a healthy cluster under faults would leave it behind: linearizable by construction, and the same for a seed. */
+/**
+ * Synthesizes the record of a run of a healthy cluster under faults. The history is linearizable by construction, and
+ * the same seed gives the same run.
+ */
 export function synthesize(options: SyntheticOptions): ReportInput {
   const random = lcg(options.seed ?? 7);
   const { windows, reigns, outages } = options.faults === false ? calm(options) : nemesis(options);

@@ -3,7 +3,10 @@ import type { OperationEvent } from '../history/event.ts';
 import type { ReportInput } from './render-report.ts';
 import { synthesize } from './synthetic.test.support.ts';
 
-/** A run whose transactions 2 and 3 show write skew on the keys 1 and `other`, judged at a level. */
+/**
+ * A run that is judged at the given isolation level. Its transactions 2 and 3 show write skew on the keys 1 and
+ * `other`.
+ */
 export async function skewedRun(level: Parameters<typeof isolation>[1], other = 'y'): Promise<ReportInput> {
   const [first, left, right] = [
     [['append', 'z', 1]],

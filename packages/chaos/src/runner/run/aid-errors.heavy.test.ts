@@ -20,17 +20,17 @@ import { MemoryStore, runInMemory } from './testing/memory-store.test.support.ts
 
 useVirtualTime();
 
-/** One correct server, which gets both aids unless the run withholds them. */
+/** One correct server. It gets both aids (the runner's disk and clock) unless the run withholds them. */
 class Server extends ScriptedEnvironment {
   override nodes = [addressOf('n1')];
   override leader = 'n1';
   readonly store = new MemoryStore('set');
   aids: readonly Aid[] = [];
-  /** Counts the runs of a test, from 0. */
+  /** The number of this run among the runs of the test, starting at 0. */
   number = 0;
   restarts = 0;
 
-  /** They allow no fault. */
+  /** Fake disks that support no faults. */
   get disks(): Disks {
     const disks: Partial<Disks> = {
       wereMade: this.has('disk'),
@@ -55,7 +55,7 @@ class Server extends ScriptedEnvironment {
   }
 }
 
-/** What the server does instead of the right thing; undefined if it does that. */
+/** Returns the server's wrong outcome for an operation, or undefined if the server should behave correctly. */
 type Flaw = (
   server: Server,
   operation: Operation,
@@ -99,7 +99,7 @@ const LOST = { type: 'ok' } as const;
 const REFUSED = { type: 'fail' } as const;
 const CROSS_DEVICE = { type: 'fail', error: 'EXDEV: cross-device link not permitted' } as const;
 
-it('does not repeat a healthy run', async () => {
+it('the runner does not repeat a healthy run', async () => {
   const { results, servers } = await run(() => undefined);
   expect([results.verdict, servers.length]).toEqual(['valid', 1]);
 });
@@ -111,7 +111,7 @@ it.each<[string, Flaw]>([
     'fails late with EXDEV',
     ({ store }, { f }) => (store.count >= 250 && f === 'add' ? CROSS_DEVICE : undefined),
   ],
-])('repeats the run without the disk for a system that %s only with that disk', async (_, flaw) => {
+])('the runner repeats the run without its own disk if the system %s only with that disk', async (_, flaw) => {
   const { results, servers } = await run((server, ...rest) =>
     server.has('disk') ? flaw(server, ...rest) : undefined,
   );
@@ -126,7 +126,7 @@ it.each<[string, Flaw]>([
     'loses writes, and later fails with EXDEV',
     (_, { f, value }) => (f === 'add' ? (Number(value) < 50 ? LOST : CROSS_DEVICE) : undefined),
   ],
-])('keeps the verdict on a system that %s with the disk, and does not blame an aid', async (_, flaw) => {
+])("the runner keeps the verdict and blames no aid if the system %s with the runner's disk", async (_, flaw) => {
   const { experiment, results, servers } = await run((server, ...rest) =>
     server.has('disk') ? flaw(server, ...rest) : undefined,
   );
@@ -140,7 +140,7 @@ it.each<[string, Flaw]>([
     'answers wrongly before any fault',
     ({ store }, { f }) => (store.count < 5 && f === 'read' ? { type: 'ok', value: [-1] } : undefined),
   ],
-])('says how to run a system that %s without the aids, and what that leaves untested', async (_, flaw) => {
+])('for a system that %s, the summary says how to run without the aids and what is then untested', async (_, flaw) => {
   const { experiment, results, servers } = await run(flaw);
   expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
   expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toMatch(
@@ -156,7 +156,7 @@ it.each([
   ['valid', 'Exception in thread T:\nTraceback:\n    time.sleep(1)\nOSError: [Errno 22] Invalid argument\n'],
   ['invalid', 'Exception in thread T:\nOSError: No space left on device, in every run\n'],
   ['invalid', 'Error: EXDEV: cross-device link not permitted\n    at a.js:1:1\ncopied instead\n'],
-])('is %s if the first run loses writes and logs %j', async (verdict, log) => {
+])('the verdict is %s if the first run loses writes and logs %j', async (verdict, log) => {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-log-'));
   onTestFinished(() => rm(folder, { recursive: true }));
   for (const name of log.includes('every run') ? ['0', '1'] : ['0']) await writeFile(join(folder, name), log);
@@ -169,7 +169,7 @@ it.each([
   expect(results.verdict).toBe(verdict);
 });
 
-it('says once under `Untested` what to install for the clock faults', async () => {
+it('the summary says only once, under `Untested`, what to install for the clock faults', async () => {
   const { experiment, results } = await run(() => undefined);
   const reason = 'libfaketime is not installed: apt-get install libfaketime';
   const leftOut = ['clock-jump', 'clock-drift'].map((kind) => ({ kind, reason }));
@@ -177,7 +177,7 @@ it('says once under `Untested` what to install for the clock faults', async () =
   expect(untested.split(reason)).toHaveLength(2);
 });
 
-it('names the aid that it left out, and keeps the folder of the first run but not that of a failed start', async () => {
+it('the runner names the aid that it left out, and keeps the folder of the first run but not the folder of a failed start', async () => {
   const { experiment, results, folder } = await run((server) => (server.has('clock') ? REFUSED : undefined));
   expect(summarize(experiment, results, '')).toMatch(
     /VALID.*\nAssumed: +The system does not work with the runner's clock.*clock faults are untested.*first run.*\n.*except: \['clock'\]/,
@@ -187,12 +187,12 @@ it('names the aid that it left out, and keeps the folder of the first run but no
   expect(await realpath(join(parent, 'latest'))).toBe(await realpath(folder.path));
 });
 
-it('leaves out both aids if each breaks the system', async () => {
+it('the runner leaves out both aids if each of them breaks the system', async () => {
   const { results, servers } = await run(({ aids }) => (aids.length > 0 ? REFUSED : undefined));
   expect([results.verdict, servers.at(-1)?.aids]).toEqual(['valid', []]);
 });
 
-it('leaves out an aid that prevents the start, and reports a start that fails anyway', async () => {
+it('the runner leaves out an aid that prevents the start, and reports a start that also fails without aids', async () => {
   const failsIf = (fails: (server: Server) => boolean) => (server: Server) => {
     if (fails(server)) server.start = () => Promise.reject(new ChaosError('environment_failed', 'no start'));
   };
@@ -208,12 +208,12 @@ it('leaves out an aid that prevents the start, and reports a start that fails an
 
 const losesInAJump: Flaw = ({ skewed, store }) => void (skewed.size > 0 && store.forget());
 
-it('keeps a bug that needs a jump of the clock', async () => {
+it('the runner does not blame its clock for a bug that needs a clock jump', async () => {
   const { results, servers } = await run(losesInAJump);
   expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
 });
 
-it('finds a bug that needs a clock jump even in a system that does not work with the disk', async () => {
+it("the runner finds a bug that needs a clock jump even if the system does not work with the runner's disk", async () => {
   const { results, servers } = await run((server, ...rest) =>
     server.has('disk') ? REFUSED : losesInAJump(server, ...rest),
   );
@@ -222,7 +222,7 @@ it('finds a bug that needs a clock jump even in a system that does not work with
   expect(servers.length).toBe(2);
 });
 
-it('keeps a wrong answer, although an aid stops the system too', async () => {
+it('the runner still reports a wrong answer if an aid also stops the system', async () => {
   const { results } = await run((server, { f, value }) => {
     if (server.number === 0 && f === 'read') return { type: 'ok', value: [value ?? -1] };
     return server.has('disk') && f === 'add' ? REFUSED : undefined;
@@ -230,7 +230,7 @@ it('keeps a wrong answer, although an aid stops the system too', async () => {
   expect(results.verdict).toBe('invalid');
 });
 
-it('keeps an aid if the test names a fault that needs it', async () => {
+it('the runner keeps an aid if the test names a fault that needs it', async () => {
   const named = { nemesis: nemesis({ faults: ['clock-jump'] }) };
   const { results, servers } = await run((server) => (server.has('clock') ? REFUSED : undefined), named);
   expect([results.verdict === 'valid', servers.length]).toEqual([false, 1]);

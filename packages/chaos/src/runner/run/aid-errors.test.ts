@@ -9,9 +9,9 @@ import { fatalErrorsOf, quoteAidError } from './aid-errors.ts';
 import type { RunOutcome } from './run-experiment.ts';
 
 interface Story {
-  /** The output of a start that the runner ended. */
+  /** The output of an earlier process of the node, which the runner stopped. */
   readonly earlier?: string;
-  /** The output of each start that crashed. */
+  /** The output of each process of the node that crashed. */
   readonly crashes: readonly string[];
   readonly fault?: 'kill' | 'power-loss';
 }
@@ -53,11 +53,11 @@ it.each<[string, Story]>([
     'a handled error before another exception',
     { crashes: [`${THROWN}\n${UNCAUGHT.replace(THROWN, 'Error: bad index\n    at b (/app/a.js:2:1)')}`] },
   ],
-])('does not treat %s as the cause of a crash', (_, story) => {
+])('the runner does not treat %s as the cause of a crash', (_, story) => {
   expect(blamesDisk(story)).toBe(false);
 });
 
-it('does not mistake the line after the stack trace of a Java thread for its error', () => {
+it("the runner does not mistake the line after a Java thread's stack trace for that thread's error", () => {
   const earlier = `Exception in thread "a" java.lang.NullPointerException\n\tat A.run(A.java:1)\n${FULL}`;
   expect(blamesDisk({ earlier, crashes: [] })).toBe(false);
   expect(blamesDisk({ earlier: earlier.replace(FULL, `Caused by: ${FULL}`), crashes: [] })).toBe(true);
@@ -87,6 +87,6 @@ it.each<[string, Story]>([
   ['a fatal error before a shutdown', { crashes: [`10:00:07 PANIC: ${FULL}\n10:00:07 LOG: shut down`] }],
   ['an error before a shutdown', { crashes: [`ERROR ${FULL}\nshutting down`], fault: 'kill' }],
   ['an error that was tried again', { crashes: [Array(20).fill(`ERROR ${FULL}`).join('\n')] }],
-])('treats %s as the cause of a crash', (_, story) => {
+])('the runner treats %s as the cause of a crash', (_, story) => {
   expect(blamesDisk(story)).toBe(true);
 });

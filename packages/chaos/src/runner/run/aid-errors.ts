@@ -21,7 +21,7 @@ const RESTARTING: readonly Effect[] = ['stops', 'restarts', 'shuts-down'];
 const THREAD_END =
   /(?:^Exception in thread |terminated with exception|panicked at ).*\n(?:Traceback.*\n(?:[ \t].*\n)*.*|(?:(?:[ \t]|Caused by: ).*\n?)+|.*)/gm;
 
-/** The line of the first of these texts that has an error of the aid. */
+/** Returns the line that contains an error caused by the aid, from the first of these texts that has such an error. */
 export function quoteAidError(aid: Aid, texts: readonly string[]): string | undefined {
   for (const text of texts) {
     const at = text.search(ERRORS[aid]);
@@ -31,7 +31,7 @@ export function quoteAidError(aid: Aid, texts: readonly string[]): string | unde
 }
 
 /**
- * The errors that can explain the failure of a run. If the system has taken writes and then given a wrong answer, an
+ * The errors that can explain the failure of a run. If the system has accepted writes and then given a wrong answer, an
  * error that merely stops the system does not explain that answer.
  */
 export function fatalErrorsOf(outcome: RunOutcome, hasWritten: boolean): string[] {
@@ -45,7 +45,7 @@ export function fatalErrorsOf(outcome: RunOutcome, hasWritten: boolean): string[
   return hasWrongAnswer(results) ? ofThreads : [...ofThreads, ...lasting];
 }
 
-/** The logs of the nodes, without their warnings of an error of the disk. */
+/** The logs of the nodes, without the lines that mention an error of the runner's disk only as a warning. */
 export function logsOf({ folder, experiment }: RunOutcome): string[] {
   const isKept = (line: string): boolean => !(ERRORS.disk.test(line) && isWarning(line));
   return experiment.nodes.map((node) =>
@@ -74,7 +74,7 @@ function contextOf({ node, time }: Crash, { folder, results }: RunOutcome): Exit
   };
 }
 
-/** The errors of the functions that never succeeded again through some node. */
+/** The last error of each function that never succeeded again through one of the nodes. */
 function lastingErrorsOf(folder: RunOutcome['folder']): string[] {
   const errors = new Map<string, string>();
   for (const event of folder.history())

@@ -6,14 +6,14 @@ import { isTrace } from '../environment/process/exits/stack-frames.ts';
 
 /** What is known of an exit, besides the lines that were quoted for it. */
 export interface ExitContext {
-  /** The output of all starts of the node. */
+  /** The node's output from all of its processes. */
   readonly log: string;
   /**
-   * The lines that were quoted for each exit of the node. Missing if some exits may not have been recorded, or if the
-   * runner has not ended an earlier start of the node.
+   * The log lines that were quoted for each exit of the node. Undefined if some exits may not have been recorded, or if
+   * the runner never stopped an earlier process of the node.
    */
   readonly quotes: readonly (readonly string[])[] | undefined;
-  /** Whether the fault before the exit explains it too. */
+  /** Whether the preceding fault could also explain the exit. */
   readonly hasOtherCause: boolean;
 }
 
@@ -23,7 +23,7 @@ const LEVEL =
 const GOES_ON = /\b(?:instead|fall(?:s|ing)? ?back|ignor(?:ed|ing)|continuing)\b/i;
 /** Node.js ends its report of an uncaught exception with this line. */
 const UNCAUGHT = /^Node\.js v\d/;
-/** The lines that belong to the error before them, besides its trace. */
+/** Matches the lines, other than a stack trace, that continue the preceding error. */
 const SEQUEL = /^(?:$|[\s}\]]|Caused by: |note: |exit status \d)/;
 
 /** Whether the wording of a log line shows that the program continues. */
@@ -42,7 +42,8 @@ export function isFatalLine(line: string, quote: readonly string[], context: Exi
   const logged = placesIn(log);
   if (LEVEL.exec(line)?.groups?.['fatal'] !== undefined) return true;
   if (logged.some((at) => UNCAUGHT.test(lineAfter(log, at) ?? ''))) return true;
-  // A program that tries again before it gives up repeats the line within one start.
+  // If the line was also logged outside the quotes of the exits, a process has survived it. This does not hold if the
+  // quote itself repeats the line, because a program that retries before it gives up logs the error several times.
   const wasSurvived =
     quotes !== undefined && placesIn(quote).length === 1 && logged.length > placesIn(quotes.flat()).length;
   if (wasSurvived || isWarning(line)) return false;

@@ -22,7 +22,7 @@ interface FinalParts {
   readonly signal: AbortSignal;
 }
 
-/** What the final reads add to. */
+/** The records of the run to which the final reads add their results. */
 interface RunRecords {
   readonly recorder: Recorder;
   readonly runErrors: Reason[];

@@ -3,19 +3,25 @@ import { ChaosError } from '../../errors.ts';
 /** The signals that ask a process to end. */
 export const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** A terminal signals the whole process group, and npm forwards the signal too. */
+/**
+ * A signal that repeats within this time counts as the same interrupt. A terminal signals the whole process group, and
+ * npm forwards the signal too.
+ */
 const ECHO_MS = 1000;
 
-/** What ends a run ahead of time. */
+/** An interruption that ends a run early. */
 export interface Interrupt {
-  /** Aborted by the first signal: the run then stops, undoes every fault and keeps its history. Its reason has the signal's name as `cause`. */
+  /**
+   * Aborted by the first signal. The run then stops, undoes every fault and keeps its history. The abort reason has the
+   * signal's name as its `cause`.
+   */
   readonly signal: AbortSignal;
   dispose(): void;
 }
 
 /**
- * Listens to the signals that ask a process to end. One that comes a second after the first ends it at once, with exit code 255.
- * Only `endChildren` is awaited then.
+ * Listens for the signals that ask a process to end. A further signal that arrives at least one second after the first
+ * signal ends the process at once, with exit code 255. In that case only `endChildren` is awaited.
  */
 export function listenForInterrupts(
   log: (text: string) => void,
@@ -32,7 +38,8 @@ export function listenForInterrupts(
       return void endChildren().finally(() => process.exit(255));
     }
     log(`${name}: repairing all faults and stopping. Repeat to exit immediately.`);
-    // After a stall, timers run before the signals that came meanwhile, and immediates after them.
+    // Use `setImmediate` so that signals which arrived during a stall still count as echoes. After a stall, timers run
+    // before such signals are handled, and immediates run afterwards.
     setTimeout(() => setImmediate(() => (isEcho = false)), ECHO_MS).unref();
     controller.abort(new ChaosError('interrupted', 'the run was interrupted', { cause: name }));
   };

@@ -45,7 +45,7 @@ const nemesis: Nemesis = {
   },
 };
 
-/** An hour of a system that answers every operation with the same object. */
+/** An experiment that lasts an hour, with a system that answers every operation with the same object. */
 function experiment(workload: Workload): Experiment {
   return {
     name: 'own',
@@ -82,7 +82,7 @@ const noAnswers: Checker = {
 };
 
 describe('a run of a custom workload', () => {
-  it('stops at the first violation, reports on every checker, and is checked again', async () => {
+  it('stops at the first violation, reports the result of every checker, and can be checked again', async () => {
     const workload: Workload = {
       name: 'ask',
       generator: { f: 'ask' },
@@ -130,7 +130,7 @@ describe('a run of a custom workload', () => {
     expect(existsSync(join(store, 'latest', 'results.json'))).toBe(false);
   });
 
-  it('counts as built in only with the checkers of the built-in workload', () => {
+  it('is recorded as custom if it replaces the checkers of a built-in workload', () => {
     const set = workloads.set({ consistency: 'linearizable' });
     expect(recordOfWorkload(set)).toMatchObject({ workloadOptions: { consistency: 'linearizable' } });
     expect(recordOfWorkload({ ...set, checker: () => [] })).toMatchObject({ isOwnWorkload: true });

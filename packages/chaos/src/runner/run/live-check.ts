@@ -11,7 +11,9 @@ export class LiveCheck {
     recorder.subscribe((event) => this.#attempt(() => check.observe(event)));
   }
 
-  /** Aborted, with a `bad_test` error as its reason, once a checker has failed. The others still get the events. */
+  /**
+   * Aborted, with a `bad_test` error as its reason, once a checker has failed. The other checkers still get the events.
+   */
   get failure(): AbortSignal {
     return this.#failure.signal;
   }

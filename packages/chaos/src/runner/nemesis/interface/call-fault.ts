@@ -6,7 +6,10 @@ import type { Fault } from './fault.ts';
 
 const CALL_TIMEOUT_MS = 60_000;
 
-/** Calls a function of a fault, which may throw at once or never settle. Rejects with `bad_test` when its time is up. */
+/**
+ * Calls a function of a fault. That function may throw synchronously or never settle. Rejects with `bad_test` if the
+ * call times out.
+ */
 export async function callFault<Result>(
   fault: Fault,
   name: keyof Fault,

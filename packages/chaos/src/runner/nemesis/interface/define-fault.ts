@@ -25,7 +25,10 @@ export interface FaultDefinition<
 > extends Omit<Fault<Plan, State>, 'plan' | 'prepare' | 'start' | 'evidence' | 'stop'> {
   /** Draws the parameters of one injection from the seed. They must be JSON. */
   plan?(context: PlanContext): Plan;
-  /** Picks the nodes when the fault is due. `plan.target` is drawn for it unless `plan` returns one. */
+  /**
+   * Picks the nodes when the fault is due. If `plan` returns no target, a target is drawn and passed in as
+   * `plan.target`.
+   */
   prepare?(plan: Plan & TargetPlan, context: FaultContext): State | Promise<State>;
   start(state: State, context: FaultContext): unknown;
   /** Whether the fault had an effect on the system. Called when the fault ends, before `stop`. */

@@ -1,4 +1,4 @@
-// What the contexts of faults and nemeses offered in 0.3.0, in terms of the view of the run.
+// The fields that the contexts of faults and nemeses had in 0.3.0, implemented on top of the run's view.
 import { awaitWrite } from './await-write.ts';
 import type { ClientControl } from './fault.ts';
 import type { LiveRun } from './nemesis.ts';
@@ -29,7 +29,7 @@ export function deprecatedFaultFields(
   return {
     latestLeader: () => run.view.leaderTerms.at(-1)?.node,
     awaitWrite: async (timeoutMs) => ['taken', 'refused'].includes(await awaitWrite(run, timeoutMs)),
-    // The poller of roles records every leader that it sees.
+    // `noteLeader` does nothing, because the poller of roles already records every leader that it sees.
     clients: { holdDuring: (step) => run.clients.holdDuring(step), noteLeader: () => undefined },
   };
 }

@@ -7,9 +7,9 @@ export interface ScheduledFault {
   readonly stopMs: number;
   /** The name of the fault, and what its `plan` returned. */
   readonly action: { readonly kind: string };
-  /** The goal of the run that it serves. */
+  /** The goal of the run that this fault serves. */
   readonly goal?: string | undefined;
-  /** Set if the run can be valid although it has no effect. */
+  /** Set if the run can be valid even if this fault has no effect. */
   readonly isOptional?: boolean | undefined;
   /**
    * @internal Set if the fault only fills the remaining time of the run, and is dropped once that time is over. A
@@ -24,7 +24,7 @@ export interface LeftOutFault {
   readonly reason: string;
   /** Set if a longer run would include this kind. */
   readonly lacksTime?: boolean;
-  /** @internal Set if a system of this shape cannot have it in any environment. */
+  /** @internal Set if this kind cannot apply to a system of this shape in any environment. */
   readonly neverApplies?: boolean;
 }
 
@@ -40,19 +40,19 @@ export interface FaultPlan {
   readonly leftOut: readonly LeftOutFault[];
 }
 
-/** The planner sets `need`, and everything else only reads it. A run is inconclusive unless each required kind takes effect. */
+/** Only the planner sets `need`. A run is inconclusive unless each required kind takes effect. */
 export interface FaultToPlay extends Omit<ScheduledFault, 'isOptional'> {
   readonly need: 'required' | 'optional';
 }
 
-/** What the player gets. */
+/** The plan as the player receives it. */
 export interface Plan {
   readonly faults: readonly FaultToPlay[];
   readonly leftOut: readonly LeftOutFault[];
   /** The kinds that the test asks for explicitly. They are required even if they were left out. */
   readonly named: readonly string[];
   readonly durationMs?: number;
-  /** The least time between two faults, if the policy has gaps of an interval. */
+  /** The minimum time between two faults. It applies if the policy's `gaps` is `interval`. */
   readonly gapMs?: number | undefined;
   /**
    * Set for a stored plan, which was not drawn for this run. Each of its faults must be injected for its whole length.

@@ -31,7 +31,7 @@ export interface PlanContext {
   readonly random: Random;
   readonly nodes: readonly string[];
   readonly electionTimeoutMs: number;
-  /** What the schedule has already decided, so that a short run has each variant of a built-in fault. */
+  /** Parameters that the planner has already chosen, so that even a short run has each variant of a built-in fault. */
   readonly preset?: Readonly<Record<string, unknown>> | undefined;
   /** Draws a target that is the leader with this probability, and else any node. */
   target(leaderShare?: number): Target;
@@ -77,7 +77,7 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   readonly effects?: readonly Effect[];
   /** @internal Default `node`. */
   readonly reach?: Reach;
-  /** @internal How much longer than a usual fault it is planned for. */
+  /** @internal How much more time the plan gives this fault than a usual fault. */
   readonly extraMs?: number;
   /**
    * @internal Set if the fault finds enough bugs for a default run to inject it twice. The value is the length of the
@@ -93,11 +93,15 @@ export interface Fault<Plan extends object = object, State extends FaultState = 
   /** What the environment must set up before the nodes start. */
   readonly facilities?: readonly Facility[];
   /**
-   * What it occupies: `traffic`, `loss`, `links`, `clock`, `cpu`, `disk`, `process`, or a word of its own. Faults that
-   * share one of these never overlap, and `*` overlaps with nothing. Default: its name.
+   * The resources that the fault occupies: `traffic`, `loss`, `links`, `clock`, `cpu`, `disk`, `process`, or any other
+   * word. Faults that share a resource never overlap, and a fault that occupies `*` overlaps with nothing. Default: the
+   * fault's name.
    */
   readonly occupies?: readonly string[];
-  /** Set if the system needs long to recover from it, as from a change of members: the schedule leaves more time. */
+  /**
+   * Set if the system takes a long time to recover from the fault, as it does after a membership change. The schedule
+   * then leaves more time.
+   */
   readonly isSlow?: boolean;
   /** The deadline of each of its functions. Default: the experiment's `callTimeoutMs`. */
   readonly timeoutMs?: number;
@@ -133,7 +137,7 @@ export function isSequence({ effects = [] }: Fault): boolean {
   return effects.includes('interrupts-recovery');
 }
 
-/** The one of `faults` that this action of a plan names, with the traits that it has there. */
+/** Finds the fault in `faults` that a plan's action names, and returns it with the traits that apply to that action. */
 export function asPlanned(faults: readonly Fault[], action: { readonly kind: string }): Fault | undefined {
   const fault = faults.find(({ name }) => name === action.kind);
   return fault?.traitsOf === undefined ? fault : { ...fault, ...fault.traitsOf(action) };

@@ -19,7 +19,7 @@ export interface NemesisContext {
    * have tried no write since then, or if they choose their nodes themselves.
    */
   readonly writers?: (since: number) => readonly string[] | undefined;
-  /** To be called just before a fault is injected, so that the workload keeps what the fault could destroy. */
+  /** Call this just before injecting a fault, so that the workload preserves the data that the fault could destroy. */
   readonly beforeFault?: () => void;
   /** Milliseconds since the start of the main phase. */
   readonly elapsedMs: () => number;
@@ -55,17 +55,20 @@ export interface LiveRun {
   readonly policy: Policy;
   /** How long the system may take to recover. */
   readonly recoveryMs: number;
-  /** Within this time, some operation completes, unless the generator produces none. */
+  /** Some operation always completes within this time, unless the generator produces no operations. */
   readonly idleMs: number;
-  /** The time of the view. */
+  /** The current time, on the clock that the view uses. */
   now(): number;
   /** Waits for a condition on the view. False after `timeoutMs`, or when the run is stopped. */
   until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
-  /** Called when no fault is in force. Waits if a write seems to be lost. False if it stays missing, which ends the faults. */
+  /**
+   * Called when no fault is active. If a write seems to be lost, it waits for the write to reappear. Resolves to false
+   * if the write stays missing, and no further faults are then injected.
+   */
   awaitMissingData?(): Promise<boolean>;
   /** Whether the run must continue because too few operations have succeeded. */
   lacksOperations(): boolean;
-  /** These kinds turned out not to fit the system. */
+  /** Records that these kinds turned out not to fit the system. */
   leaveOut(faults: FaultPlan['leftOut']): void;
   /** Makes the run inconclusive. */
   report(code: ReasonCode, message: string): void;
@@ -101,24 +104,30 @@ export interface Nemesis {
   readonly planningMode?: NemesisMode | undefined;
   /** @internal The same nemesis for a thorough run. */
   thorough?(): Nemesis;
-  /** @internal The nemesis that follows a stored plan, with the same faults of the test's own. */
+  /** @internal Returns a nemesis that follows a stored plan and has the same user-defined faults as this one. */
   following?(plan: FaultPlan): Nemesis;
   /** The faults that it cannot inject, as far as that is known before the nodes start. The run prints them. */
   preflight?(environment: Environment): Promise<FaultPlan['leftOut']>;
   /** The plan that it will follow, which is stored with the run. Called once the nodes are up, before `namesIn`. */
   planIn?(environment: Environment, run: RunParameters): Promise<FaultPlan>;
-  /** Replaces `names` where the kinds depend on what the environment and its system support. Called once the nodes are up. */
+  /**
+   * Replaces `names` if the kinds of faults depend on what the environment and its system support. Called once the
+   * nodes are up.
+   */
   namesIn?(environment: Environment): Promise<readonly string[]>;
   /**
-   * Its signal is aborted this long after the time limit; the clients continue until `run` resolves. Default
+   * How long after the time limit the nemesis's signal is aborted. The clients continue until `run` resolves. Default
    * 0.
    */
   readonly overtimeMs?: number;
-  /** @internal The same for a run without a time limit. Default: `overtimeMs`. */
+  /** @internal The overtime of a run without a time limit. Default: `overtimeMs`. */
   readonly openEndedOvertimeMs?: number;
-  /** Runs its schedule and undoes every fault of it; resolves early once the signal is aborted. */
+  /** Runs the schedule and undoes all of its faults. Resolves early if the signal is aborted. */
   run(context: NemesisContext): Promise<void>;
 }
 
-/** The longest that late and repeated faults prolong a run: one with a time limit, one without, and a thorough one. */
+/**
+ * The maximum time by which late and repeated faults may prolong a run. The values apply to a run with a time limit, a
+ * run without a time limit, and a thorough run.
+ */
 export const OVERTIME_MS = { limited: 180_000, openEnded: 600_000, thorough: 7_200_000 } as const;

@@ -9,7 +9,7 @@ import { chooseNode } from './nodes.ts';
 useVirtualTime();
 
 it.each(['kill', 'partition-leader'] as const)(
-  'aims %s at the later of two leaders without terms',
+  'if two nodes claim to lead and report no terms, %s hits the newer leader',
   async (kind) => {
     const environment = new ScriptedEnvironment();
     const leaders = ['n4'];
@@ -29,7 +29,7 @@ it.each(['kill', 'partition-leader'] as const)(
   },
 );
 
-it('aims at a role that can lead if no node is the leader', async () => {
+it('chooseNode picks a node whose role can lead if the target is the leader and there is none', async () => {
   const environment = new ScriptedEnvironment();
   environment.leader = undefined;
   environment.nodes = environment.nodes.map((node, at) => ({ ...node, role: at < 2 ? 'data' : 'sentinel' }));

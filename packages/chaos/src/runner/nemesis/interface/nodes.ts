@@ -10,7 +10,7 @@ const LEADER_POLLS = 20;
 const RESTART = { pollMs: 75, polls: 200, mostMs: 40_000 };
 const POLL_MS = 250;
 
-/** What descriptions call the node that leads. */
+/** The term that descriptions use for the leading node. */
 export function leaderTitle(environment: Environment): string {
   if (guessesLeader(environment)) return 'the guessed leader';
   return environment.system.leadership === 'fixed' ? 'the primary' : 'the leader';
@@ -31,7 +31,7 @@ export async function chooseNode(
   const preferred = free.filter(
     (node) => target.prefer === 'anybody' || (node === leader) === (target.prefer === 'leader'),
   );
-  // During an election, a fault for the leader at least stays in a role that can lead.
+  // During an election there is no leader to hit, so prefer a node whose role can lead.
   const electable = environment.nodes
     .filter(
       (node) => target.prefer === 'leader' && free.includes(node.id) && hasStatus(environment.system, node),
@@ -51,7 +51,10 @@ export async function refuseIfEnded(environment: Environment, node: string): Pro
     throw new ChaosError('fault_refused', `${node} is not running`);
 }
 
-/** An election may be under way. Isolating a follower instead would be a different kind of fault. */
+/**
+ * Waits for a leader, since an election may be in progress. It never falls back to a follower, because isolating a
+ * follower would be a different kind of fault.
+ */
 export async function awaitLeader(context: FaultContext): Promise<string> {
   for (let attempt = 1; attempt <= LEADER_POLLS && !context.signal.aborted; attempt++) {
     const { leader } = await pollRoles(context.environment);
@@ -114,13 +117,13 @@ export function targetsOf({ nodes }: Environment): string[] {
   return nodes.filter(({ suffersFaults }) => suffersFaults !== false).map(({ id }) => id);
 }
 
-/** The nodes that have the role of `node`, itself included: a quorum is counted among these. */
+/** The nodes that have the same role as `node`, including `node` itself. A quorum is counted among these nodes. */
 export function peersOf({ nodes }: Environment, node: string | undefined): string[] {
   const role = nodes.find(({ id }) => id === node)?.role;
   return nodes.filter((other) => other.role === role).map(({ id }) => id);
 }
 
-/** The targets in the planned order, followed by those added since. */
+/** The nodes that faults may hit, in the planned order, followed by the nodes that were added after planning. */
 export function orderNodes(planned: readonly string[], environment: Environment): string[] {
   const ids = targetsOf(environment);
   const known = planned.filter((id) => ids.includes(id));

@@ -23,7 +23,7 @@ it.each<[string, NemesisMode | undefined, Parameters<typeof policyOf>[1], string
   ],
   ['the stored plan of a thorough run', { faults: 'stored', isThorough: true }, {}, 'thorough usual'],
   ['a nemesis of the test', undefined, OPEN, 'spread usual'],
-])('chooses the schedule and the gaps for %s', (_, mode, run, expected) => {
+])('policyOf chooses the schedule and the gaps for %s', (_, mode, run, expected) => {
   const { schedule, gaps } = policyOf({ planningMode: mode }, run);
   expect(`${schedule} ${gaps}`).toBe(expected);
 });

@@ -5,7 +5,7 @@ import type { Depth } from '../../history/run-notes.ts';
 
 /** What the options of a nemesis say. */
 export interface NemesisMode {
-  /** Whether the runner chooses the kinds of faults, the test lists them, or a stored plan has them. */
+  /** Where the kinds of faults come from: the runner's defaults, the test's list, or a stored plan. */
   readonly faults: 'default' | 'listed' | 'stored';
   readonly isThorough?: boolean | undefined;
   /**
@@ -30,7 +30,10 @@ export interface Policy {
   readonly hasEveryKind: boolean;
   /** Whether sequences are repeated, and every node is killed and isolated. */
   readonly hasRepetitions: boolean;
-  /** Whether random rounds fill the time that is left after the goals. A test that sets the length of faults has none. */
+  /**
+   * Whether random rounds fill the time that is left after the goals. A test that sets the length of its faults gets no
+   * random rounds.
+   */
   readonly hasRandomRounds: boolean;
   /**
    * Which of the harsher default faults must take effect. `quick` exempts the slow faults, because on a slow machine
@@ -41,14 +44,14 @@ export interface Policy {
   readonly gaps: 'short' | 'usual' | 'interval';
   /** Whether each recovery is awaited, and a fault that has missed its goal is tried again. */
   readonly awaitsRecovery: boolean;
-  /** Whether a system that takes no write after an optional outage may be waiting for an operator. */
+  /** Whether a system that accepts no writes after an optional outage may be waiting for an operator. */
   readonly mayNeedOperator: boolean;
   /**
    * Whether the run may exceed its nominal time to finish its plan, to wait for accepted work, or to reach the minimum
    * number of operations.
    */
   readonly extendsTime: boolean;
-  /** Whether the plan is longer than the time limit, and ends there. */
+  /** Whether the plan is longer than the time limit, and is cut short at that limit. */
   readonly endsAtLimit: boolean;
   /** The default for stopping at the first violation, which the options of the run can override. */
   readonly stopsAtFirstViolation: boolean;
@@ -71,7 +74,8 @@ export function policyOf(
   const { isOpenEnded = false, keepsMajority } = run;
   const [isDefault, isStored] = [mode.faults === 'default', mode.faults === 'stored'];
   const choosesDuration = isOpenEnded && !hasTimeLimit;
-  // A system that needs a running majority may take time to copy its data to a restarted node, which the runner cannot see.
+  // A system that needs a running majority may take time to copy its data to a restarted node. The runner cannot see
+  // that copying, so it leaves gaps between the faults.
   const needsGaps = hasInterval || keepsMajority !== undefined;
   const isPaced = choosesDuration && isDefault && !needsGaps;
   const schedule = isThorough ? 'thorough' : isPaced ? 'paced' : 'spread';

@@ -1,5 +1,6 @@
-// The goals that an application has beside those of its clusters. They are listed in the order of a default run: no service is
-// restarted before all of its dependencies were broken, since a restart repairs a service that has not recovered.
+// The goals that an application has in addition to the goals of its clusters. They are listed in the order of a default
+// run. No service is restarted until each of its dependencies has suffered its faults, because a restart would repair a
+// service that has not recovered.
 import {
   dependentsOf,
   isBackend,
@@ -11,11 +12,14 @@ import {
 } from '../../history/application.ts';
 import type { Goal } from './goals.ts';
 
-/** Longer than the first attempts of a driver to connect again, and than the usual timeouts of five and ten seconds. */
+/** Long enough to outlast a driver's first attempts to reconnect, and the usual timeouts of five and ten seconds. */
 const OUTAGE_MS = 10_000;
-/** Long enough for drivers to give up that stop after ten attempts, or after a minute. */
+/** Long enough to outlast drivers that give up after ten attempts or after a minute. */
 const EXTENDED_OUTAGE_MS = 70_000;
-/** TCP sends again 12.6 s after a loss, and then only after 25 s. */
+/**
+ * TCP retransmits 12.6 s after a loss, and then not again until 25 s. A silence of this length ends before the first of
+ * these retransmissions.
+ */
 const SILENCE_MS = 10_500;
 /** Longer than the shortest leases of locks and jobs. */
 const PAUSE_MS = 5000;
@@ -32,14 +36,15 @@ const EXTENDED_OUTAGE = {
   effect: 'stops',
   what: 'outage of over a minute',
   leastMs: EXTENDED_OUTAGE_MS,
-  // With the same preset as a shorter kill, it would take the place of that one.
+  // `isExtended` makes the preset distinct. Otherwise the planner would treat this outage as a longer version of the
+  // shorter kill, and drop that kill.
   presets: [{ isIdle: true, isExtended: true }],
   isThorough: true,
 } as const;
 /** A default run spends its time on the services that hold data. */
 const DEFERRED = { what: 'long fault of a stateless service', isThorough: true } as const;
 
-/** The service behind each dependency fails in every way, and the services that need it go on running. */
+/** Goals in which each service that others depend on fails in every way, while the dependent services keep running. */
 export function dependencyGoals(application: Application, targets: readonly string[]): Goal[] {
   const needed = application.services
     .filter((service) => dependentsOf(application, service).length > 0)
@@ -47,12 +52,13 @@ export function dependencyGoals(application: Application, targets: readonly stri
   const goalsOfService = (service: Service, on: Goal['on']): Goal[] => {
     const reset: Goal = { effect: 'resets-connections', what: 'reset of connections', on, presets: [RESET] };
     const isUsed = application.dependencies.some(({ to, isSeen }) => to === service.name && isSeen);
-    // Other goals take single replicas away.
+    // A replicated service gets only the reset here, because other goals already take down its individual replicas.
     if (isReplicated(service)) return isUsed ? [reset] : [];
     const address: Goal = { effect: 'changes-address', what: 'new address', on };
     const deferred = isBehindProxy(application, service) && DEFERRED;
     return [
-      // A worker without jobs waits in a blocking call, and one at work holds transactions. Each recovers by code of its own.
+      // Kill the dependency both while its callers are idle and while they are busy. An idle worker waits in a blocking
+      // call, whereas a busy worker holds transactions, and different code recovers from each case.
       {
         effect: 'stops',
         what: 'long outage',
@@ -74,8 +80,9 @@ export function dependencyGoals(application: Application, targets: readonly stri
 }
 
 /**
- * Each service that does the application's work is paused, deployed and killed in the middle of it. Replicas also lose their
- * dependencies one by one, while the others take over their locks and jobs. Then all services fail at once.
+ * Each service that does the application's work is paused, redeployed and killed while it is working. In addition, each
+ * replica in turn is cut off from its dependencies, while the other replicas take over its locks and jobs. Finally, all
+ * services fail at once.
  */
 export function serviceGoals(application: Application, targets: readonly string[]): Goal[] {
   const working = application.services.filter(
@@ -99,7 +106,7 @@ export function serviceGoals(application: Application, targets: readonly string[
   return goals.map((goal) => ({ ...goal, stage: 'services' }));
 }
 
-/** The goals for the first node of each service that suffers faults. */
+/** Collects the goals of each service, aimed at the first of its nodes that faults may hit. */
 function forEach(
   services: readonly Service[],
   targets: readonly string[],

@@ -16,7 +16,10 @@ function shopOn(nodes: readonly string[]): Application {
   };
 }
 
-/** The order in which a kill of the database, and then a fault of this kind with the same target, are played. */
+/**
+ * Plans a kill of the database followed by a fault of this kind with the same target, and returns the order in which
+ * they are played.
+ */
 function orderWith(kind: string, application: Application, target: Target): string[] {
   const planned = ['kill', kind].map((name, at): ScheduledFault => {
     const action = { kind: name, target };
@@ -52,7 +55,7 @@ describe('with a cluster of databases', () => {
   });
 });
 
-it('restarts each service after the services that need it, and a service without known traffic after the workers', () => {
+it('withDependenciesLast restarts each service after the services that need it, and a service without known traffic after the workers', () => {
   const names = ['db', 'pool', 'queue', 'mail', 'worker'];
   const needs = (from: string, to: string) => ({ from, to, isDeclared: true, isSeen: true });
   const application = {

@@ -1,5 +1,6 @@
-// A restart repairs a worker that has stopped for good. If the runner cannot see which jobs are done, only the final reads show
-// such a worker, so no restart may come between the faults of its dependencies and those reads.
+// A restart repairs a worker that is permanently stuck. If the runner cannot see which jobs are done, only the final
+// reads reveal such a worker. A worker must therefore not be restarted between the faults of its dependencies and the
+// final reads.
 import {
   dependentsOf,
   isBackend,

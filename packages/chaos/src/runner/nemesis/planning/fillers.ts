@@ -1,4 +1,4 @@
-// The faults that fill the time which is left once every goal and every kind has had its turn.
+// Fillers are the faults that use up the time that is left after all goals and all kinds of faults have been planned.
 import type { Random } from '../../../util/random.ts';
 import type { Fault } from '../interface/fault.ts';
 import { shuffle } from '../interface/shuffle.ts';

@@ -1,4 +1,5 @@
-// What a run shall achieve. The plan, the length of a run without a time limit, and `Untested` all follow from this list.
+// The goals that a run should achieve. The plan, the length of a run without a time limit, and the summary's line
+// `Untested` are all derived from this list.
 import type { Leadership } from '../../environment/system.ts';
 import { isCluster, type Application } from '../../history/application.ts';
 import type { Effect } from '../../history/effects.ts';
@@ -7,11 +8,13 @@ import { LONG_LAG_WRITES } from '../faults/sequences/thorough-sequences.ts';
 import type { PlanContext } from '../interface/fault.ts';
 import { dependencyGoals, serviceGoals } from './application-goals.ts';
 
-/** A fault with a certain effect has hit certain nodes. */
+/** A goal is met once a fault with a certain effect has hit certain nodes. */
 export interface Goal {
   readonly effect: Effect;
   readonly on: 'the leader' | 'a majority' | 'all nodes' | 'any node' | { readonly node: string };
-  /** Set if `on` stands for an unknown leader, so that a fault on any of these nodes meets the goal. */
+  /**
+   * Set if the leader is unknown and `on` is only a stand-in for it. A fault on any of these nodes then meets the goal.
+   */
   readonly among?: readonly string[];
   /** What is done to the nodes, such as `kill`. */
   readonly what: string;
@@ -19,41 +22,50 @@ export interface Goal {
   readonly leastMs?: number;
   /** How many writes a node must miss. */
   readonly leastWrites?: number;
-  /** Set if only a thorough run has it. */
+  /** Set if only a thorough run has this goal. */
   readonly isThorough?: boolean;
-  /** Set if it only repeats the fault of another goal, on another node or later. */
+  /** Set if this goal only repeats the fault of another goal, on a different node or at a later time. */
   readonly isRepetition?: boolean;
-  /** Set if the links and a disk are slow meanwhile. */
+  /** Set if the links and a disk must be slow during the fault. */
   readonly isSlowedDown?: boolean;
   /** Set if the fault must come as soon as the replicas have caught up. */
   readonly isEarly?: boolean;
-  /** Set if it stands for its class in the first round of a default run. */
+  /** Set if this goal represents its class of fault in the first pass of a default run. */
   readonly isFirst?: boolean;
-  /** Of an application: whether it comes before or after the goals of its clusters. */
+  /**
+   * For a goal of an application: whether it comes before (`dependencies`) or after (`services`) the goals of the
+   * application's clusters.
+   */
   readonly stage?: 'dependencies' | 'services';
   /** Set if the node's links are slowed down first, so that the fault finds requests under way. */
   readonly isInMidWork?: boolean;
-  /** The plan has one fault for each of these. */
+  /** The plan gets one fault for each of these presets. */
   readonly presets?: readonly PlanContext['preset'][];
 }
 
 /** `guessed`: the runner infers the leader from the messages of the nodes, and may find none. */
 export type KnownLeadership = Leadership | 'guessed';
 
-/** Where no leader is known, the nodes that stand for it. */
+/** Chooses the nodes that stand in for the leader when no leader is known. */
 export interface StandIns {
-  /** The nodes of a cluster in the order in which goals name them. The first stands for the leader. */
+  /** Puts the nodes of a cluster in the order in which goals name them. The first node stands in for the leader. */
   readonly order: (nodes: readonly string[]) => readonly string[];
-  /** Whether the early isolation goes to the first node that the test lists all the same, which is the usual first primary. */
+  /**
+   * Whether the early isolation hits the first node that the test lists, regardless of `order`. That node is usually
+   * the initial primary.
+   */
   readonly isolatesFirst: boolean;
 }
 
 const AS_LISTED: StandIns = { order: (nodes) => nodes, isolatesFirst: true };
 
-/** Elections of 10 to 12 s are a common default. */
+/** Many systems take 10 to 12 s for an election with their default settings. */
 const SLOW_ELECTION_MS = 12_000;
 
-/** The goals of a thorough run on these nodes, the most telling first. Other runs lack those with `isThorough`. */
+/**
+ * The goals of a thorough run on these nodes, with the most informative goals first. Other runs omit the goals that
+ * have `isThorough`.
+ */
 export function goalsOf(
   nodes: readonly string[],
   leadership: KnownLeadership,
@@ -78,11 +90,12 @@ function clusterGoals(nodes: readonly string[], leadership: KnownLeadership, sta
   const leader: Goal['on'] = standIn ?? 'the leader';
   const isolated = isEarly && standIns.isolatesFirst ? { node: nodes[0] as string } : leader;
   const others = each.filter(({ node }) => typeof isolated === 'string' || node !== isolated.node);
-  // Every node is killed and isolated, but only one suffers the other faults for a leader.
+  // Every node is killed and isolated, but the other faults that are meant for the leader hit only one node.
   const once = { on: leader, ...(isEarly && { among: nodes }) };
   const kill = { effect: 'stops', what: 'kill' } as const;
   const isolation = { effect: 'isolates', what: 'isolation' } as const;
-  // A node that falls far behind needs a snapshot. If the runner sees no elections, any node may need this long to be replaced.
+  // A long isolation makes a node fall so far behind that it needs a snapshot. Also, if the runner cannot see
+  // elections, any node may be the leader, and replacing it may take this long.
   const longIsolation = { ...isolation, what: 'long isolation', leastMs: SLOW_ELECTION_MS };
   const powerLoss = { effect: 'loses-unsynced-data', what: 'power loss', on: 'all nodes' } as const;
   const jumps = [CLOCK_JUMP_MS, -CLOCK_JUMP_MS].map((offsetMs) => ({ clocks: 'wall', offsetMs }));
@@ -107,14 +120,15 @@ function clusterGoals(nodes: readonly string[], leadership: KnownLeadership, sta
       { ...kill, on, isRepetition: true },
       { ...isolation, on, isRepetition: true },
     ]),
-    // Only a second recovery shows what the first has left on the disk.
+    // Repeat the power loss, because only a second recovery reveals what the first recovery has left on the disk.
     { ...powerLoss, presets: [{ isSecond: true }], isRepetition: true },
     { ...kill, on: 'a majority' },
     { effect: 'shuts-down', what: 'graceful stop', ...once, isFirst: true },
     ...(isKnown ? each.slice(-1) : others).map((on) => ({ ...longIsolation, on })),
     { effect: 'changes-members', what: 'change of members', on: 'any node' },
     { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node', isFirst: true },
-    // The first faults come alone. A node that another fault has cut off writes nothing.
+    // This goal has `isFirst` because such faults never overlap others. A node that another fault has cut off writes
+    // nothing, so a disk fault would have no effect on it.
     { effect: 'impairs-disk', what: 'disk fault', on: 'any node', isFirst: true },
     ...thoroughGoals(nodes),
   ];

@@ -11,7 +11,10 @@ const LEAST_GAP_MS = 1000;
  */
 export function keepFaults(plan: FaultPlan, kept: readonly ScheduledFault[], times = 1): FaultPlan {
   const once: ScheduledFault[] = [];
-  /** In the times of the original plan: when all faults so far have ended, and when the kept ones have. */
+  /**
+   * The time at which all faults seen so far have ended, and the time at which the kept faults have ended. Both are
+   * times in the original plan.
+   */
   const endMs = { all: 0, kept: 0 };
   let gapMs = 0;
   let savedMs = 0;

@@ -55,7 +55,7 @@ function lengthOf(entry: UnscheduledFault, stretch: number): number {
   const { fault, goal, extraMs = 0 } = entry;
   if (isSequence(fault)) return stretch * PACED_MS.sequence + extraMs;
   if (extraMs > 0) return SHORTEST_MS + extraMs;
-  // The other slow faults do all their work as they start.
+  // The remaining slow faults do all their work in `start`, so they need not last long.
   if (reachesMajority(fault) || fault.isSlow === true) return PACED_MS.outage;
   const isBrief =
     goal !== undefined && !FIND_MORE_WITH_TIME.some((effect) => fault.effects?.includes(effect));
@@ -72,7 +72,10 @@ export function leastMsOf(windows: readonly Window[], options: TimetableOptions)
   return sum(windows.map((together) => lengthOfWindow(together, options) + (options.gapMs ?? PACED_MS.gap)));
 }
 
-/** Each length is drawn only when it is needed, after the parameters of the faults before it. The plan of a seed depends on that. */
+/**
+ * Draws each length lazily, after the parameters of the preceding faults have been drawn. Changing this order of the
+ * draws would change the plan that a seed produces.
+ */
 export function* pacedSlots(
   windows: readonly Window[],
   options: TimetableOptions,

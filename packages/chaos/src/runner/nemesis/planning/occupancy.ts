@@ -1,6 +1,9 @@
 import type { Fault } from '../interface/fault.ts';
 
-/** Overlapping faults begin in this order and end in the reverse one, so that each finds its nodes running. */
+/**
+ * Overlapping faults begin in this order and end in the reverse order, so that the nodes are running when each fault
+ * begins and ends.
+ */
 const NESTING = ['traffic', 'loss', 'clients', 'links', 'clock', 'cpu', 'disk', 'other', 'process'];
 
 function occupiedBy({ name, occupies = [name] }: Fault): readonly string[] {

@@ -78,7 +78,7 @@ import type { UnscheduledFault } from './windows.ts';
 
 export interface GoalOptions {
   readonly leadership: KnownLeadership;
-  /** Set if the test lists its faults. Such a plan has few faults, so none of them is reserved for the first node. */
+  /** Set if the test lists its faults. Such a plan has few faults, so no fault is reserved for the first node. */
   readonly listsFaults?: boolean;
   readonly application?: Application | undefined;
   /** The kinds that the test asks for, as lists in order of priority. Each kind is chosen once before anything else. */

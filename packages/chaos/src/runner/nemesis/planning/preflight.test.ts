@@ -13,7 +13,7 @@ import { nemesis } from '../make-nemesis.ts';
 
 useVirtualTime();
 
-it('names the faults that cannot be injected before a node starts', async () => {
+it('the preflight check reports the faults that cannot be injected, before any node starts', async () => {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-preflight-'));
   onTestFinished(() => rm(store, { recursive: true }));
   const system = defineSystem({ name: 'db', ports: { http: 80 }, command: () => ['never-started'] });

@@ -5,7 +5,7 @@ import type { LeftOutFault } from '../interface/fault-plan.ts';
 import type { Fault } from '../interface/fault.ts';
 import { lacking, neverApplies } from '../interface/lacking.ts';
 
-/** Except for local processes, support for these faults is tested inside the nodes, so the nodes must be running. */
+/** Support for these faults can be tested only inside running nodes, unless the nodes are local processes. */
 const TRIED_IN_NODES = faultsNamed(['network', 'bit-flip', 'truncate', 'cpu-starve', 'clock-shift']);
 
 /**

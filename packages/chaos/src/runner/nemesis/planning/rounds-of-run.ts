@@ -34,7 +34,8 @@ interface RoundsOfRun {
 export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
   const { environment, run, options, selection, suitable } = facts;
   const { policy, listsFaults = false } = options;
-  // If a test demands a share of successful operations, that share was chosen for one fault at a time.
+  // A test that demands a share of successful operations gets no random rounds, because that share was chosen for one
+  // fault at a time.
   const fills = policy.hasRandomRounds && selection.allowsRounds && run?.demandsAvailability !== true;
   if (!fills && !suitable.includes(randomRound)) return { faults: suitable, rounds: undefined };
   // Compare by identity, because a user's own fault may have the name of a built-in one.

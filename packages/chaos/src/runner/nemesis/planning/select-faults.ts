@@ -21,7 +21,10 @@ export interface FaultSelection {
   readonly groups: readonly (readonly Fault[])[];
   /** The default faults that may have no effect on a correct system, or from which it may not recover without help. */
   readonly harsh: readonly Fault[];
-  /** False if the test excludes random rounds or any sequence, since a round may take a sequence's steps by chance. */
+  /**
+   * False if the test excludes random rounds or any sequence. A round could perform the steps of an excluded sequence
+   * by chance.
+   */
   readonly allowsRounds: boolean;
   /** The faults that random rounds may use: the test's other faults, or the default faults if it lists only rounds. */
   readonly partsOfRounds: readonly Fault[];
@@ -57,7 +60,8 @@ export function selectFaults(
   }
   const names = given.map((each) => (typeof each === 'string' ? each : each.name));
   const listed = readFaults(given).filter((fault) => !excepted.includes(fault));
-  // An indirect match with `except` never removes a fault that the test names, nor the whole of a group that it names.
+  // A name in `except` also removes the faults that include its effects. But such an indirect match never removes a
+  // fault that the test names, nor all faults of a group that the test names.
   const groups = given.map((name) => {
     const members = listed.filter((fault) => FAULTS.some((one) => one.fault === fault && one.group === name));
     return members.some(isAllowed) ? members.filter(isAllowed) : members;
@@ -92,7 +96,7 @@ const WIDTH: Readonly<Record<Reach, number>> = {
   all: 3,
 };
 
-/** Whether `whole` does all that `part` does, to at least as many nodes. */
+/** Whether the fault `whole` has all the effects of the fault `part`, on at least as many nodes. */
 function isPartOf(part: Fault, whole: Fault): boolean {
   if (FAULTS.some(({ fault, steps }) => fault === whole && steps?.includes(part))) return true;
   const { effects = [], reach = 'node' } = part;

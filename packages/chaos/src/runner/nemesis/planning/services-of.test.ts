@@ -29,7 +29,7 @@ it.each<[Record<string, number>, Partial<SystemUnderTest>, string[] | undefined]
   [{ primary: 1, standby: 2 }, {}, undefined],
   [{ proxy: 1, primary: 1, standby: 2 }, { rolesWithoutStatus: ['proxy'] }, ['primary+standby', 'proxy']],
   [{ api: 2, db: 1 }, NO_LEADER, ['api', 'db']],
-])('the nodes %j of the system %j are the services %j', (counts, system, names) => {
+])('given the nodes %j and the system %j, servicesOf finds the services %j', (counts, system, names) => {
   expect(servicesOf(environmentOf(counts, system))?.map(({ name }) => name)).toEqual(names);
 });
 
@@ -39,7 +39,7 @@ it.each<[Link[], string]>([
     [{ from: 'worker1', to: 'queue1' }],
     'worker needs queue (inferred from traffic); mailer needs no other service',
   ],
-])('with the open connections %j, %s', async (callers, description) => {
+])('given the open connections %j, findApplication concludes that %s', async (callers, description) => {
   const environment = environmentOf({ queue: 1, worker: 1, mailer: 1 }, NO_LEADER);
   environment.sends = ({ from, to }) => ![from, to].includes('mailer1');
   const linkRules = { callers: async () => callers };

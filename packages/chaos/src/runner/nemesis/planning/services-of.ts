@@ -6,9 +6,9 @@ import { isReplicated, type Application, type Dependency, type Service } from '.
 type Shape = Pick<Environment, 'nodes' | 'system' | 'fixedAddresses'>;
 
 /**
- * Returns the services of an application, or undefined if the system is a cluster. It is a cluster if its nodes have a
- * single role, or if all roles take clients, or if it has a leader and replicas in every role, like Redis with its
- * sentinels.
+ * Returns the services of an application, or undefined if the system is a cluster. A system is a cluster in three
+ * cases: its nodes have a single role; all roles accept clients; or it has a leader and every role has replicas, as
+ * with Redis and its sentinels.
  */
 export function servicesOf({ nodes, system, fixedAddresses = [] }: Shape): Service[] | undefined {
   const roles = [...new Set(nodes.flatMap(({ role }) => role ?? []))];

@@ -37,7 +37,10 @@ export function thoroughWindows(faults: readonly Fault[], options: PlannerOption
   return windows;
 }
 
-/** The node with the slow disk must stay a member, so the change aims at a follower. */
+/**
+ * Adds slow links and a slow disk on the leader to a membership change. The change aims at a follower, because the node
+ * with the slow disk must stay a member.
+ */
 function slowedDown(together: Window, faults: readonly Fault[]): Window {
   const [entry] = together;
   if (entry?.isSlowedDown !== true || together.length > 1) return together;

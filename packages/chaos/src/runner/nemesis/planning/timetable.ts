@@ -11,11 +11,11 @@ export interface TimetableOptions {
   readonly seed: number;
   /** The nodes that faults aim at. */
   readonly nodes: readonly string[];
-  /** Set if the cluster has further nodes, which suffer no faults. */
+  /** Set if the cluster has additional nodes that faults must not hit. */
   readonly hasOtherNodes?: boolean;
   readonly durationMs: number;
   readonly electionTimeoutMs?: number;
-  /** The most faults at once. Default 1. */
+  /** The maximum number of faults that are active at once. Default 1. */
   readonly overlap?: number;
   /** Multiplies the length of faults and gaps. Default 1. */
   readonly stretch?: number;

@@ -15,32 +15,32 @@ function untested(...faults: readonly (readonly [Effect, string, number])[]): st
   return describeUnmet(view);
 }
 
-it('does not report goals that cannot apply to a single node with fixed members', () => {
+it('describeUnmet does not report goals that cannot apply to a single node with fixed membership', () => {
   const { view } = recordedView({ nodes: ['n1'], hasFixedMembers: true });
   expect(describeUnmet(view).join()).not.toMatch(/isolation|link|members/);
 });
 
-it('names the nodes that a class of fault missed, and the classes that were not tried', () => {
+it('describeUnmet names the nodes that a class of fault missed, and the classes that were not tried', () => {
   expect(untested(['stops', 'n2', 10], ['pauses', 'n1', 15], ['stops', 'n1', 30])).toEqual([
     'the run did not test a kill on the leader, all nodes at once, n3 or a majority',
     'not tried: isolation, power loss, rolling restart, clock fault, quick sequence, graceful stop, change of members, slow or lossy link, disk fault',
   ]);
 });
 
-it('counts a pause of any node as a pause of the leader if no leader is known', () => {
+it('a pause of any node counts as a pause of the leader if no leader is known', () => {
   const { view, at } = recordedView({ nodes: ['n1', 'n2', 'n3'], leadership: 'none' });
   at(1).startFault(faultOf({ effects: ['pauses'], nodes: ['n3'] }));
   at(2).stopFault(faultOf({ effects: ['pauses'], nodes: ['n3'] }));
   expect(findUnmetGoals(view).map(({ what }) => what)).not.toContain('pause');
 });
 
-it('judges a fault by the node that was the leader when the fault began', () => {
+it('a fault counts as hitting the leader only if its node was the leader when the fault began', () => {
   expect(untested(['stops', 'n3', 5], ['stops', 'n1', 10])[0]).toBe(
     'the run did not test a kill on all nodes at once, n2 or a majority',
   );
 });
 
-it('counts what the steps of a sequence did to a node', () => {
+it('the steps of a sequence count towards the goals for the nodes that they hit', () => {
   const nodes = ['n1', 'n2', 'n3'];
   const { view, at } = recordedView({ nodes });
   const fault = faultOf({ effects: ['cuts-links', 'restarts', 'interrupts-recovery'], nodes });

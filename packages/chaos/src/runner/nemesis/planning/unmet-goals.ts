@@ -55,8 +55,8 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
 }
 
 /**
- * Whether a thorough run would have the faults for this goal. Histories of older releases do not record that, so for
- * them the answer is true.
+ * Whether a thorough run would have the faults that this goal needs. Returns true for the histories of older releases,
+ * which do not record this information.
  */
 function isPlannable({ end }: RunView, { effect, isSlowedDown = false }: Goal): boolean {
   const needed: Effect[] = isSlowedDown ? [effect, 'degrades-links'] : [effect];

@@ -6,7 +6,7 @@ import { shuffle } from '../interface/shuffle.ts';
 import type { Goal } from './goals.ts';
 import { mayOverlap, nestingDepth } from './occupancy.ts';
 
-/** A fault that has been chosen, and has no time yet. */
+/** A fault that has been chosen, but has no start and stop times yet. */
 export interface UnscheduledFault {
   readonly fault: Fault;
   readonly preset?: PlanContext['preset'];

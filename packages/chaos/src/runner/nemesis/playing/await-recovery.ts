@@ -6,11 +6,12 @@ import { idsOf } from '../interface/nodes.ts';
 import type { InjectorOptions } from './injector.ts';
 
 /**
- * Between faults, a node gets this multiple of the usual recovery time, since a run that ends early has tested less.
+ * Between faults, a node gets this multiple of the usual recovery time. The wait is generous because a timeout ends the
+ * faults early, and the run then tests less.
  */
 const RECOVERY_FACTOR = 2;
 
-/** What an application, or a system with jobs, adds to the wait. */
+/** The additional waits for an application, or for a system that runs jobs. */
 export interface ServiceRecovery {
   /** How much longer than usual the recovery may take. */
   readonly extraMs: number;
@@ -20,7 +21,7 @@ export interface ServiceRecovery {
   reportFailures?(failing: string, timeoutMs: number): Promise<void>;
 }
 
-/** False if the system has not recovered, which ends the faults. */
+/** Resolves to false if the system has not recovered. No further faults are then injected. */
 export async function awaitRecovery(
   options: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
   description: string,
@@ -30,7 +31,8 @@ export async function awaitRecovery(
   if (run === undefined || run.view.run?.waived.includes('liveness') === true) return true;
   const timeoutMs = RECOVERY_FACTOR * run.recoveryMs + (services?.extraMs ?? 0);
   const wasRound = run.view.faults.all.at(-1)?.effects?.includes('overlaps-at-random') === true;
-  // The operations that began during a round, or during a fault of an application, may not have failed yet.
+  // Wait for a new write first. Operations that began during a random round, or during a fault of an application, may
+  // still be pending and about to fail.
   if ((services !== undefined || wasRound) && run.view.service.hasWrites)
     await awaitWrite(run, run.idleMs / 2);
   const failing = run.policy.awaitsRecovery || wasRound ? await findFailing(options, timeoutMs) : undefined;
@@ -45,7 +47,7 @@ export async function awaitRecovery(
   return false;
 }
 
-/** What still fails after `timeoutMs` without faults, such as `n2 took no write`. */
+/** Describes what still fails after `timeoutMs` without faults, such as `n2 took no write`. */
 async function findFailing(
   { run, environment }: Pick<InjectorOptions, 'run' | 'environment'>,
   timeoutMs: number,

@@ -6,7 +6,7 @@ import { nameOfGoal } from '../planning/goals.ts';
 import { findUnmetGoals } from '../planning/unmet-goals.ts';
 import { awaitRecovery } from './await-recovery.ts';
 
-/** The field `feedback` of a nemesis's context, in terms of the view of the run. */
+/** Builds the deprecated field `feedback` of a nemesis's context from the run's view. */
 export function deprecatedFeedback(context: NemesisContext, run: LiveRun): RunFeedback {
   const { view, recoveryMs } = run;
   return {

@@ -26,7 +26,10 @@ export interface Stall {
   readonly silent: readonly string[];
 }
 
-/** Such as `worker did not resume after redis was restarted`, and the nodes that it blames. */
+/**
+ * Returns the cause of a stall, such as `worker did not resume after redis was restarted`, and the nodes that are
+ * suspected.
+ */
 export function describeStall(
   application: Application,
   stall: Stall,
@@ -35,7 +38,8 @@ export function describeStall(
   const suspects = findSuspects(application, stall);
   const [victim = ''] = nodes;
   const phrase = nodes.length === 1 ? EVENTS.find(([effect]) => effects.includes(effect))?.[1] : undefined;
-  // A service that accepts the work may also do it, or may leave it to a service that is not a node.
+  // No service can be blamed in this case: a service that accepts the work may do it itself, or may pass it to a
+  // service that is not one of the nodes.
   const isOpen =
     stall.of === 'work' && stall.silent.length === 0 && suspects.some(({ hasClients }) => hasClients);
   const subject = isOpen ? 'the work' : suspects.map(({ name }) => name).join(' or ');

@@ -6,14 +6,17 @@ import { isolate } from '../faults/network/grudge.ts';
 import { includes } from '../faults/network/partition-evidence.ts';
 import { idsOf } from '../interface/nodes.ts';
 
-/** Infers the effects of a fault that declares none from its calls of the environment, until `close`. */
+/**
+ * Infers the effects of a fault that does not declare any. It watches the fault's calls to the environment until
+ * `close` is called.
+ */
 export class EffectWatch {
   readonly close: () => void;
   readonly #environment: Environment;
   readonly #seen = new Set<Effect>();
   readonly #topology: TopologyWatch;
 
-  /** `environment` must belong to a wrapper. */
+  /** `environment` must come from an `EnvironmentWrapper`, so that its calls can be intercepted. */
   constructor(environment: Environment) {
     const noting =
       (effect: Effect) =>

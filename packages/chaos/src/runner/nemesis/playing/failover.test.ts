@@ -64,14 +64,14 @@ function cluster(
 }
 
 describe.each(['elected', 'none'] as const)('a fault in a system whose leadership is %s', (leadership) => {
-  it('is held until another node has taken over, and has had time to take writes', async () => {
+  it('is held until another node has taken over and has had time to accept writes', async () => {
     expect(await cluster(leadership, 10_000)('partition-one', 'n1')).toEqual({
       lastedMs: 12_000,
       ...(leadership === 'elected' && { failoverMs: 10_000 }),
     });
   });
 
-  it('is held for a quick failover if it is planned to be brief', async () => {
+  it('is held until a quick failover has happened, even if it was planned to be shorter', async () => {
     expect(await cluster(leadership, 1800)('kill', 'n1', 1200)).toEqual({ lastedMs: 2100 });
   });
 
@@ -86,18 +86,18 @@ describe.each(['elected', 'none'] as const)('a fault in a system whose leadershi
   });
 });
 
-it('a fault on the leader is held although its last status came too late', async () => {
+it('a fault on the leader is held even if a late status reply has left the leader unknown', async () => {
   const play = cluster('elected', 13_000, false);
   expect(await play('partition-one', 'n3')).toEqual({ lastedMs: 3000 });
   expect(await play('partition-one', 'n1')).toEqual({ lastedMs: 12_000 });
 });
 
-it('a fault on the leader is held until the new one has taken a write, but not for ever', async () => {
+it('a fault on the leader is held until the new leader has accepted a write, but only up to a limit', async () => {
   expect((await cluster('elected', 2000, true, 7000)('partition-leader', 'n1')).lastedMs).toBe(7000);
   expect((await cluster('elected', 4000, true, Infinity)('partition-leader', 'n1')).lastedMs).toBe(14_000);
 });
 
-it('only one isolation is held for a deposed leader that keeps claiming to lead', async () => {
+it('only the first isolation is held while a deposed leader keeps claiming to lead', async () => {
   const play = cluster('elected', 2000, false, 0, 'n1');
   expect((await play('partition-leader', 'n1')).lastedMs).toBe(15_000);
   expect((await play('partition-one', 'n1')).lastedMs).toBe(3000);

@@ -7,9 +7,12 @@ import type { Measured } from '../interface/injection.ts';
 import type { NemesisContext } from '../interface/nemesis.ts';
 import { peersOf } from '../interface/nodes.ts';
 
-/** The longest that a fault is held, in election timeouts of the system; shorter if it is not known to have elections. */
+/**
+ * The maximum time for which a fault is held, in election timeouts. The limit is lower for a system that is not known
+ * to have elections.
+ */
 const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
-/** The new leader needs time to take writes that conflict with those of the old one. */
+/** The new leader needs time to accept writes that conflict with the writes of the old leader. */
 const AFTER_FAILOVER_MS = 2000;
 /**
  * The clients of a deposed leader spend most of their time waiting for writes, so they make few stale reads. The fault
@@ -17,13 +20,18 @@ const AFTER_FAILOVER_MS = 2000;
  */
 const TWO_LEADERS = { lengths: 4, mostMs: 12_000 };
 /**
- * How long a new leader, and the drivers that must find it, may take for their first write. Until that write, the new
- * leader may still fetch data that only the old leader has, as in MongoDB, and healing the fault would allow that.
+ * How long a new leader, and the drivers that must find it, may take for their first write. The fault is not healed
+ * before that write. Until then, the new leader may still fetch data that only the old leader has, as MongoDB does.
  */
 const FIRST_WRITE_MS = 8000;
-/** A failover within this many election timeouts, of at least a second each, is quick. */
+/**
+ * A failover counts as quick if it happens within this many election timeouts. A timeout of less than a second is
+ * counted as one second.
+ */
 const QUICK_TIMEOUTS = 2.5;
-/** After a quick failover, the clients of both leaders get this long. */
+/**
+ * After a quick failover, the fault is held this much longer, so that clients can use both the old and the new leader.
+ */
 const AFTER_QUICK_FAILOVER_MS = 300;
 const POLL_MS = 100;
 
@@ -37,15 +45,19 @@ export type Hold = (
 ) => Promise<Measured>;
 
 /**
- * Makes faults last long enough for a failover. A fault that has taken the leader away is held until another node leads
- * or, in a system without `status`, until another node takes writes. Once a kind has caused a failover, it is held only
- * for a quick one. If no new leader appears in time, later faults end as planned.
+ * Makes faults last long enough for a failover. A fault that disables the leader is held until another node leads. In a
+ * system without `status`, it is held until another node accepts writes. Once a kind of fault has caused a failover,
+ * later faults of that kind are held only as long as a quick failover takes. If no new leader appears in time, later
+ * faults end as planned.
  */
 export class FailoverWatch {
   readonly #run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>;
   readonly #seen = new Set<string>();
   #hasTimedOut = false;
-  /** One such fault is enough to see what a deposed leader answers. */
+  /**
+   * Set once a fault was held for the maximum time while two nodes claimed to lead. One such fault is enough to see
+   * what a deposed leader answers.
+   */
   #hasSeenTwoLeaders = false;
 
   constructor(run: Pick<NemesisContext, 'environment' | 'recorder' | 'leader' | 'writers'>) {
@@ -76,7 +88,8 @@ export class FailoverWatch {
       : Math.min(PATIENCE[leadership] * electionTimeoutMs, PATIENCE.mostMs);
     return async (context, effects, plannedMs = Infinity): Promise<Measured> => {
       if (!removesNodes(effects) || (isKnown && elapsedMs() >= quickMs)) return {};
-      // A write that began at the same time as the fault may still have succeeded.
+      // Ignore the writes of the first second, because a write that began at the same time as the fault may still have
+      // succeeded.
       const isReplaced = (): Promise<boolean> => this.#isReplaced(nodes, begin + 1e9);
       const wasOver = await isReplaced();
       for (let isDone = wasOver; !isDone; isDone = await isReplaced()) {

@@ -28,7 +28,7 @@ export interface InjectorOptions {
   /** The faults that the plan names. */
   readonly faults: readonly Fault[];
   readonly sink: FaultSink;
-  /** Whether a fault prefers a node that no other fault holds. Default false. */
+  /** Whether a fault prefers a node that no other active fault has hit. Default false. */
   readonly spreads?: boolean;
   readonly run?: LiveRun | undefined;
   /** Milliseconds since the moment that the plan's times count from. */
@@ -50,12 +50,12 @@ export interface ActiveFault {
   readonly context: FaultContext;
   readonly head: FaultHead;
   effects: readonly Effect[];
-  /** When it came into force, in the time of the plan. */
+  /** When the fault took effect, relative to the start of the plan. */
   begunMs?: number;
   injectMs?: number;
-  /** Set if the start failed: nothing that is seen later makes the fault count. */
+  /** Set if `start` failed. The fault then does not count, whatever is observed later. */
   failure?: string;
-  /** Kept for a second attempt to stop the fault. */
+  /** The fault's evidence, which is kept in case a second attempt to stop the fault is needed. */
   seen?: Evidence;
 }
 
@@ -101,7 +101,7 @@ export class Injector {
     return !this.#unfit.has(kind) && !this.#unsupported.has(kind);
   }
 
-  /** If the steps hang, the fault has no evidence. */
+  /** Waits until a fault has taken its last step. If the steps hang, the fault has no evidence. */
   async finishSteps(active: ActiveFault): Promise<void> {
     const { fault, state } = active;
     await this.#call(fault, 'finishSteps', () => fault.finishSteps?.(state)).catch(
@@ -210,7 +210,10 @@ export class Injector {
     };
   }
 
-  /** Takes the evidence of a fault and undoes it. `held`: what the player has measured. */
+  /**
+   * Collects the evidence of a fault and undoes the fault. `held` contains the player's measurements from the time in
+   * which it held the fault.
+   */
   async stop(active: ActiveFault, held: Measured = {}): Promise<void> {
     const { sink } = this.#options;
     const { fault, state, context, head, failure, injectMs = 0 } = active;
@@ -261,7 +264,10 @@ export function recordSkipped(sink: FaultSink, id: string, kind: string, reason:
   sink.stopFault(record);
 }
 
-/** A fault may come from JavaScript, and the history must stay readable. */
+/**
+ * Validates the state that a fault has returned. The fault may be written in untyped JavaScript, and an invalid state
+ * would make the history unreadable.
+ */
 function checkState(state: FaultState): FaultState {
   const { nodes, description } = (state ?? {}) as Partial<Record<keyof FaultState, unknown>>;
   if (

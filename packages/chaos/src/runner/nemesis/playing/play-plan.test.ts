@@ -10,7 +10,7 @@ import { ScriptedMembers } from '../testing/scripted-members.test.support.ts';
 useVirtualTime();
 
 describe('a nemesis', () => {
-  it('injects what is planned when it is due, and undoes it', async () => {
+  it('injects each planned fault when it is due, and undoes it', async () => {
     const environment = new ScriptedMembers();
     const plan = planFaults({ seed: 11, nodes: environment.nodes.map(({ id }) => id), durationMs: 120_000 });
     const { lines, outcome } = await play(environment, plan);
@@ -48,7 +48,7 @@ describe('a nemesis', () => {
     expect(lines.filter(({ f }) => f === 'start').map(({ atMs }) => atMs)).toEqual(starts);
   });
 
-  it('waits for a node that was restarted during another fault, once that has ended', async () => {
+  it('waits for a node that was restarted during another fault, once that other fault has ended', async () => {
     const environment = new ScriptedEnvironment();
     environment.restart = () => Promise.resolve();
     const during = (nowMs: number): void => void (nowMs >= 12_000 && environment.down.clear());
@@ -95,7 +95,7 @@ describe('a nemesis', () => {
     expect(late.lines[1]?.value).toMatchObject({ status: 'installed', nodes: ['n2'] });
   });
 
-  it('takes another node for a one-way partition when there is no leader, and says so', async () => {
+  it('chooses another node for a one-way partition when there is no leader, and says so', async () => {
     const environment = new ScriptedEnvironment();
     environment.leader = undefined;
     const { lines } = await play(
@@ -152,7 +152,7 @@ describe('a nemesis', () => {
     });
   });
 
-  it('skips what cannot be done here, and says why', async () => {
+  it('skips a fault that the environment does not support, and says why', async () => {
     const environment = new ScriptedEnvironment();
     environment.unavailable.add('pause');
     const { lines } = await play(environment, one({ kind: 'pause', target: LEADER }));
@@ -229,7 +229,7 @@ describe('a nemesis', () => {
     ]);
   });
 
-  it('begins nothing that could not end in time', async () => {
+  it('begins no fault that could not end in time', async () => {
     const environment = new ScriptedEnvironment();
     const plan: PlannedFault[] = [
       { id: 'a', startMs: 1000, stopMs: 4000, action: { kind: 'kill', target: LEADER } },

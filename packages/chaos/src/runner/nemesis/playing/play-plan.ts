@@ -9,11 +9,17 @@ import { SystemWaits, type WaitOptions } from './system-waits.ts';
 
 export interface PlayerOptions extends InjectorOptions, WaitOptions {
   readonly plan: Pick<Plan, 'faults' | 'named' | 'isStored' | 'gapMs'>;
-  /** How often a required kind that was refused or left no evidence is tried again after the plan. Default 0. */
+  /**
+   * How many times a required kind of fault is retried after the plan has ended, if the system refused the fault or no
+   * effect was observed. Default 0.
+   */
   readonly repeats?: number;
   /** A fault that could not end by this time is skipped. Default: there is no such time. */
   readonly untilMs?: number;
-  /** No fault begins after this time, once the faults that are active then have ended. */
+  /**
+   * After this time, the plan ends as soon as no fault is active. Until then, a new fault may still begin if it
+   * overlaps an active fault.
+   */
   readonly lastStartMs?: number;
   /** A filler that could not end by this time is dropped. */
   readonly fillsUntilMs?: number;
@@ -28,8 +34,9 @@ const QUIET_MS = 1000;
 const QUIET_IN_SERVICE_MS = 300;
 
 /**
- * A fault that cannot be injected is recorded and does not end the run. All faults are undone before this settles; it
- * rejects only if that fails, or if a function of a fault did not return.
+ * Plays the plan. A fault that cannot be injected is recorded, and does not end the run. All faults are undone before
+ * the returned promise settles. The promise rejects only if a fault could not be undone, or if one of a fault's
+ * functions did not return.
  */
 export async function playPlan(options: PlayerOptions): Promise<void> {
   const { plan, signal, elapsedMs, wait = pauseFor, untilMs = Infinity, lastStartMs = Infinity } = options;
@@ -74,7 +81,10 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
   }
 }
 
-/** Reports the kinds that the time limit has cut off as left out. A kind that the test names stays required. */
+/**
+ * Reports as left out the kinds of faults that were not reached before the time limit. A kind that the test names is
+ * not reported, and stays required.
+ */
 function leaveOutRest({ plan, run }: PlayerOptions, { ended }: Injector): void {
   const rest = [...new Set(plan.faults.map(({ action }) => action.kind))].filter(
     (kind) => !plan.named.includes(kind) && ended.every((fault) => fault.kind !== kind),

@@ -47,7 +47,8 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
     for (const fault of faults.filter(hasWorked)) if (isUnmet(fault)) yield again(fault);
     for (const fault of findDropped(options, injector)) if (injector.mayWork(fault)) yield again(fault);
   }
-  // Operations without faults would prove little.
+  // Keep injecting mild faults while the run collects more operations, because operations without faults would prove
+  // little.
   const mild = faults.filter(
     (fault) => hasWorked(fault) && injector.faultOf(fault)?.isSlow !== true && !is(mayRestartWorker, fault),
   );

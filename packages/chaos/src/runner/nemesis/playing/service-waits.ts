@@ -12,16 +12,22 @@ import type { ServiceRecovery } from './await-recovery.ts';
 import { describeStall, slowRecoveryHint, type Stall } from './describe-stall.ts';
 import type { Injector, InjectorOptions } from './injector.ts';
 
-/** The longest pause between two retransmissions of TCP. It also covers the usual heartbeats, and a back-off that has doubled for a minute. */
+/**
+ * The longest pause between two TCP retransmissions. This time also covers the usual heartbeat intervals, and a
+ * back-off that has been doubling for a minute.
+ */
 const SLOW_RECOVERY_MS = 120_000;
 
-/** A method that returns false ends the faults. */
+/** If a method returns false, no further faults are injected. */
 export class ServiceWaits {
   readonly #options: InjectorOptions;
   readonly #injector: Injector;
   readonly #run: LiveRun;
   readonly #application: Application;
-  /** Whether a service has lived through a fault since all work was last seen done, and so may hold a job that is stuck. */
+  /**
+   * Whether a service has survived a fault since the runner last saw all work done. Such a service may hold a job that
+   * is stuck.
+   */
   #mayHoldWork = false;
 
   private constructor(options: InjectorOptions, injector: Injector, run: LiveRun, application: Application) {
@@ -31,7 +37,7 @@ export class ServiceWaits {
     this.#application = application;
   }
 
-  /** Undefined for a cluster without jobs, and if the test waives liveness. */
+  /** Returns undefined for a cluster without jobs, or if the test waives liveness. */
   static of(options: InjectorOptions, injector: Injector): ServiceWaits | undefined {
     const { run } = options;
     const application = run?.view.application ?? (run?.work && asApplication(options));
@@ -106,7 +112,7 @@ export class ServiceWaits {
   }
 }
 
-/** A single service or a cluster does its jobs itself. */
+/** Represents a single service or a cluster as an application with one service, which does its own jobs. */
 function asApplication({ environment }: InjectorOptions): Application {
   return { services: [{ name: 'the work', nodes: idsOf(environment), hasClients: true }], dependencies: [] };
 }

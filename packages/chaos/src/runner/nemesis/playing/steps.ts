@@ -18,8 +18,9 @@ export function stepsOf(faults: readonly FaultToPlay[]): Step[] {
 }
 
 /**
- * When a step is due. A slow step delays the later steps. Each fault keeps its length, counted from when it took
- * effect, the quiet period before it, and its distance from the start of the faults that it overlaps.
+ * The time at which a step is due. A slow step delays the later steps, but three things stay as planned: each fault's
+ * length (counted from when it took effect), the quiet period before it, and its offset from the start of the faults
+ * that it overlaps.
  */
 export function dueMsOf(
   { atMs, fault, what }: Step,

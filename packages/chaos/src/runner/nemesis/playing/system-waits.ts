@@ -24,7 +24,7 @@ export interface WaitOptions {
   readonly beforeFault?: (() => void) | undefined;
 }
 
-/** A method that returns false ends the faults. */
+/** If a method returns false, no further faults are injected. */
 export class SystemWaits {
   readonly #options: WaitOptions & InjectorOptions;
   readonly #injector: Injector;
@@ -50,7 +50,7 @@ export class SystemWaits {
     this.#options.beforeFault?.();
   };
 
-  /** Called before each fault, with those that overlap it. */
+  /** Called before each fault. `together` holds the fault and the faults that overlap it. */
   async awaitTurn(together: readonly FaultToPlay[]): Promise<boolean> {
     if (this.#injector.active.length > 0) return true;
     if ((await this.#options.run?.awaitMissingData?.()) === false) return false;
@@ -70,7 +70,10 @@ export class SystemWaits {
     return this.#awaits.load || fault.need === 'required' || !mayNeedOperator;
   }
 
-  /** Holds a fault until its steps are over, a failover was seen, and a system that tolerates it has taken a write. */
+  /**
+   * Holds a fault until its steps are over and any expected failover has happened. If the system should tolerate the
+   * fault, it also waits for a write to succeed.
+   */
   async awaitReaction(active: ActiveFault): Promise<Measured> {
     const { run } = this.#options;
     const { head, context, effects, planned } = active;
@@ -89,8 +92,8 @@ export class SystemWaits {
   }
 
   /**
-   * Waits for restarted nodes. A server may need longer to start than the gap between two faults, and the next faults
-   * would then hit a cluster that has nothing to lose.
+   * Waits for restarted nodes. A server may take longer to start than the gap between two faults. Without this wait,
+   * the next faults would hit a cluster that is not running yet and has no new data to lose.
    */
   async awaitRestart({ planned, head, effects, context }: ActiveFault): Promise<boolean> {
     const { run } = this.#options;

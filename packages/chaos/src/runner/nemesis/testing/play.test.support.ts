@@ -22,7 +22,7 @@ export async function play(
   plan: readonly (PlannedFault | ScheduledFault)[],
   during: (nowMs: number) => void = () => undefined,
   controller = new AbortController(),
-  /** How long something takes that is recorded. */
+  /** How much virtual time passes after the start or the stop of a fault is recorded. */
   takesMs: (f: Line['f'], fault: FaultRecord) => number = () => 0,
   more: Partial<PlayerOptions> = {},
 ): Promise<{ lines: Line[]; outcome: unknown }> {

@@ -11,7 +11,7 @@ import type {
 } from '../../environment/environment.ts';
 import type { SystemUnderTest } from '../../environment/system.ts';
 
-/** An environment that only keeps account of what was done to it, in time that the test moves. */
+/** A fake environment that only records what was done to it. The test advances its time. */
 export class ScriptedEnvironment implements Environment {
   readonly name = 'local';
   readonly description = 'scripted';
@@ -24,14 +24,14 @@ export class ScriptedEnvironment implements Environment {
   readonly failing = new Set<string>();
   leader: string | undefined = 'n3';
   links: readonly Link[] = [];
-  /** Cuts are made but let everything through. */
+  /** If set, cuts are recorded but let all traffic through. */
   leaky = false;
-  /** Whether the nodes use a link now. Each that they use carries 1,000 bytes between two cuts. */
+  /** Whether the nodes currently use a link. Each link in use carries 1,000 bytes between two cuts. */
   sends: (link: Link) => boolean = () => true;
   bypasses?: () => Promise<readonly Bypass[] | undefined>;
-  /** A leader that is cut off steps down. */
+  /** Whether a leader that is cut off steps down. */
   feels = true;
-  /** A monotonic clock keeps what it gained. */
+  /** How far each node's monotonic clock was moved forward. A monotonic clock never moves back. */
   readonly gained = new Map<string, number>();
   #skewedAtMs = 0;
 

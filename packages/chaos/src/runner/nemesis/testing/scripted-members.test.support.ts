@@ -3,7 +3,9 @@ import type { WipeResult, ProcessStatus, NodePool } from '../../environment/envi
 import type { ClusterMember, MemberOperations } from '../../environment/system.ts';
 import { addressOf, ScriptedEnvironment } from './scripted-environment.test.support.ts';
 
-/** A scripted environment whose nodes come and go, and whose cluster takes them in and lets them go at once. */
+/**
+ * A scripted environment in which nodes can be added and removed. Its cluster applies membership changes immediately.
+ */
 export class ScriptedMembers extends ScriptedEnvironment implements NodePool {
   readonly pool: NodePool = this;
   readonly names: string[] = this.nodes.map(({ id }) => id);
@@ -12,11 +14,11 @@ export class ScriptedMembers extends ScriptedEnvironment implements NodePool {
   readonly calls: string[] = [];
   /** The error code with which the cluster rejects a change. */
   refusal: string | undefined;
-  /** The one that is replaced stays a member for the time being. */
+  /** If set, a member that is being replaced stays in the cluster for now. */
   isSlow = false;
-  /** Files that a node is left with when it is emptied. */
+  /** The number of files that a node still has after it was emptied. */
   filesLeft = 0;
-  /** How long a list of the members takes now. */
+  /** How long it currently takes to list the members. */
   listMs = (): number => 0;
   readonly #waiting = new Set<string>();
   readonly #blank = new Set<string>();

@@ -27,7 +27,7 @@ export function makeViolations(context: Context, timeline: Timeline): HTMLElemen
   );
 }
 
-/** The anomalies that add something to the story, to the section of crashes, and to those of an earlier check. */
+/** Omits the anomalies that only repeat the story, the section on crashes, or an anomaly of an earlier check. */
 function withoutRepeats(model: Model): Anomaly[] {
   const { story, results } = model.data;
   const all = anomaliesOf(model);
@@ -139,7 +139,8 @@ function hintOf({ key, check, minimal, operations }: Anomaly, present: number): 
   // The checker does not remove the other operations: it lets each write take effect or not, and ignores what each read returned.
   const whichever = 'not linearizable, whichever of the other operations took effect.';
   if (operations.length === 1) return `${onKey}This operation is ${whichever}${absent}`;
-  // A minimal set may include the writes of the values that it saw, so the hint does not say that each operation is needed.
+  // A minimal set may also include the writes of the values that its reads returned, so the hint does not claim that
+  // every operation in the set is needed.
   const rest = minimal === true ? '' : ' There may be a smaller set.';
   return `${onKey}These ${these} are ${whichever} The other operations are not shown, and may have written values that these operations read.${rest}${absent}`;
 }

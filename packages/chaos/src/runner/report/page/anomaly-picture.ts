@@ -10,8 +10,8 @@ import { faultMark } from './fault-class.ts';
 const SHORTEST = 0.28;
 
 /**
- * The few operations that contradict each other. Distances are compressed, for a stale read may follow its write by
- * seconds and last microseconds: a gap's width grows with the root of its length.
+ * Draws the few operations that contradict each other. Distances are compressed, because a stale read may come seconds
+ * after its write but last only microseconds. The width of a gap grows with the root of its duration.
  */
 export function drawAnomaly(
   { model }: Context,

@@ -2,11 +2,11 @@ import { outcomes, type Overview } from '../data.ts';
 import type { Selection } from './filter.ts';
 import { type Model, ok } from './model.ts';
 
-/** Figures per equal span of time, of the operations that the filter admits. */
+/** Statistics for equal intervals of time, computed from the operations that match the filter. */
 export interface Bins {
   /** Width of a bin in seconds. */
   readonly width: number;
-  /** Where each bin begins, in seconds; one more at the end closes the last. */
+  /** The start of each bin, in seconds. One extra element holds the end of the last bin. */
   readonly seconds: Float64Array;
   /** Completions per second, by outcome. */
   readonly rates: readonly Float64Array[];

@@ -56,7 +56,7 @@ describe('clockLines', () => {
     expect(line!.incarnations.flat().map((each) => each.monotonicOffsetMs)).toEqual([0, 0, 0, 0]);
   });
 
-  it('leaves other nodes alone', () => {
+  it("does not split a node's line when a different node is killed", () => {
     const samples = [sample('n2', 10, 5), sample('n2', 40, 6)];
     expect(clockLines(['n1', 'n2'], samples, [kill]).map((line) => line.incarnations.length)).toEqual([0, 1]);
   });

@@ -19,11 +19,12 @@ export function clockLines(
   stops: ReportData['stops'] = [],
 ): readonly ClockLine[] {
   return nodes.map((node) => {
-    // Older histories have no stops, and a fault may restart a process by its own means.
+    // Derive restarts from the faults too. Older histories do not record stops, and a fault may restart a process
+    // without using the environment.
     const deaths = faults
       .filter((fault) => fault.nodes.includes(node))
       .flatMap((fault) => {
-        // A reading during the injection may still be one of the old process.
+        // A reading that is taken during the injection may still come from the old process.
         const from = fault.inForceFrom ?? fault.from;
         if (hasEffect(fault, 'stops')) return [from];
         const restarts = (['restarts', 'shuts-down', 'changes-members'] as const).some((effect) =>

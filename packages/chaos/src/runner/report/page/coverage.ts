@@ -62,7 +62,7 @@ function countsOf({ counts = {} }: CheckReport): string | undefined {
   return parts.join(', ') || undefined;
 }
 
-/** A kind that had to take effect is listed even if it never did. */
+/** Lists the kinds of faults. A required kind is listed even if it never took effect. */
 function kindsOf({ data: { experiment, results } }: Model): string[] {
   const { windows } = results.faults;
   const installed = windows.filter(({ status }) => status === 'installed').map(({ kind }) => kind);

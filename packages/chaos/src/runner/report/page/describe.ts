@@ -124,7 +124,7 @@ function describeFault(model: Model, fault: Extract<Target, { kind: 'fault' }>['
   };
 }
 
-/** Standard terms for measurements whose stored names are not. */
+/** Readable labels for the measurements whose stored names are not standard terms. */
 const measurementLabels = new Map([
   ['goesPast', 'cut bypassed'],
   ['leadsAsBefore', 'still leader'],

@@ -42,7 +42,7 @@ export function drawAxis(frame: Frame, lanes: Lanes): void {
   ctx.fillRect(frame.left, lanes.axis.height - 1, frame.right - frame.left, 1);
 }
 
-/** What each group of lanes is. */
+/** Draws the title of each group of lanes. */
 export function drawTitles(frame: Frame, lanes: Lanes, rows: readonly Row[]): void {
   const { ctx, theme } = frame;
   const title = (text: string, top: number): void => {

@@ -3,7 +3,10 @@ import type { ClockSample } from '../../verdict/results.ts';
 import type { Frame } from './frame.ts';
 import type { Band, Lanes } from './lanes.ts';
 
-/** Offsets of milliseconds and of minutes share a lane: it is linear up to this many milliseconds, then logarithmic. */
+/**
+ * The scale is linear up to this many milliseconds and logarithmic beyond, so that one lane can show offsets of both
+ * milliseconds and minutes.
+ */
 const linearUpTo = 20;
 
 export function drawClocks(frame: Frame, { clocks }: Lanes): void {
@@ -25,7 +28,10 @@ export function drawClocks(frame: Frame, { clocks }: Lanes): void {
   });
 }
 
-/** The samples in view and one beyond each edge: dashing a line of a hundred thousand pixels takes longer than a frame. */
+/**
+ * The samples in view, plus one sample beyond each edge. The other samples are dropped, because drawing a dashed line
+ * of a hundred thousand pixels takes longer than one frame.
+ */
 function inView(frame: Frame, samples: readonly ClockSample[]): readonly ClockSample[] {
   const first = samples.findIndex((sample) => sample.time >= frame.from);
   const after = samples.findIndex((sample) => sample.time > frame.to);
@@ -35,7 +41,7 @@ function inView(frame: Frame, samples: readonly ClockSample[]): readonly ClockSa
 
 export interface ClockScale {
   readonly y: (ms: number) => number;
-  /** Where lines with a label go. */
+  /** The offsets at which labelled grid lines are drawn. */
   readonly marks: readonly number[];
 }
 
@@ -54,7 +60,7 @@ export function clockScale(samples: readonly ClockSample[], band: Band): ClockSc
   return { y, marks: [...new Set(marks)] };
 }
 
-/** The next 1, 2 or 5 times a power of ten, away from zero. */
+/** Rounds away from zero to the next number that is 1, 2 or 5 times a power of ten. */
 function roundOut(ms: number): number {
   const size = Math.abs(ms);
   if (size === 0) return 0;
@@ -82,7 +88,7 @@ function drawLine(
   ctx.setLineDash([]);
 }
 
-/** Where a line towards a sample far outside leaves the picture. */
+/** For a sample far outside the view, returns the point at which the line to that sample leaves the picture. */
 function clamp(
   frame: Frame,
   sample: ClockSample,

@@ -4,7 +4,7 @@ import type { Frame } from './frame.ts';
 import type { Lanes } from './lanes.ts';
 import { faultColour } from './fault-class.ts';
 
-/** Faults as labelled bars; a label may run on past its bar as far as the next one in the lane. */
+/** Draws faults as labelled bars. A label may extend past its bar, up to the next bar in the lane. */
 export function drawFaults(frame: Frame, { faults }: Lanes): void {
   faults.lanes.forEach((lane, row) => {
     lane.forEach((fault, position) => {

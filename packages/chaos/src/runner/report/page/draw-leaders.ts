@@ -5,8 +5,8 @@ import type { Absence } from './presence.ts';
 import { faultColour } from './fault-class.ts';
 
 /**
- * One lane per node: its terms as leader, along the bottom the faults that hit it, and in grey the periods in
- * which it was not a member.
+ * Draws one lane per node. The lane shows the node's terms as leader, and along its bottom edge the faults that hit the
+ * node. Periods in which the node was not a member are grey.
  */
 export function drawLeaders(frame: Frame, { nodes }: Lanes): void {
   nodes.names.forEach((name, row) => {

@@ -9,7 +9,10 @@ export interface ViolationMark {
   readonly sentence: string;
   readonly from: number;
   readonly to: number;
-  /** Where it shows: the start of the operation that dates it, or of its last one. Nothing need have happened between `from` and `to`. */
+  /**
+   * The time at which the violation becomes visible. This is the start of the operation that the checker names as
+   * decisive, or else of the violation's last operation. It is possible that nothing happened between `from` and `to`.
+   */
   readonly at: number;
   readonly operations: readonly number[];
 }
@@ -68,7 +71,7 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
 export function drawViolationBands(frame: Frame, lanes: Lanes, marks: readonly ViolationMark[]): void {
   const { ctx, theme } = frame;
   ctx.fillStyle = fade(theme.alarm, 0.07);
-  // One path, so that bands which overlap do not add up until they hide the operations.
+  // Fill all bands as one path, so that overlapping bands do not get darker and hide the operations.
   ctx.beginPath();
   for (const mark of marks) {
     const { x, right } = extent(frame, mark);
@@ -103,7 +106,7 @@ function extent(frame: Frame, { from, to }: ViolationMark): { x: number; right: 
   return { x, right: Math.min(Math.max(toX(frame, to), x + 2), frame.right) };
 }
 
-/** Notes of the run as small marks on the axis: a new leader, a phase that begins. */
+/** Draws the run's notes, such as a new leader or the start of a phase, as small marks on the axis. */
 export function drawNotes(frame: Frame, lanes: Lanes): void {
   const { ctx, theme, model } = frame;
   const foot = lanes.axis.height - 2;

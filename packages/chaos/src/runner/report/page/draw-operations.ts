@@ -22,7 +22,10 @@ export interface OperationsPicture {
   readonly mask: Uint8Array;
 }
 
-/** Draws what is in view. The work grows with what is visible and the pixels there are, not with the run. */
+/**
+ * Draws the operations that are in view. The cost depends on the number of visible operations and pixels, and not on
+ * the length of the run.
+ */
 export function drawOperations(frame: Frame, lanes: Lanes, picture: OperationsPicture): void {
   const cells = new Cells(frame, picture.shades.cells);
   const { top, rowHeight } = lanes.rows;

@@ -3,7 +3,7 @@ import { moment } from './format.ts';
 import type { Frame } from './frame.ts';
 import { gutter, type Lanes } from './lanes.ts';
 
-/** A line through all lanes at the moment under the pointer, and what moment that is. */
+/** Draws a line through all lanes at the position of the pointer, and labels it with the time. */
 export function drawCursor(frame: Frame, lanes: Lanes, time: number | undefined): void {
   if (time === undefined || time < frame.from || time > frame.to) return;
   const { ctx, theme } = frame;

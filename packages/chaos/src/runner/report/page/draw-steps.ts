@@ -3,7 +3,7 @@ import { faultColour } from './fault-class.ts';
 import type { Frame } from './frame.ts';
 import { STEP_HEIGHT, STEP_ROWS, type Lanes } from './lanes.ts';
 
-/** Each step of a sequence as a tick at its moment, with its label in the first row that has room for it. */
+/** Draws each step of a sequence as a tick at its time. The label goes into the first row that has space for it. */
 export function drawSteps(frame: Frame, { steps: band }: Lanes): void {
   if (band === undefined) return;
   const { ctx, theme, model } = frame;
@@ -11,7 +11,7 @@ export function drawSteps(frame: Frame, { steps: band }: Lanes): void {
   ctx.textAlign = 'left';
   ctx.textBaseline = 'middle';
   const rows = Array.from({ length: STEP_ROWS }, (): Span[] => []);
-  // Where not all labels fit, the steps from the violation's first moment on come first.
+  // If not all labels fit, the steps at or after the start of the violation get priority.
   const since = model.data.story?.from ?? 0;
   const inView = model.steps
     .filter(({ time }) => time >= frame.from && time <= frame.to)

@@ -3,13 +3,13 @@ import { value as formatValue, visible } from './format.ts';
 import type { Model } from './model.ts';
 import { keysOfSteps } from './steps.ts';
 
-/** Which operations are looked for; an empty set or text admits all. */
+/** Selects operations. An empty set or an empty text matches all operations. */
 export interface Filter {
   readonly key: string;
   readonly process: string;
   readonly functions: ReadonlySet<string>;
   readonly outcomes: ReadonlySet<string>;
-  /** Found anywhere in a value, as it is shown. */
+  /** Text to search for anywhere in the displayed form of a value. */
   readonly search: string;
 }
 
@@ -22,7 +22,7 @@ export const everything: Filter = {
 };
 
 export interface Selection {
-  /** Per operation, 1 where the filter admits it. */
+  /** For each operation, 1 if it matches the filter. */
   readonly mask: Uint8Array;
   readonly matches: number;
   readonly all: boolean;
@@ -58,7 +58,10 @@ function holds(model: Model, number: number, search: string): boolean {
   );
 }
 
-/** Numbers match whole, so that a search for 7 does not find 17; text matches in part. */
+/**
+ * A number must match completely, so that a search for 7 does not find 17. Text matches if it contains the search
+ * string.
+ */
 function mentions(value: unknown, search: string): boolean {
   if (value === null || value === undefined || typeof value === 'boolean') return false;
   if (Array.isArray(value)) return value.some((part) => mentions(part, search));

@@ -49,7 +49,7 @@ describe('format', () => {
     expect(format.value('x'.repeat(500))).toHaveLength(96);
   });
 
-  it('distinguishes text from numbers, and shows null as nothing', () => {
+  it('distinguishes text from numbers, and shows null as the word "nothing"', () => {
     expect([7, '7', null, [null, 'a']].map((given) => format.value(given as Operation['value']))).toEqual([
       '7',
       '"7"',
@@ -69,7 +69,7 @@ describe('format', () => {
   });
 });
 
-it('shortens a list to its ends and the elements of a violation', () => {
+it('listAround shortens a list to its ends and the elements that belong to a violation', () => {
   const list = Array.from({ length: 20 }, (_, at) => at);
   expect(format.listAround(list, ['9', '77'])).toBe('[0, 1, …, 8, 9, 10, …, 18, 19]');
 });

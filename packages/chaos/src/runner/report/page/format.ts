@@ -4,7 +4,7 @@ import { describeSteps } from './steps.ts';
 
 export { clip, count, duration, key, moment, plural, visible } from '@seaworthy/porcupine/page';
 
-/** Stack traces are indented with tabs, so those stay. */
+/** Makes invisible characters visible, but keeps tabs, because stack traces are indented with them. */
 export function logLine(line: string): string {
   return line.split('\t').map(visible).join('\t');
 }
@@ -25,13 +25,18 @@ export function value(given: Operation['value'] | undefined): string {
   return typeof given === 'number' ? String(given) : clipMiddle(visible(JSON.stringify(given)), 96);
 }
 
-/** Keeps the end too, since lists and appended texts differ in what came last. */
+/**
+ * Shortens a text by cutting out its middle. The end is kept, because lists and appended texts usually differ in their
+ * last part.
+ */
 export function clipMiddle(text: string, length: number): string {
   const head = Math.floor(length / 2);
   return text.length <= length ? text : `${text.slice(0, head)}…${text.slice(head + 1 - length)}`;
 }
 
-/** A list with only those of its elements that are among `words`, their neighbours, and its ends. */
+/**
+ * Formats a list, showing only its two ends, the elements that are in `words`, and the neighbours of these elements.
+ */
 export function listAround(list: readonly Operation['value'][], words: readonly string[]): string {
   const texts = list.map((element) => (typeof element === 'string' ? element : JSON.stringify(element)));
   const places = [
@@ -46,7 +51,7 @@ export function listAround(list: readonly Operation['value'][], words: readonly 
   return `[${parts.join(', ')}]`;
 }
 
-/** The argument of an operation; that of a `cas` is `expected → new`. */
+/** The argument of an operation. For a `cas`, it is `expected → new`. */
 export function argument({ f, value: given }: Operation): string {
   if (f !== 'cas' || !Array.isArray(given)) return value(given);
   return given.map((part: Operation['value']) => value(part)).join(' → ');
@@ -57,7 +62,7 @@ export function summary(operation: Operation): string {
   if (operation.text !== undefined && operation.text !== '') return clip(visible(operation.text), 200);
   const steps = describeSteps(operation);
   if (steps !== undefined) return clip(`T${operation.index}: ${steps.join('; ')}`, 200);
-  // A key that is a number would read as one of the values.
+  // Label a numeric key, because it could otherwise be mistaken for one of the values.
   const named = /^\d+$/.test(operation.key) ? `(key ${operation.key})` : key(operation.key);
   const name = operation.key === '' ? visible(operation.f) : `${visible(operation.f)} ${named}`;
   const { outcome } = operation;

@@ -9,7 +9,7 @@ export function makeMasthead({ data: { experiment } }: Model): HTMLElement {
   return masthead('Chaos report', `Version ${experiment.version}`, startedAt(experiment.startedAt));
 }
 
-/** The verdict and why. `hasFigures`: also the key numbers, and what was run. */
+/** Shows the verdict and its reasons. With `hasFigures`, it also shows the key numbers and a description of the run. */
 export function makeHeader(model: Model, hasFigures: boolean): HTMLElement {
   const { experiment, results } = model.data;
   const [reason, ...rest] = results.reasons;
@@ -42,12 +42,14 @@ export function makeHeader(model: Model, hasFigures: boolean): HTMLElement {
   );
 }
 
-/** The key numbers and what was run, for a report that opens on a violation. */
+/**
+ * The section with the key numbers and a description of the run. It is used in a report that begins with a violation.
+ */
 export function makeRunSection(model: Model): HTMLElement {
   return section('run', 'The run', undefined, tiles(model), facts(model));
 }
 
-/** Anomalies and violations have a section of their own. */
+/** Whether this reason repeats an anomaly or a violation, which are shown in their own section further down. */
 function isShownBelow(line: string, model: Model): boolean {
   const findings = [
     ...model.data.checks.flatMap(({ violations }) => violations),
@@ -73,7 +75,9 @@ function excerptNotice({ data: { results }, count }: Model): string {
   return `This run is too long to show in full. The timeline has ${format.count(count)} of its ${format.count(ok + fail + info)} operations: those at the start${around}. The checks, the faults, the tables and the plots of latency and rate cover the whole run.`;
 }
 
-/** The environment's name, and what it says of itself if that does not begin with its name anyway. */
+/**
+ * The environment's description, prefixed with the environment's name unless the description already begins with it.
+ */
 function environment({ environment: name, environmentDescription: text }: ExperimentRecord): string {
   return text.startsWith(name) ? text : `${name}: ${text}`;
 }
@@ -92,7 +96,7 @@ function ending({ states, missing }: FinalState): string {
   return `${format.plural(states.length, 'member')} of one cluster ${what} at index ${format.count(applied)}`;
 }
 
-/** An ISO instant as people write it, in the zone in which it was recorded. */
+/** Formats an ISO timestamp for reading, in the time zone in which it was recorded. */
 function startedAt(iso: string): string {
   const parts = /^(\d{4}-\d\d-\d\d)T(\d\d:\d\d)(?::\d\d)?(?:\.\d+)?(Z|[+-]\d\d:\d\d)?/.exec(iso);
   if (parts === null) return format.visible(iso);

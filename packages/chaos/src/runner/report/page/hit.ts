@@ -92,7 +92,10 @@ function clockAt(frame: Frame, { clocks }: Lanes, x: number, y: number): Target 
   return best === undefined ? undefined : { kind: 'clock', sample: best.sample };
 }
 
-/** The operation of a row nearest to a moment, if it is within reach; what the filter admits comes first. */
+/**
+ * The operation in a row that is nearest to a time, if one is close enough. Operations that match the filter are
+ * preferred.
+ */
 function operationNear(frame: Frame, row: Row, mask: Uint8Array, time: number): number | undefined {
   const { model } = frame;
   const tolerance = slack / frame.scale;

@@ -3,7 +3,10 @@ import type { IsolationFindings } from '../../checkers/checker.ts';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
 
-/** For each check of transactions: which levels hold, and signs that the test is at fault. */
+/**
+ * Makes a section for each check of transactions. It shows which isolation levels hold, and any signs that the test
+ * itself is faulty.
+ */
 export function makeIsolation({ data: { checks } }: Model): HTMLElement[] {
   return checks
     .flatMap(({ name, isolation }) => (isolation === undefined ? [] : [{ name, isolation }]))

@@ -12,7 +12,7 @@ export const keys: KeyHelp = [
   ['/', 'search'],
 ];
 
-/** Everything that the pointer does on the timeline, from the keyboard. */
+/** Adds keyboard equivalents for everything that the pointer can do on the timeline. */
 export function attachKeyboard(timeline: Timeline, focusSearch: () => void): void {
   attachKeys(timeline.canvas, { ...viewKeys(timeline), ...stepKeys(timeline), '/': focusSearch });
 }

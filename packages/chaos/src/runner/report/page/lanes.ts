@@ -10,7 +10,7 @@ export const gutter = 92;
 export const padRight = 18;
 
 const titleHeight = 20;
-/** Steps follow each other closely, so their labels take turns in several rows. */
+/** Steps follow each other closely, so their labels are spread over several rows. */
 export const STEP_ROWS = 3;
 export const STEP_HEIGHT = 14;
 

@@ -71,7 +71,7 @@ function onlyDecades(_plot: uPlot, splits: readonly number[]): (number | null)[]
   return splits.map((ms) => (Number.isInteger(Math.round(Math.log10(ms) * 1e6) / 1e6) ? ms : null));
 }
 
-/** Whole powers of ten around everything that was measured, in milliseconds. */
+/** The range of the latency axis in milliseconds, rounded outwards to whole powers of ten. */
 function latencyRange({ model }: Context): [number, number] {
   let [low, high] = [Infinity, 0];
   for (let i = 0; i < model.count; i++) {

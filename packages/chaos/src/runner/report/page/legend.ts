@@ -19,7 +19,7 @@ const faultWords: Readonly<Record<ChaosClass, string>> = {
   other: 'other fault',
 };
 
-/** What the colours of the timeline mean; only those that occur. */
+/** Explains the colours of the timeline. Only the colours that occur in this run are listed. */
 export function makeLegend({ model }: Context): HTMLElement {
   const item = (mark: string, text: string): HTMLElement =>
     h('span', {}, h('span', { class: `mark ${mark}` }), text);

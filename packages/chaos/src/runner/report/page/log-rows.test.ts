@@ -7,12 +7,12 @@ function linesWithKey(key: string, lines: readonly string[]): string[] {
   return lines.filter((line) => findMatch(line, queryForKey(key, rows)) >= 0);
 }
 
-it('finds a key that is a number only where the log calls it a key', () => {
+it('the log search finds a numeric key only where the log labels it as a key', () => {
   const named = ['{"term":2,"key":2}', "'key': 2,", 'Key=2'];
   expect(linesWithKey('2', [...named, "'value': 2", 'key 21, term 2'])).toEqual(named);
 });
 
-it('finds any other key, and a number that the log never calls a key, wherever it appears', () => {
+it('the log search finds a key anywhere if the key is not a number, or if the log never labels it as a key', () => {
   expect(linesWithKey('k2', ['key=k2', 'put k2'])).toEqual(['key=k2', 'put k2']);
   expect(linesWithKey('2', ['put 2', 'put 3'])).toEqual(['put 2']);
 });

@@ -8,11 +8,14 @@ import { describeEvent } from './story-text.ts';
 /** The number of lines that are shown before and after a match. */
 const CONTEXT_LINES = 3;
 
-/** A row of the logs: a line of a node, one that is shown as the context of a match, a part of its log that is left out, or an event of the history. */
+/**
+ * A row in the list of logs. It is a line of a node's log, a line that is shown as context for a match, a marker for an
+ * omitted part of a log, or an event of the history.
+ */
 export interface LogRow {
   readonly kind: 'line' | 'context' | 'gap' | 'event' | 'evidence';
   readonly time: number;
-  /** Later than `time` only for a gap. */
+  /** Equal to `time`, except for a gap, where it is the time at which the gap ends. */
   readonly until: number;
   /** The node, or the kind of event. */
   readonly source: string;
@@ -27,7 +30,10 @@ export interface Query {
   readonly isNamedKey?: boolean;
 }
 
-/** A key that is a number looks like a term, an index or a value, so the search uses the log's own label if there is one. */
+/**
+ * A numeric key could be confused with a term, an index or a value. If the log ever labels that number as a key, the
+ * query therefore matches only such labelled occurrences.
+ */
 export function queryForKey(key: string, rows: readonly LogRow[]): Query {
   const named = { text: key, isWord: true, isNamedKey: true };
   const isNamedKey =
@@ -59,7 +65,8 @@ export function mergeRows(model: Model): LogRow[] {
     const kind = isEvidence ? 'evidence' : 'event';
     return { kind, time, until: time, source: label, text: detail === '' ? text : `${text} (${detail})` };
   });
-  // A line with the time of an event was in its log when the event was recorded.
+  // Lines come before events with the same time, because such a line was already in its log when the event was
+  // recorded.
   return [...lines, ...events].sort((a, b) => a.time - b.time);
 }
 
@@ -87,7 +94,10 @@ function eventsOf({ data, faults, steps }: Model): StoryEvent[] {
   ];
 }
 
-/** The matching lines, each with its neighbours in the same log. The events of the history stay, since they give the matches their place. */
+/**
+ * Returns the matching lines, each with its neighbours in the same log. The events of the history are kept too, because
+ * they show when the matches happened.
+ */
 export function searchRows(rows: readonly LogRow[], query: Query): readonly LogRow[] {
   if (query.text === '') return rows;
   const matches = new Set(rows.filter(({ kind, text }) => kind === 'line' && findMatch(text, query) >= 0));
@@ -98,7 +108,7 @@ export function searchRows(rows: readonly LogRow[], query: Query): readonly LogR
   });
 }
 
-/** The lines that follow a match in its log. Those beyond a gap are no neighbours of it. */
+/** The context lines that follow each match in its log. Lines after an omitted part do not count as context. */
 function findFollowing(rows: readonly LogRow[], matches: ReadonlySet<LogRow>): LogRow[] {
   const remaining = new Map<string, number>();
   return rows.filter((row) => {

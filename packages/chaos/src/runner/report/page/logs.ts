@@ -16,7 +16,7 @@ import {
 import { spanOfViolation } from './span.ts';
 import type { Timeline } from './timeline.ts';
 
-/** A list holds this number of rows at first, and grows by it. */
+/** A list initially shows this many rows, and grows by this many rows at a time. */
 const PAGE_ROWS = 400;
 /** The list follows the timeline once the timeline has not moved for this long. */
 const FOLLOW_MS = 80;
@@ -111,7 +111,7 @@ class LogsSection implements Logs {
 
   #searchWholeRun(query: Query): void {
     const { view } = this.#context;
-    // What went wrong with a key or value may have been logged long before the violation.
+    // Show the whole run, because the cause of a wrong key or value may have been logged long before the violation.
     view.show(view.whole);
     this.#reveal(query);
   }
@@ -163,7 +163,7 @@ class LogsSection implements Logs {
       `${format.plural(inside, noun)} from ${range}`,
       ...(outside === 0 ? ['.'] : [`, and ${format.count(outside)} at other times. `, showAll]),
     );
-    // Many lines may have the time of an event, and they come before it.
+    // Look for the event itself first, because many log lines may have the same time and are sorted before it.
     const exact = rows.findIndex(({ kind, time }) => kind === 'evidence' && time === this.#focus);
     const next = exact >= 0 ? exact : rows.findIndex(({ time }) => time >= this.#focus);
     const list = this.#makeList(rows, next < 0 ? rows.length - 1 : next, true);

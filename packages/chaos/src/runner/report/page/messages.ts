@@ -8,7 +8,7 @@ type Message = MessageExcerpt['messages'][number];
 
 const COLUMN = 48;
 const ROW = 26;
-/** A longer text may not fit into its row, and can be unfolded. */
+/** A text that is longer than this may not fit into its row, so the user can expand it. */
 const SHORT_TEXT = 60;
 
 /** Sequence diagrams of the messages around the first violations; undefined if the run has none. */
@@ -83,7 +83,7 @@ function drawText(message: Message): HTMLElement {
   return h('details', {}, h('summary', {}, line), h('pre', {}, body));
 }
 
-/** A lost message ends in a cross before its receiver. */
+/** The path of an arrow. The arrow of a lost message ends in a cross before it reaches the receiver. */
 function arrow(from: number, to: number, isLost: boolean): string {
   const way = to > from ? 1 : -1;
   const line = from === to ? `M${from} 5h16V${ROW / 2}` : `M${from} ${ROW / 2}`;
@@ -96,7 +96,10 @@ function describeDelay({ sent, arrived }: Message): string {
   return arrived !== null && arrived > sent ? `+${format.duration(arrived - sent)}` : '';
 }
 
-/** The diagram already shows the sender and the receiver. A truncated text is no longer valid JSON. */
+/**
+ * Extracts the body of a message, since the diagram already shows the sender and the receiver. It uses regular
+ * expressions, because a truncated message is not valid JSON.
+ */
 function bodyOf({ text }: Message): string {
   return text.replace(/^.*?"body"\s*:\s*/, '').replace(/(?:,\s*"(?:src|dest|id)"\s*:[^,{}]*)*}$/, '');
 }

@@ -4,7 +4,7 @@ import type { Context } from './context.ts';
 import { gutter, padRight } from './lanes.ts';
 import { faultColour } from './fault-class.ts';
 
-/** How much faults shade the strip. */
+/** The opacity with which faults shade the strip. */
 const SHADE = 0.13;
 
 /** The whole run in a strip. */

@@ -12,13 +12,13 @@ const input = synthesize({ seconds: 75, operations: 3000, processes: 10, stale: 
 const model = makeModel(reportData(input));
 
 describe('model', () => {
-  it('finds operations by their history index, and leaves out those that are not there', () => {
+  it('finds operations by their history index, and ignores unknown indexes', () => {
     const { operations } = input.results.linearizability.anomalies[0]!;
     const numbers = operationsByIndex(model, [...operations, 1e9]);
     expect(numbers.map((number) => operationAt(model, number).index)).toEqual(operations);
   });
 
-  it('knows which faults were there at a time, and none that were skipped', () => {
+  it('finds the faults that were active at a given time, and omits skipped faults', () => {
     const kinds = faultsDuring(model, 30.1e9, 30.2e9).map((fault) => fault.kind);
     expect(kinds).toEqual(['partition-leader']);
     expect(model.faults.every((fault) => fault.status !== 'skipped')).toBe(true);
@@ -33,7 +33,7 @@ describe('rows', () => {
     expect(rows.reduce((sum, row) => sum + row.operations.length, 0)).toBe(model.count);
   });
 
-  it('has one row for each node in place of the processes that begin with the final reads', () => {
+  it('groups the processes that only perform final reads into one row per node', () => {
     const { time, index } = input.history.at(-1)!;
     const note = { kind: 'phase', phase: 'final reads', description: '' };
     const reads = ['invoke', 'ok'].flatMap((type) =>
@@ -56,7 +56,7 @@ describe('rows', () => {
     ]);
   });
 
-  it('starts at the operation that is open at a time', () => {
+  it('finds the operation of a row that is open at a given time', () => {
     const row = makeRows(model)[0]!;
     const fifth = row.operations[5]!;
     const during = (model.start[fifth]! + model.end[fifth]!) / 2;
@@ -75,7 +75,7 @@ describe('lanes', () => {
 });
 
 describe('filter', () => {
-  it('admits the operations that match all its criteria', () => {
+  it('selects the operations that match all its criteria', () => {
     const filter = { ...everything, key: 'k3', functions: new Set(['get']), outcomes: new Set(['ok']) };
     const { mask, matches } = select(model, filter);
     const admitted = Array.from({ length: model.count }, (_, i) => i).filter((i) => mask[i] === 1);
@@ -113,7 +113,7 @@ describe('bins', () => {
     expect(counted).toEqual([ok, fail, info]);
   });
 
-  it('has round widths and few bins', () => {
+  it('chooses a round bin width that keeps the number of bins small', () => {
     expect([0, 0.5, 75, 600, 86_400].map((seconds) => seconds / binWidth(seconds))).toSatisfy(
       (counts: number[]) => counts.every((bins) => bins <= 160),
     );

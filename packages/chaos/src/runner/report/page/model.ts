@@ -27,7 +27,7 @@ export interface Operation {
   readonly value: OperationValue;
   readonly result: OperationValue;
   readonly current: OperationValue | undefined;
-  /** The workload's own words for it. */
+  /** The workload's own description of the operation. */
   readonly text?: string | undefined;
 }
 
@@ -54,7 +54,7 @@ export interface Model {
   readonly hasLeader: boolean;
   /** Whether the runner has inferred the leaders from the messages of the nodes. */
   readonly hasGuessedLeader: boolean;
-  /** Whether leaders have terms that mean something. */
+  /** Whether the system reports meaningful terms for its leaders. */
   readonly hasTerms: boolean;
 }
 
@@ -137,7 +137,10 @@ export function operationAt(model: Model, number: number): Operation {
   };
 }
 
-/** Numbers of the operations with these invocations, in order of time; those that the history lacks are left out. */
+/**
+ * The numbers of the operations whose invocations have these history indexes, in chronological order. Indexes that are
+ * not in the history are ignored.
+ */
 export function operationsByIndex(model: Model, indices: readonly number[]): number[] {
   return indices
     .map((index) => {
@@ -159,7 +162,10 @@ export interface Anomaly extends CheckerViolation {
   readonly check: CheckReport;
 }
 
-/** The operations that place an anomaly in time: not the ones beside a cycle, such as a final read. */
+/**
+ * The operations that determine the time of an anomaly. If the anomaly has a cycle, operations outside the cycle, such
+ * as a final read, are not included.
+ */
 export function coreOf(model: Model, { operations, cycle = [] }: Anomaly): number[] {
   return operationsByIndex(model, cycle.length === 0 ? operations : cycle.map(({ from }) => from));
 }

@@ -77,7 +77,7 @@ describe.skipIf(!found)(
         return data.reduce((sum, byte) => sum + (byte === 0 ? 0 : 1), 0);
       });
 
-    it('shows a valid run whole, with no error and no request', async () => {
+    it('shows the whole of a valid run, without errors or network requests', async () => {
       await open(synthesize({ seconds: 75, operations: 8000, processes: 10 }));
       expect(await page.locator('.badge').textContent()).toBe('Valid');
       expect(await view()).toMatchObject({ whole: true });
@@ -89,7 +89,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('opens an invalid run at the anomaly and leads from its list to the timeline', async () => {
+    it('opens an invalid run at the anomaly, and links from the list of anomalies to the timeline', async () => {
       const input = synthesize({ seconds: 75, operations: 8000, processes: 10, stale: true });
       await open(input);
       const [anomaly] = input.results.linearizability.anomalies;
@@ -220,7 +220,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('tells the violation first, and shows the logs of the chosen range as text', async () => {
+    it('begins with the story of the violation, and shows the logs of the selected range as plain text', async () => {
       await page.emulateMedia({ reducedMotion: 'reduce' });
       const input = synthesize({ seconds: 75, operations: 500, processes: 3, stale: true });
       const { to, words } = reportData(input).story!;
@@ -304,7 +304,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('draws what can be told apart, not each of a hundred thousand operations', async () => {
+    it('draws only the operations that can be told apart on the screen when there are a hundred thousand', async () => {
       await open(synthesize({ seconds: 600, operations: 104_000, processes: 20 }));
       const most = await page.evaluate(() => {
         const { context, timeline } = window.seaworthyReport;
@@ -331,7 +331,7 @@ describe.skipIf(!found)(
         return Math.max(...counts);
       });
       expect(most).toBeGreaterThan(100);
-      // Half of those that are visible.
+      // The limit is half the number of visible operations.
       expect(most).toBeLessThan(26_000);
       expect(trouble).toEqual([]);
     });
@@ -356,7 +356,7 @@ describe.skipIf(!found)(
       expect(await seconds.jsonValue()).toBeCloseTo(43, -0.5);
     });
 
-    it('draws the cycle of transactions and the levels, and leads from it to the timeline', async () => {
+    it('draws the cycle of transactions and the isolation levels, and links from the cycle to the timeline', async () => {
       await open(await skewedRun('serializable', '<img src=x onerror="window.pwned=true">'));
       expect(await page.locator('#violations h3').textContent()).toBe('write skew');
       expect(await page.locator('.step-key').count()).toBe(4);

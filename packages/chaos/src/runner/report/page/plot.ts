@@ -19,7 +19,10 @@ export interface PlotOptions {
   readonly hover: (index: number | undefined) => void;
 }
 
-/** A uPlot chart whose time axis is the timeline's: same margins, same span, same cursor, faults shaded. */
+/**
+ * A uPlot chart that shares the timeline's time axis. It has the same margins, span and cursor, and also shades the
+ * faults.
+ */
 export function makePlot(context: Context, element: HTMLElement, options: PlotOptions): uPlot {
   const { view, model } = context;
   const plot = new Plot(

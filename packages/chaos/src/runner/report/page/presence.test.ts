@@ -16,7 +16,7 @@ const absent = (node: string, ...faults: FaultWindow[]): number[][] =>
   absencesOf(node, experiment, faults, 100).map(({ from, to }) => [from, to]);
 
 describe('absencesOf', () => {
-  it('gives the periods in which no node had a given name', () => {
+  it('returns the periods in which the named node was not a member', () => {
     expect(everyNode(experiment)).toEqual(['n1', 'n2', 'n3']);
     expect(absent('n1', fault('kill', ['n1'], 10, 20), fault('member-empty', ['n1'], 30, 40))).toEqual([]);
     expect(absent('n1', fault('member-remove', ['n1'], 10, 20))).toEqual([[10, 20]]);

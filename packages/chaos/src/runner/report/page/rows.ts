@@ -12,9 +12,9 @@ export interface Row {
 }
 
 /**
- * Gives each process a row. Where a process that lost an answer is succeeded by a fresh one, with the number increased
- * by the concurrency, as Jepsen does, both share a row: one row is then one thread of the runner. The many processes that only
- * compare the nodes at the end share one row for each node.
+ * Gives each process a row. As in Jepsen, a process that loses an answer is replaced by a new process, whose number is
+ * higher by the concurrency. These processes share a row, so each row represents one thread of the runner. The many
+ * processes that only compare the nodes at the end share one row per node.
  */
 export function makeRows(model: Model): readonly Row[] {
   const { experiment, notes, operations } = model.data;

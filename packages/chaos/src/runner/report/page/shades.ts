@@ -6,9 +6,9 @@ import type { Theme } from './theme.ts';
 export interface Shades {
   /** By outcome and function number. */
   readonly wide: readonly (readonly string[])[];
-  /** Text upon {@link wide}. */
+  /** The colours of text that is drawn on the fills in {@link wide}. */
   readonly text: readonly (readonly string[])[];
-  /** What is painted where operations are narrow. */
+  /** The fills for operations that are too narrow to be drawn individually. */
   readonly cells: readonly string[];
   readonly dim: string;
 }

@@ -1,7 +1,10 @@
 import { View } from '@seaworthy/porcupine/page';
 import type { Span } from '@seaworthy/porcupine/page';
 
-/** No closer than this, in nanoseconds: finer than a recorder's clock. */
+/**
+ * The shortest span to which the view can be zoomed, in nanoseconds. It is finer than the resolution of a recorder's
+ * clock.
+ */
 const closest = 20_000;
 
 /** The margin on both sides when the whole run is shown, as a share of its duration. */

@@ -3,7 +3,10 @@ import type { Operation } from './model.ts';
 
 type Parts = Pick<Operation, 'outcome' | 'value' | 'result'>;
 
-/** The steps of a transaction, with what it read if it is `ok`; undefined for any other operation. */
+/**
+ * The steps of a transaction, including the values that it read if its outcome is `ok`. Undefined for any other
+ * operation.
+ */
 export function stepsOf({ outcome, value, result }: Parts): readonly TransactionStep[] | undefined {
   if (!isSteps(value)) return undefined;
   return outcome === 'ok' && isSteps(result) ? result : value;

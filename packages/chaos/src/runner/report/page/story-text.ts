@@ -54,7 +54,10 @@ function detailOf({ data: { story } }: Model, { kind, time, inForceFrom }: Story
 /** A list with more elements than this is shortened. */
 const WHOLE_LIST = 8;
 
-/** The summary of an operation. Of a long list that it returned, the elements that the violation is about remain. */
+/**
+ * The summary of an operation. If the operation returned a long list, the list is shortened to the elements that
+ * concern the violation.
+ */
 function summarize(operation: Operation, words: readonly string[]): string {
   const { result } = operation;
   const summary = format.summary(operation);

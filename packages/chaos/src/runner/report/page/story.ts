@@ -13,7 +13,10 @@ import type { Timeline } from './timeline.ts';
  */
 const SHOWN = { before: { first: 2, last: 3 }, between: { first: 6, last: 4 } };
 
-/** The first violation in the order of time; undefined if the run has none that has a place in time. */
+/**
+ * The section that shows the events of the first violation in chronological order. Undefined if the run has no
+ * violation with a known time.
+ */
 export function makeStory({ model }: Context, timeline: Timeline, logs?: Logs): HTMLElement | undefined {
   const { story } = model.data;
   if (story === undefined) return undefined;

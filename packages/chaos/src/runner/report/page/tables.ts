@@ -12,7 +12,7 @@ import type { Timeline } from './timeline.ts';
 import { around } from './span.ts';
 import { faultMark } from './fault-class.ts';
 
-/** Everything that the pictures show, and what has no place on a time axis, in words and figures. */
+/** Tables with everything that the charts show, and with the results that do not belong on a time axis. */
 export function makeTables(context: Context, timeline: Timeline): HTMLElement[] {
   return [
     faults(context, timeline),
@@ -114,7 +114,7 @@ function faults({ model }: Context, timeline: Timeline): HTMLElement {
   );
 }
 
-/** Why a fault does not count, what was seen of it at the system, and the figures. */
+/** Shows why a fault does not count, which effect was observed in the system, and the measurements. */
 function evidence({ status, reason, evidence: seen, measured: figures }: FaultWindow): HTMLElement {
   return h(
     'div',

@@ -2,7 +2,10 @@ import { readBaseTheme, styleReader } from '@seaworthy/porcupine/page';
 import type { BaseTheme } from '@seaworthy/porcupine/page';
 import type { ChaosClass } from './fault-class.ts';
 
-/** Colours of the report; those of operations by outcome, then by what a function does: read, write, compare and set. */
+/**
+ * The colours of the report. An operation's colour is chosen by its outcome, and then by the kind of its function:
+ * read, write, or compare-and-set.
+ */
 export interface Theme extends BaseTheme {
   readonly faults: Readonly<Record<ChaosClass, string>>;
   readonly nodes: readonly string[];

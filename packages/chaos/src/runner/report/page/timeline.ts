@@ -29,10 +29,13 @@ import { coreOf, info, operationAt, operationsByIndex, type Anomaly } from './mo
 import { around } from './span.ts';
 import { stepsOf } from './steps.ts';
 
-/** A highlight counts as out of sight in a view that is this many times as long. */
+/** A highlight counts as out of sight if the view spans at least this many times the highlight's duration. */
 const FAR = 4;
 
-/** The transactions of an anomaly, which stand out from all others, and its edges by numbers of operations. */
+/**
+ * The transactions of an anomaly, which are emphasized in the timeline, and the anomaly's edges. An edge refers to its
+ * transactions by operation number.
+ */
 interface Highlight {
   readonly span: Span;
   readonly mask: Uint8Array;
@@ -86,7 +89,10 @@ export class Timeline extends OperationPane<Target> {
     this.reveal();
   }
 
-  /** Goes to the transactions of an anomaly, or to the two of one edge, dims all others, and draws the edges. */
+  /**
+   * Moves the view to the transactions of an anomaly, or to the two transactions of one edge. It dims all other
+   * operations and draws the edges.
+   */
   highlight(anomaly: Anomaly, edge?: number): void {
     const { model, view } = this.context;
     const { operations, cycle = [] } = anomaly;
@@ -184,7 +190,8 @@ export class Timeline extends OperationPane<Target> {
       drawOperations(frame, lanes, { rows, shades, mask: highlight?.mask ?? selection.mask });
       drawNotes(frame, lanes);
       drawViolationFlags(frame, lanes, inView);
-      // When zoomed in, the highlighted operations of further violations would hide those of the first.
+      // When zoomed in, outline only the operations of the first violation. The outlines of further violations would
+      // hide them.
       const outlined = inView[0] === alarms[0] && !this.view.isWhole ? inView.slice(0, 1) : inView;
       const others = highlight === undefined ? outlined.flatMap((mark) => mark.operations) : [];
       this.mark(frame, [...others, ...this.#marked], (number) => this.#box(frame, number));
@@ -209,7 +216,7 @@ export class Timeline extends OperationPane<Target> {
 
   protected calloutOf(number: number): string {
     const operation = operationAt(this.context.model, number);
-    // The steps of a transaction would cover the arrows.
+    // Label a transaction only with its name, because a list of its steps would cover the arrows.
     return stepsOf(operation) === undefined
       ? format.clipMiddle(format.summary(operation), 48)
       : `T${operation.index}`;

@@ -108,7 +108,10 @@ function isEmpty(filter: Filter): boolean {
   );
 }
 
-/** The reads by which the runner compares the nodes or looks for lost data are drawn, but are no operations of the workload. */
+/**
+ * Describes the number of operations. The runner's own reads, which compare the nodes or look for lost data, are drawn
+ * too, but are counted separately because they do not belong to the workload.
+ */
 function describeAll({ count, data }: Context['model']): string {
   const { ok, fail, info } = data.results.operations;
   const comparisons = data.overview === undefined ? Math.max(0, count - ok - fail - info) : 0;

@@ -10,7 +10,7 @@ export function isOfTransactions(model: Model, { cycle = [], type, operations }:
   return cycle.length > 0 || (type !== undefined && operationsByIndex(model, operations).some(hasSteps));
 }
 
-/** An anomaly of transactions, whose boxes and arrows lead to the timeline. */
+/** Draws an anomaly of transactions. Its boxes and arrows link to the timeline. */
 export function drawTransactionAnomaly(
   timeline: Timeline,
   anomaly: Anomaly,
@@ -46,7 +46,8 @@ function exampleOf(model: Model, anomaly: Anomaly): Example {
         place: place.filter((part) => part !== undefined).join(', '),
       };
     });
-  // A violation has its key as a string, whatever it is in the steps.
+  // A violation always gives its key as a string, so look up the original key in the steps, where it may have another
+  // type.
   const key = transactions.flatMap(({ steps }) => steps).find(([, one]) => String(one) === anomaly.key)?.[1];
   return makeExample({ type, name, violates, sentence, cycle, key, transactions });
 }

@@ -27,17 +27,20 @@ import { executeExperiment } from '../run-experiment.ts';
 useVirtualTime();
 
 interface Flaws {
-  /** The service that works no more, until it is restarted, once the queue has been down or has moved. */
+  /** The service that stops working after the queue has been down or has moved. Only a restart repairs it. */
   readonly stuck?: readonly [
     'api' | 'worker',
     'after an outage' | 'after an outage without jobs' | 'after a move',
   ];
-  /** How long a job waits whose worker or queue was killed. `held` ends with a restart of the worker. */
+  /**
+   * How long a job waits for its retry after its worker or the queue was killed. With `held`, it waits until the worker
+   * is restarted.
+   */
   readonly retryMs?: number | 'held';
   /** How long the worker takes to resume after such a failure of the queue. */
   readonly resumes?: readonly [after: 'vanishing' | 'a minute', ms: number];
   readonly jobsPerSecond?: number;
-  /** The orders up to this one take a moment. Default: all. */
+  /** The orders up to this number take `momentMs` to be charged. Default: all orders. */
   readonly slowUpTo?: number;
   /** Default 300. */
   readonly momentMs?: number;
@@ -45,7 +48,7 @@ interface Flaws {
   readonly sums?: boolean;
 }
 
-/** An API puts orders into a queue, and a worker charges them. Only the API declares what it needs. */
+/** An API puts orders into a queue, and a worker charges them. Only the API declares its dependencies. */
 class Shop extends ScriptedEnvironment {
   override nodes: readonly NodeAddress[] = [
     { ...addressOf('api'), role: 'api', ports: { http: 80 }, dependsOn: ['queue'] },
@@ -171,7 +174,7 @@ const orders: Workload = {
   checker: uncharged,
 };
 
-/** Its final operation is not known to be a read, so the runner cannot call it early. */
+/** A workload whose final operation is not known to be a read, so the runner cannot call that operation early. */
 const audited: Workload = { ...orders, final: { f: 'audit' }, convergenceMs: 1000 };
 
 const done: Done = {
@@ -281,7 +284,7 @@ describe('the default run of an application', () => {
   it.each([
     ['`done`', { ...audited, done }],
     ['the workload set', 'set' as const],
-  ])('finds by %s a worker that a later restart would repair', async (_, workload) => {
+  ])('uses %s to find a stuck worker that a later restart would repair', async (_, workload) => {
     const { results, summary } = await runShop({ stuck: ['worker', 'after an outage'] }, { workload });
     expect(results.verdict).toBe('invalid');
     expect(results.reasons[0]).toMatch(
@@ -303,13 +306,13 @@ describe('the default run of an application', () => {
     expect(results.reasons[0]).toContain('liveness: worker did not resume after queue was restarted');
   });
 
-  it('finds a stuck worker within a time limit too, and again in the stored run', async () => {
+  it('finds a stuck worker under a time limit too, and finds it again when the stored run is analyzed', async () => {
     const { results, folder } = await runShop({ stuck: ['worker', 'after an outage'] }, { timeLimit: 60 });
     expect(results.reasons[0]).toContain('worker did not resume after queue was restarted');
     expect((await analyzeRun(folder, { workload: declared })).results.reasons).toEqual(results.reasons);
   });
 
-  it('names a service that fails its clients, and the fault', async () => {
+  it('names the service whose clients fail, and the fault that preceded the failures', async () => {
     const { results } = await runShop({ stuck: ['api', 'after a move'] });
     expect(results.reasons).toEqual([
       'liveness: api did not resume after queue came back at a new address: the system took no write in 1 min; the last write failed with "no connection".',
@@ -335,7 +338,7 @@ describe('the default run of an application', () => {
     expect(results.reasons).toEqual([]);
   });
 
-  it('demands nothing of a test that waives liveness', async () => {
+  it('accepts a stuck worker if the test waives liveness', async () => {
     const { results } = await runShop({ stuck: ['worker', 'after a move'] }, { waive: ['liveness'] });
     expect(results.reasons).toEqual([]);
   });
@@ -346,7 +349,7 @@ describe('the default run of an application', () => {
     expect(results.faults.windows.at(-1)?.nodes).toEqual(['queue']);
   });
 
-  it('assumes nothing of an application that declares that it has no background work', async () => {
+  it('records no assumption if the application declares that it has no background work', async () => {
     const { results } = await runShop(
       { momentMs: 0 },
       { strict: true, workload: { ...orders, done: 'acknowledged' } },
@@ -385,12 +388,12 @@ describe('an application without `done`', () => {
     ]);
   });
 
-  it.each(plans)('passes a %s run if it is correct, on an assumption', async (_, fields) => {
+  it.each(plans)('passes a %s run if it is correct, but the verdict rests on an assumption', async (_, fields) => {
     const { results } = await runShop({}, { ...fields, workload: orders });
     expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
   });
 
-  it('names the assumption directly under the verdict, and is inconclusive if the test is strict', async () => {
+  it('gets a summary that names the assumption directly under the verdict, and is inconclusive if the test is strict', async () => {
     const { results, summary } = await runShop({}, { workload: orders, strict: true });
     expect(results.causes?.map(({ code }) => code)).toEqual(['assumption']);
     expect(summary).toMatch(
@@ -398,7 +401,7 @@ describe('an application without `done`', () => {
     );
   });
 
-  it('loses its backend once more if a repeated fault has restarted a worker', async () => {
+  it('gets another fault on its backend if a retried fault has restarted a worker', async () => {
     const shop = new Shop({ stuck: ['worker', 'after an outage'] });
     const shutDown = vi.spyOn(shop, 'shutDown');
     shutDown.mockRejectedValueOnce(new Error('not now'));
@@ -409,7 +412,7 @@ describe('an application without `done`', () => {
     expect([later[0], later.at(-1), results.verdict]).toEqual(['api', 'queue', 'invalid']);
   });
 
-  it('waits for the traffic that shows what a worker needs', async () => {
+  it('is observed until its traffic shows which services a worker needs', async () => {
     const shop = new Shop({});
     const [sends, begin] = [shop.sends, performance.now()];
     shop.sends = (link) =>
@@ -418,7 +421,7 @@ describe('an application without `done`', () => {
     expect(summary).toContain('worker needs queue');
   });
 
-  it('has its checker called once, so that it may keep state', async () => {
+  it('has its checker called only once, so that the checker may keep state', async () => {
     const checker = vi.fn(uncharged);
     expect((await runShop({}, { workload: { ...audited, checker } })).results.reasons).toEqual([]);
     expect(checker).toHaveBeenCalledOnce();
@@ -446,7 +449,7 @@ describe('a system that is not an application, and declares `done`', () => {
     expect(results.reasons[0]).toMatch(/^liveness: the work did not resume after queue was restarted/);
   });
 
-  it('is valid if its jobs only take long, and keeps the time for its faults', async () => {
+  it('is valid if its jobs are merely slow, and no fault is skipped for lack of time', async () => {
     const { results } = await runAsCluster({ momentMs: 12_000 }, { strict: true });
     expect(results).toMatchObject({ reasons: [], faults: { skipped: 0 } });
   });

@@ -20,7 +20,7 @@ import { FakeClient, FakeCluster } from '../testing/fake-system.test.support.ts'
 
 useVirtualTime();
 
-/** Runs until there were 60 transactions. `isShared`: whether clients see one store. */
+/** Runs until 60 transactions have been made. `isShared` says whether all clients see the same store. */
 async function run(isShared: boolean, changes: Partial<Experiment> = {}): Promise<RunOutcome> {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-store-'));
   const cluster = await FakeCluster.create();
@@ -71,7 +71,7 @@ describe('list-append beside kv', () => {
     expect((await readHistoryFile(folder.file('history'))).filter(({ f }) => f === 'txn')).toEqual([]);
   });
 
-  it('makes a run invalid, also when that is analyzed again', async () => {
+  it('can make a run invalid, and analyzing the stored run gives the same result', async () => {
     const { results, folder } = await run(false);
     expect(results.verdict).toBe('invalid');
     expect(verdictsOf(results)).toEqual(['valid', 'invalid']);

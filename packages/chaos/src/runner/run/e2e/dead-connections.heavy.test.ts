@@ -1,4 +1,5 @@
-// Without `done`, no restart of the API follows the faults of its database, so the final reads may meet their dead connections.
+// Without `done`, the API is not restarted after the faults of its database. The final reads may therefore run into the
+// dead connections that these faults have left.
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +18,9 @@ import { executeExperiment } from '../run-experiment.ts';
 
 useVirtualTime();
 
-/** Each API has a pool of its own for reads, and gives up a dead connection only when a read has timed out on it. */
+/**
+ * Each API has its own connection pool for reads, and discards a dead connection only after a read has timed out on it.
+ */
 class Shop extends ScriptedEnvironment {
   readonly #apis: readonly string[];
   readonly #poolSize: number;
@@ -84,7 +87,7 @@ it.each<[number, string[], Partial<TestDefinition>]>([
   [50, ['api'], { timeLimit: 60 }],
   [20, ['api1', 'api2'], {}],
   [20, ['api1', 'api2'], { timeLimit: 60 }],
-])('the final reads outlast %i dead connections in each of %j, with %j', async (poolSize, apis, fields) => {
+])('the final reads succeed despite %i dead connections in each of %j, with the options %j', async (poolSize, apis, fields) => {
   const shop = new Shop(apis, poolSize);
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-dead-connections-'));
   onTestFinished(() => rm(store, { recursive: true }));

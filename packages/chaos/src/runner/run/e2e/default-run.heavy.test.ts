@@ -19,7 +19,7 @@ import { run, type Cluster, type Traits } from '../testing/scripted-cluster.test
 
 useVirtualTime();
 
-it('does not conclude that a system needs an operator if the run is stopped while it waits for a write', async () => {
+it('a run that is stopped while it waits for a write does not conclude that the system needs an operator', async () => {
   const { results } = await run(
     { refuses: ({ outages }) => outages > 0, stopAtFirstViolation: true },
     {
@@ -45,7 +45,7 @@ it('does not conclude that a system needs an operator if the run is stopped whil
   expect(results.causes?.map(({ code }) => code)).toEqual(['violation']);
 });
 
-it('meets its goals, and says what the system survived', async () => {
+it('a default run meets its goals, and says what the system survived', async () => {
   const { results } = await run({});
   expect(results).toMatchObject({ reasons: [], remarks: [], assumptions: [], faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual([
@@ -58,7 +58,7 @@ it('meets its goals, and says what the system survived', async () => {
   ]);
 });
 
-it('holds a fault for its whole length on a machine that injects it slowly', async () => {
+it('a run holds a fault for its whole length even if injecting it is slow', async () => {
   const setUp = (cluster: Cluster): void => {
     const cut = cluster.cut.bind(cluster);
     cluster.cut = async (links) => {
@@ -74,7 +74,7 @@ it('holds a fault for its whole length on a machine that injects it slowly', asy
   expect(((window?.to ?? 0) - (window?.from ?? 0)) / 1e6).toBeGreaterThan(11_990);
 });
 
-it('names the node and the latest fault if a client returns an answer that cannot be recorded', async () => {
+it('the error about an answer that cannot be recorded names the node and the latest fault', async () => {
   const store = new MemoryStore('register');
   let isGarbled = false;
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (isGarbled = true));
@@ -91,7 +91,7 @@ it('names the node and the latest fault if a client returns an answer that canno
   });
 });
 
-it('does not suspect the system if the client has never worked', async () => {
+it('the error about a wrong answer does not suspect the system if the client has never worked', async () => {
   let hasFault = false;
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (hasFault = true));
   const client = clientOf(() => (hasFault ? { type: 'ok', value: { cached: true } } : { type: 'fail' }));
@@ -101,7 +101,7 @@ it('does not suspect the system if the client has never worked', async () => {
   });
 });
 
-it('says so if the partitions of a relay met no message', async () => {
+it('a run with a message relay reports that its partitions dropped no message', async () => {
   const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
   const untested = async (talks: boolean): Promise<readonly string[] | undefined> => {
     const setUp = (cluster: Cluster): unknown => Object.assign(cluster, { relay, sends: () => talks });
@@ -112,7 +112,7 @@ it('says so if the partitions of a relay met no message', async () => {
   expect(await untested(true)).not.toContain('no partition dropped a message');
 });
 
-it.each(['latency', 'sequence-delays'])('says so if %s on a relay met no message', async (kind) => {
+it.each(['latency', 'sequence-delays'])('a run with a message relay reports that %s affected no message', async (kind) => {
   const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
   const untested = async (packets: number): Promise<readonly string[] | undefined> => {
     const traffic = {
@@ -129,7 +129,7 @@ it.each(['latency', 'sequence-delays'])('says so if %s on a relay met no message
   expect(await untested(5)).not.toContain('no degraded link carried a message');
 });
 
-it('lists a leader that is elected again once', async () => {
+it('the summary lists a re-elected leader only once', async () => {
   const { experiment, results } = await run({}, { nemesis: nemesis({ faults: ['kill'] }) });
   const reigns = ['n1', 'n1', 'n2'].map((node, at) => ({ node, term: at + 1, from: at, to: at + 1 }));
   expect(summarize({ ...experiment, hasRaftLogs: false }, { ...results, reigns }, '')).toContain(
@@ -137,7 +137,7 @@ it('lists a leader that is elected again once', async () => {
   );
 });
 
-it('does not mention a majority if there is only one node, and counts the operations that a pause held up', async () => {
+it('the summary of a single-node run mentions no majority, and counts the operations that a pause held up', async () => {
   let cluster: Cluster;
   const setUp = (made: Cluster): void => {
     cluster = made;
@@ -160,7 +160,7 @@ it('does not mention a majority if there is only one node, and counts the operat
   expect(pauses?.ok).toBeLessThan(pauses?.operations ?? 0);
 });
 
-it('cuts a new leader off in two steps, and lets a deposed one return to a restarted node', async () => {
+it('the sequences cut a new leader off in two steps, and reconnect a deposed leader to a restarted node', async () => {
   const { results } = await run(
     {},
     { nemesis: nemesis({ faults: ['sequence-leaders', 'sequence-lagging'] }) },
@@ -179,7 +179,7 @@ it('cuts a new leader off in two steps, and lets a deposed one return to a resta
   );
 });
 
-it('holds the clients while the second of three leaders is being cut off, and only then', async () => {
+it('sequence-leaders holds the clients only while the second of three leaders is being cut off', async () => {
   /** For each leader: how many operations arrived while it was being muted. */
   const arrived: number[] = [];
   const setUp = (cluster: Cluster): void => {
@@ -196,7 +196,7 @@ it('holds the clients while the second of three leaders is being cut off, and on
   expect(arrived.slice(0, 5).map((count) => count > 0)).toEqual([true, false, true, true, false]);
 });
 
-it('does not replace a leader that is stuck, since that would hide the bug', async () => {
+it('sequence-leaders does not replace a stuck leader, since that would hide the bug', async () => {
   const leaders: (string | undefined)[] = [];
   let isRepaired = false;
   const refuses = ({ leader, links }: Cluster): boolean => {
@@ -209,7 +209,7 @@ it('does not replace a leader that is stuck, since that would hide the bug', asy
   expect(results.faults.windows[0]?.evidence?.match(/cut off/g)).toHaveLength(2);
 });
 
-it('lets a leader lose what it receives, and the next what it sends', async () => {
+it('sequence-messages drops the incoming messages of one leader, and then the outgoing messages of the next', async () => {
   const { results } = await run({}, { nemesis: nemesis({ faults: ['sequence-messages'] }) });
   expect(results.faults.windows[0]?.evidence?.match(/cannot \w+/g)?.slice(0, 2)).toEqual([
     'cannot receive',
@@ -220,7 +220,7 @@ it('lets a leader lose what it receives, and the next what it sends', async () =
 it.each([
   [1, 'installed'],
   [0, 'indeterminate'],
-])('delays only what a follower receives, and with %i delayed packets is %s', async (delayed, status) => {
+])('sequence-delays delays only the packets to a follower, and with %i delayed packets its status is %s', async (delayed, status) => {
   const shaped: (readonly Link[])[] = [];
   let isShaped = false;
   const traffic = {
@@ -240,7 +240,7 @@ it.each([
   expect(isShaped).toBe(false);
 });
 
-it('resumes each paused leader once it is replaced, and leaves none paused', async () => {
+it('sequence-pauses resumes each paused leader once it is replaced, and leaves no node paused', async () => {
   let paused: ReadonlySet<string> | undefined;
   const { results } = await run(
     { setUp: (cluster) => (paused = cluster.paused) },
@@ -253,7 +253,7 @@ it('resumes each paused leader once it is replaced, and leaves none paused', asy
   expect(paused).toEqual(new Set());
 });
 
-it('finds a node that is stuck after its isolation, although a restart would repair it', async () => {
+it('a run finds a node that is stuck after its isolation, although a restart would repair it', async () => {
   let isStuck = false;
   const refuses = ({ links, down }: Cluster, node: string): boolean => {
     if (down.has('n3')) isStuck = false;
@@ -265,7 +265,7 @@ it('finds a node that is stuck after its isolation, although a restart would rep
   expect(results.reasons[0]).toMatch(/^liveness: n3, which took writes before the faults/);
 });
 
-it('is inconclusive if a node that recovers late has ended the faults', async () => {
+it('a run is inconclusive if its faults ended early because a node recovered too late', async () => {
   let stuckUntil: number | undefined;
   const refuses = ({ links }: Cluster, node: string): boolean => {
     if (links.filter(({ from }) => from === 'n3').length === 2) stuckUntil = performance.now() + 70_000;
@@ -278,7 +278,7 @@ it('is inconclusive if a node that recovers late has ended the faults', async ()
   );
 });
 
-it('injects no further fault into a cluster that has not recovered from a named outage', async () => {
+it('a run injects no further fault if the cluster has not recovered from an outage that the test named', async () => {
   const { results } = await run(
     { refuses: ({ outages }) => outages > 0 },
     { nemesis: nemesis({ faults: ['kill-all'] }), timeLimitSeconds: 60 },
@@ -287,7 +287,7 @@ it('injects no further fault into a cluster that has not recovered from a named 
   expect(results.faults.installed).toBe(1);
 });
 
-it('finds the leader of a system whose status takes a second', async () => {
+it('a run finds the leader even if the system takes a second to report its status', async () => {
   const setUp = (cluster: Cluster): void => {
     const { system } = cluster;
     cluster.system = {
@@ -304,7 +304,7 @@ it('finds the leader of a system whose status takes a second', async () => {
   expect(results.reasons).toEqual([]);
 });
 
-it('finds a store that loses its data in a restart, and suggests waiving durability', async () => {
+it('a run finds a store that loses its data in a restart, and suggests waiving durability', async () => {
   const forgets: Traits = { setUp: (cluster) => (cluster.onOutage = () => cluster.store.forget()) };
   const { results } = await run(forgets);
   expect(results.verdict).toBe('invalid');
@@ -315,7 +315,7 @@ it('finds a store that loses its data in a restart, and suggests waiving durabil
   expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
 });
 
-it('judges a system that waits for an operator by the milder faults, unless the test names the outage', async () => {
+it('a system that waits for an operator after an outage is judged by the milder faults, unless the test names the outage', async () => {
   const waits: Traits = { refuses: ({ outages }) => outages > 0 };
   const { results } = await run(waits);
   expect(results.reasons).toEqual([]);
@@ -331,7 +331,7 @@ it('judges a system that waits for an operator by the milder faults, unless the 
   expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
 });
 
-it('expects a system that has come back from a kill of all nodes to recover from later outages too', async () => {
+it('a system that has recovered from a kill of all nodes is expected to recover from later outages too', async () => {
   const fails: Traits = { refuses: ({ outages }) => outages >= 2 };
   const faults = [5000, 15_000].map((startMs) => ({
     id: `f${startMs}`,
@@ -362,7 +362,7 @@ describe('a stored plan', () => {
     return (await run(traits, { nemesis: nemesis({ plan }), ...fields })).results;
   };
 
-  it('is not repeated without the outage from which the system does not recover', async () => {
+  it('keeps its outage even if the system does not recover from that outage', async () => {
     const { verdict, survival } = await play({ refuses: ({ outages }) => outages > 0 }, ['kill-all']);
     expect([verdict, survival?.length]).toEqual(['invalid', 1]);
   });
@@ -376,7 +376,7 @@ describe('a stored plan', () => {
     expect([reasons, faults.installed]).toEqual([[], 2]);
   });
 
-  it('is not valid without one of its faults', async () => {
+  it('gives no valid verdict if one of its faults could not be injected', async () => {
     const { verdict, reasons } = await play({}, ['kill', 'disk-full']);
     expect([verdict, reasons]).toEqual([
       'unknown',
@@ -385,7 +385,7 @@ describe('a stored plan', () => {
   });
 });
 
-it('remarks on an outage while one node is down, which is invalid if the test tolerates that failure', async () => {
+it('an outage while one node is down causes a remark, or makes the run invalid if the test sets `tolerates: 1`', async () => {
   const needsAll: Traits = { refuses: ({ down }) => down.size > 0 };
   const kills = { nemesis: nemesis({ faults: ['kill'] }) };
   const { results } = await run(needsAll, kills);
@@ -397,7 +397,7 @@ it('remarks on an outage while one node is down, which is invalid if the test to
   expect((await run({}, { ...kills, tolerates: 1 })).results.reasons).toEqual([]);
 });
 
-it('continues until enough operations have succeeded, unless it has a time limit', async () => {
+it('a run continues until enough operations have succeeded, unless it has a time limit', async () => {
   const slow = { nemesis: nemesis({ faults: ['pause'] }), minOperations: 800 };
   expect((await run({}, slow)).results.reasons).toEqual([]);
   expect((await run({}, { ...slow, isOpenEnded: false })).results.causes).toMatchObject([
@@ -405,11 +405,11 @@ it('continues until enough operations have succeeded, unless it has a time limit
   ]);
 });
 
-it('runs longer to make up for the outages that it caused, even if it has a time limit', async () => {
+it('a run is prolonged to make up for the outages that it caused, even if it has a time limit', async () => {
   expect((await run({}, { isOpenEnded: false, minOperations: 500 })).results.reasons).toEqual([]);
 });
 
-it('leaves out the partitions of nodes that never talk to each other, unless one is named', async () => {
+it('a run leaves out partitions if the nodes never talk to each other, unless the test names a partition', async () => {
   const silent: Traits = { setUp: (cluster) => (cluster.sends = () => false) };
   const { results, experiment } = await run(silent);
   expect(results.reasons).toEqual([]);
@@ -423,7 +423,7 @@ it('leaves out the partitions of nodes that never talk to each other, unless one
 });
 
 it.each(['crash', 'partition-leader'])(
-  'classifies a fault named %s by its effects, and not by its name',
+  'a run classifies a fault named %s by its effects, and not by its name',
   async (name) => {
     const own = defineFault({
       name,
@@ -436,7 +436,7 @@ it.each(['crash', 'partition-leader'])(
   },
 );
 
-it('tests a store without compare-and-set', async () => {
+it('a run can test a store without compare-and-set', async () => {
   const { results } = await run(
     {},
     { workload: workloads.register({ cas: false }), nemesis: nemesis({ faults: ['pause'] }) },
@@ -454,7 +454,7 @@ it.each([
   ['ignores the owner', 2000, 'invalid'],
   ['ignores the owner', 60_000, 'invalid'],
   ['ignores the owner after an expiry', 2000, 'invalid'],
-])('judges a lock whose release %s, with a lease of %i ms, %s', async (release, leaseMs, verdict) => {
+])('a lock whose release %s, with a lease of %i ms, is judged %s', async (release, leaseMs, verdict) => {
   const locks = new Map<string, { owner: unknown; untilMs: number; hasExpired: boolean }>();
   const client = clientOf((_, { f, key = '', value }) => {
     const [lock, nowMs] = [locks.get(key), performance.now()];
@@ -472,7 +472,7 @@ it.each([
   expect(results.verdict).toBe(verdict);
 });
 
-it('points to `cas: false` if only compare-and-set never succeeds', async () => {
+it('a run suggests `cas: false` if compare-and-set is the only function that never succeeds', async () => {
   const store = new MemoryStore('register');
   const client = clientOf((_, operation) =>
     operation.f === 'cas' ? { type: 'fail' } : store.apply(operation),
@@ -481,7 +481,7 @@ it('points to `cas: false` if only compare-and-set never succeeds', async () => 
   expect(results.reasons).toEqual([expect.stringMatching(/^cas never succeeded .*`cas: false`$/)]);
 });
 
-it('gives a register compare-and-sets of which most match, since only those can lose an update', async () => {
+it('most compare-and-sets of the register workload match, since only matching ones can lose an update', async () => {
   const store = new MemoryStore('register');
   const matches: unknown[] = [];
   const client = clientOf((_, operation) => {
@@ -493,7 +493,7 @@ it('gives a register compare-and-sets of which most match, since only those can 
   expect(matches.filter((value) => value === true).length).toBeGreaterThan(matches.length / 2);
 });
 
-it('claims no recovery from a fault that had no effect', async () => {
+it('the summary claims no recovery from a fault that had no effect', async () => {
   const { experiment, results } = await run(
     { setUp: (cluster) => (cluster.leaky = true) },
     { nemesis: nemesis({ faults: ['partition-one'] }) },
@@ -503,7 +503,7 @@ it('claims no recovery from a fault that had no effect', async () => {
   expect(summarize(experiment, results, '')).not.toContain('Recovery:');
 });
 
-it('ends within seconds of a violation if it is asked to', async () => {
+it('a run ends within seconds of a violation if `stopAtFirstViolation` is set', async () => {
   let lostAt = 0;
   const setUp = ({ store }: Cluster): unknown =>
     setTimeout(() => {
@@ -518,7 +518,7 @@ it('ends within seconds of a violation if it is asked to', async () => {
   );
 });
 
-it('finds lost writes although no read succeeds until the busy keys are overwritten', async () => {
+it('a run finds lost writes even if no read succeeds until the busy keys have been overwritten', async () => {
   const store = new MemoryStore('register');
   const client = clientOf((_, operation) => {
     if (store.count === 100) store.forget();
@@ -533,7 +533,7 @@ it('finds lost writes although no read succeeds until the busy keys are overwrit
   expect(results.reasons[0]).toMatch(/^not linearizable: .* on key r8\./);
 });
 
-it('finds that an add of unknown outcome was read and then lost', async () => {
+it('a run finds that an add of unknown outcome was read and then lost', async () => {
   const store = new MemoryStore('counter');
   let isFirst = true;
   const client = clientOf((_, operation) => {
@@ -547,7 +547,7 @@ it('finds that an add of unknown outcome was read and then lost', async () => {
   expect(results.reasons[0]).toContain('but an earlier read returned');
 });
 
-it('dates a loss by the earliest lost write, and blames no fault if any may have caused it', async () => {
+it('a run dates a loss by the earliest lost write, and blames no particular fault if any fault may have caused it', async () => {
   const store = new MemoryStore('set');
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
   // A workload with a generator of its own gets no reads between the faults.
@@ -562,7 +562,7 @@ it('dates a loss by the earliest lost write, and blames no fault if any may have
   expect(results.survival?.[0]?.data).toBe('undecided');
 });
 
-it('blames the outage that has lost the data, once reads between the faults have dated the loss', async () => {
+it('a run blames the outage that lost the data if reads between the faults show when the loss happened', async () => {
   const store = new MemoryStore('set');
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
   const client = clientOf((_, operation) => store.apply(operation));

@@ -44,7 +44,7 @@ function runKills(
   );
 }
 
-/** The third kill takes the first element of the first key, for `absentMs`. */
+/** The third kill removes the first element of the first key for `absentMs`. */
 function losingOne(workload: string, absentMs = Infinity): System {
   const store = new MemoryStore(workload);
   const onKill = (count: number): void => {
@@ -61,7 +61,7 @@ function countRechecks(history: readonly HistoryEvent[]): number {
 }
 
 it.each(['set', 'counter'] as const)(
-  'stops a long run of %s at the fault that has lost a write',
+  'a long run of %s stops at the fault that has lost a write',
   async (workload) => {
     const { results, experiment, history } = await runKills(losingOne(workload), {
       workload,
@@ -76,7 +76,7 @@ it.each(['set', 'counter'] as const)(
 );
 
 it.each(['log', 'list-append'] as const)(
-  'stops a long run of %s that has lost its first key',
+  'a long run of %s stops when its first key is lost',
   async (workload) => {
     const store = new MemoryStore(workload);
     const onKill = (count: number): void => {
@@ -91,19 +91,19 @@ it.each(['log', 'list-append'] as const)(
   },
 );
 
-it('names the fault that has lost a write in a run that continues', async () => {
+it('a run that continues after a loss still names the fault that lost the write', async () => {
   const { results } = await runKills(losingOne('set'), {}, false);
   expect(results.faults.windows.length).toBeGreaterThan(6);
   expect(results.faultsBeforeViolation).toEqual([results.faults.windows[2]?.id]);
 });
 
-it('resumes the faults once a missing write has appeared', async () => {
+it('a run resumes its faults once a missing write has appeared', async () => {
   const { results } = await runKills(losingOne('set', 17_000), {});
   expect(results.reasons).toEqual([]);
   expect(results.faults.windows.length).toBeGreaterThan(6);
 });
 
-it('repeats a run with all its faults if a missing write appears after the faults have ended', async () => {
+it('a run is repeated with all its faults if a missing write appears only after it has ended the faults early', async () => {
   let system = losingOne('set', 28_000);
   let kills = 0;
   const setUp = (cluster: Cluster): void => {
@@ -120,7 +120,7 @@ it('repeats a run with all its faults if a missing write appears after the fault
   expect(results.assumptions).toMatchObject([{ code: 'late_work' }]);
 });
 
-it('continues the faults if one of the replicas behind a balancer has the write', async () => {
+it('a run continues its faults if one of the replicas behind a load balancer has the write', async () => {
   const [whole, lacking] = [new MemoryStore('set'), losingOne('set', 28_000)];
   let reads = 0;
   const answer = (operation: Operation): Outcome => {
@@ -133,7 +133,7 @@ it('continues the faults if one of the replicas behind a balancer has the write'
   expect(results.reasons).toEqual([]);
 });
 
-it('passes replicas that lag behind a balancer, and delays only a few faults for them', async () => {
+it('a run accepts lagging replicas behind a load balancer, and delays only a few faults for them', async () => {
   const [primary, replica] = [new MemoryStore('set'), new MemoryStore('set')];
   let reads = 0;
   const answer = (operation: Operation): Outcome => {
@@ -146,7 +146,7 @@ it('passes replicas that lag behind a balancer, and delays only a few faults for
   expect(results.faults.windows.at(-1)?.to).toBeLessThan(75e9);
 });
 
-it('reads each key a bounded number of times in a long run', async () => {
+it('a long run reads each key only a bounded number of times', async () => {
   const store = new MemoryStore('set');
   const { results, history } = await runKills(
     { answer: (operation) => store.apply(operation) },
@@ -158,7 +158,7 @@ it('reads each key a bounded number of times in a long run', async () => {
   expect(countRechecks(history)).toBeLessThan(store.lists.size + 25 * results.faults.windows.length);
 });
 
-it('passes a store without transactions of several keys if the test sets `maxSteps: 1`', async () => {
+it('a store without multi-key transactions passes if the test sets `maxSteps: 1`', async () => {
   const store = new MemoryStore('list-append');
   const invoke = async ({ f, value }: Operation): Promise<Outcome> => {
     const steps: Json[] = [];

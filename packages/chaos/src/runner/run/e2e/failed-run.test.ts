@@ -91,7 +91,7 @@ const ENDINGS: Readonly<Record<string, Parameters<typeof tickets>[1]>> = {
 };
 
 describe.each(Object.entries(ENDINGS))('a run with %s', (_, ending) => {
-  it('reports its violation and that error, and so does analyze', async () => {
+  it('reports both its violation and the error, and so does analyze', async () => {
     const test = tickets(true, ending);
     const { folder, experiment, results } = await runInMemory(test);
     expect(summarize(experiment, results, '')).toMatch(/^INVALID[^]*sold twice[^]*oops/m);
@@ -100,12 +100,12 @@ describe.each(Object.entries(ENDINGS))('a run with %s', (_, ending) => {
     expect((await analyzeRun(folder, { workload: test.workload })).results.verdict).toBe('invalid');
   });
 
-  it('fails with that error if it has no violation', async () => {
+  it('fails with the error if it has no violation', async () => {
     await expect(runInMemory(tickets(false, ending))).rejects.toThrow(/oops/);
   });
 });
 
-it('reports the violation of a checker that fails after it has proved one', async () => {
+it('a run reports a violation even if the checker fails after finding it', async () => {
   const { results } = await runInMemory(
     tickets(false, (isLate, base) => ({
       workload: { ...base, checker: checkerThat({ isViolated: isLate, finish: oops }) },
@@ -116,7 +116,7 @@ it('reports the violation of a checker that fails after it has proved one', asyn
 });
 
 describe('a failed run has no verdict', () => {
-  it('if only a checker objects that lacks its final reads', async () => {
+  it('if the only objection comes from a checker that did not get its final reads', async () => {
     const checker = checkerThat({
       finish: () => ({ verdict: 'invalid', violations: [{ sentence: 'lost' }] }),
     });
@@ -131,7 +131,7 @@ describe('a failed run has no verdict', () => {
     await expect(runInMemory(test)).rejects.toThrow(/oops/);
   });
 
-  it('if only a checker objects that may miss jobs which were still under way', async () => {
+  it('if the only objection comes from a checker that may have missed unfinished jobs', async () => {
     const test = tickets(false, (isLate) => ({
       workload: {
         name: 'mails',
@@ -180,7 +180,7 @@ describe('a failed run has no verdict', () => {
   });
 });
 
-it('lets a violation stand if the repetition of its run fails', async () => {
+it('a violation still counts if the repetition of its run fails', async () => {
   const test = tickets(true, () => ({
     makeEnvironment: async ({ awaited = [] }) =>
       awaited.length > 0 ? oops() : Object.assign(new ScriptedEnvironment(), { lateSetUps: ['prepare'] }),
@@ -190,7 +190,7 @@ it('lets a violation stand if the repetition of its run fails', async () => {
   expect(existsSync(folder.file('report'))).toBe(true);
 });
 
-it('calls a series invalid even if a run in parallel with the invalid one fails', async () => {
+it('a series is invalid if one run is invalid, even if a parallel run fails', async () => {
   const { verdict } = await repeatTest({ seed: 1, count: 2, jobs: 2 }, async (seed) =>
     seed === 1 ? await runInMemory(tickets(true, () => ({}))) : oops(),
   );

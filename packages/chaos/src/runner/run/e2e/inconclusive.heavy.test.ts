@@ -28,7 +28,7 @@ const never = (): Promise<never> => new Promise(() => undefined);
 /** Only calls that never return should hit this deadline. */
 const SHORT = { callTimeoutMs: 1000 };
 
-/** Runs the store in memory for a moment; `change` makes something wrong with it first. */
+/** Runs the in-memory store briefly. `change` can break the cluster first. */
 async function run(
   more: Partial<Experiment>,
   change: (cluster: FakeCluster) => void = () => undefined,
@@ -58,7 +58,7 @@ async function run(
   return await runExperiment(experiment, { store, ...options });
 }
 
-/** The reasons of a run that must be inconclusive, also when its folder is checked again. */
+/** Checks that a run is inconclusive, and that analyzing its folder gives the same reasons. Returns these reasons. */
 async function unknownReasonsOf(running: Promise<RunOutcome>): Promise<readonly string[]> {
   const { results, folder } = await running;
   expect(results.verdict).toBe('unknown');
@@ -104,7 +104,7 @@ describe('a run is inconclusive', () => {
     );
   });
 
-  it('if a nemesis ignores its signal, and that nemesis can then no longer start a node', async () => {
+  it('if a nemesis ignores its signal; that nemesis can then no longer start a node', async () => {
     let kept: Environment | undefined;
     const nemesis = nemesisOf(({ environment }) => ((kept = environment), never()));
     expect((await unknownReasonsOf(run({ nemesis, ...SHORT }))).join()).toMatch(
@@ -148,7 +148,7 @@ describe('a run is inconclusive', () => {
   });
 });
 
-it('the former names of fields still have their effect', async () => {
+it("the former names of an experiment's fields still work", async () => {
   const older: object = { leaderTimeoutMs: 500, windUp: () => Promise.resolve(['a backup is missing']) };
   const reasons = await unknownReasonsOf(run(older, (cluster) => void cluster.kill('n3')));
   expect(reasons).toContain('a backup is missing');
@@ -156,7 +156,7 @@ it('the former names of fields still have their effect', async () => {
 });
 
 describe('a run fails with a typed error', () => {
-  it('if a read returns an object, and the run cannot be analyzed later', async () => {
+  it('if a read returns an object; such a run cannot be analyzed later either', async () => {
     const invoke = (): Promise<unknown> => Promise.resolve({ type: 'ok', value: { rows: [] } });
     let cluster: FakeCluster;
     let directory = '';
@@ -230,13 +230,13 @@ describe('a run', () => {
     expect(finalCheck).toHaveBeenCalledOnce();
   });
 
-  it('takes a deadline that is longer than a timer can be', async () => {
+  it('accepts a deadline that exceeds the maximum delay of a timer', async () => {
     const warnings = collectWarnings();
     await run({ callTimeoutMs: Infinity });
     expect(warnings()).toEqual([]);
   });
 
-  it('warns of a fault without evidence, and of one that the history file cannot hold', async () => {
+  it('warns of a fault without evidence, and of a fault record that the history file cannot hold', async () => {
     const warnings = collectWarnings();
     const fault = { id: 'f', kind: 'mine', nodes: [], description: 'mine', status: 'installed' } as const;
     const nemesis = nemesisOf(async ({ recorder }) => {
@@ -250,12 +250,12 @@ describe('a run', () => {
     ]);
   });
 
-  it('can be analyzed if it had no seed, and its time limit as text', async () => {
+  it('can be analyzed even if it had no seed and its time limit was a string', async () => {
     const { folder, results } = await run({ seed: undefined, timeLimitSeconds: '0.1' } as object);
     expect((await analyzeRun(folder)).results.verdict).toBe(results.verdict);
   });
 
-  it('goes on past the time limit for a nemesis that has overtime', async () => {
+  it('continues past the time limit if its nemesis has overtime', async () => {
     let wasAborted: boolean | undefined;
     const late = nemesisOf(async ({ elapsedMs, signal }) => {
       await untilInVirtualTime('300 ms of the run to pass', () => elapsedMs() > 300);
@@ -265,7 +265,7 @@ describe('a run', () => {
     expect(wasAborted).toBe(false);
   });
 
-  it('need not have had every planned kind of fault if an older release stored it without the requested kinds', async () => {
+  it('may lack a planned kind of fault if it was stored by an older release that did not demand every kind', async () => {
     const fault = { id: 'f1', kind: 'kill', nodes: [], description: '', status: 'installed' } as const;
     const kill = nemesisOf(async ({ recorder }) => (recorder.startFault(fault), recorder.stopFault(fault)));
     const { folder, experiment, results } = await run({ nemesis: { ...kill, names: ['kill', 'pause'] } });
@@ -291,7 +291,7 @@ describe('a run', () => {
     ]);
   });
 
-  it('shows the command that it was given, also after analyze, and invents none otherwise', async () => {
+  it('shows the command that it was given, even after analyze, and shows none if it was given none', async () => {
     const plain = await run({});
     expect(await readFile(plain.folder.file('report'), 'utf8')).toContain('"command":null');
     const { folder } = await run({}, undefined, { command: ({ name }) => `node test.mjs ${name}` });
@@ -301,7 +301,7 @@ describe('a run', () => {
   });
 });
 
-it('both names of the final check have their effect', async () => {
+it('the final check is called under both of its names, `finalCheck` and `windUp`', async () => {
   const problem = (text: string) => () => Promise.resolve([text]);
   const both: object = { windUp: problem('older'), finalCheck: problem('newer') };
   expect(await unknownReasonsOf(run(both))).toEqual(expect.arrayContaining(['older', 'newer']));

@@ -63,7 +63,10 @@ const OURS: readonly Names[] = [
 
 type Case = 'correct' | 'losing' | 'stuck' | 'unfelt';
 
-/** A list of numbers. Its writes answer `false` or `null` in turn, which tells nothing. */
+/**
+ * Tests a system that keeps a list of numbers. Its writes alternately answer `false` and `null`, and these answers have
+ * no meaning.
+ */
 async function judge(names: Names, behaviour: Case) {
   const [numbers, state] = [[] as number[], { isHit: false }];
   const answer = (_: string, { f, value }: Operation): Outcome => {

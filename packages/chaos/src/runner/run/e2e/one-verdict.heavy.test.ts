@@ -73,7 +73,7 @@ async function rewrite(
   );
 }
 
-/** The history as the release of stored runs with evidence wrote it: its notes say nothing about the run. */
+/** Converts a history to the format of an older release, whose notes contain no information about the run. */
 function asOfOlderRelease(history: readonly HistoryEvent[]): object[] {
   return history.slice(0, -1).map((event) => {
     const { kind, description } = noteOf(event) ?? {};
@@ -102,7 +102,7 @@ describe('the live run, analyze, checkRun and check', () => {
       'its second half, of an older release',
       (events) => asOfOlderRelease(events).slice(0, events.length >> 1),
     ],
-  ])('call no history valid that lacks %s', async (_, edit) => {
+  ])('never report a history as valid if it lacks %s', async (_, edit) => {
     const outcome = await run(workloads.register(), false);
     await rewrite(outcome, edit);
     const stored = await readFile(outcome.folder.file('results'), 'utf8');
@@ -116,7 +116,7 @@ describe('the live run, analyze, checkRun and check', () => {
 describe('analyze', () => {
   const fromZero = { ...workloads.register(), checker: linearizable(startingAt(register, 0)) };
 
-  it("refuses a run whose own checker only looks like the built-in one, and keeps the run's results", async () => {
+  it("refuses a run whose custom checker only resembles the built-in checker, and keeps the run's results", async () => {
     const { folder, results } = await run(fromZero, false);
     await expect(analyzeRun(folder)).rejects.toThrow('pass its test file as --test');
     expect(results.verdict).toBe('invalid');
@@ -131,7 +131,7 @@ describe('analyze', () => {
     await expect(analyzeRun(outcome.folder)).rejects.toThrow('pass its test file as --test');
   });
 
-  it('keeps the verdict of an older run, which lacks the data for a rule', async () => {
+  it('keeps the verdict of an older run that lacks the data which a rule needs', async () => {
     const store = new MemoryStore('lock');
     const client = clientOf((_, operation) => store.apply(operation));
     const outcome = await runInMemory({

@@ -10,7 +10,7 @@ import { expect, it } from 'vitest';
 
 const EXAMPLE = fileURLToPath(new URL('../../../../examples/own-store/test.mjs', import.meta.url));
 
-it('the example of a system of one’s own runs, and loses what its first node knew', async () => {
+it('the example of a custom system runs, and finds that the system loses the data of its first node', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-own-'));
   try {
     const run = promisify(execFile)(process.execPath, [...NODE_FLAGS, EXAMPLE, '10'], { cwd: folder });

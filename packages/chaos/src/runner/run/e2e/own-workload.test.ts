@@ -91,7 +91,7 @@ it('a run announces a skipped fault at once, and does not report a recovery that
 
 const READS = { name: 'reads', generator: { f: 'read' }, checker: () => [] };
 
-it('a client that never returns what it read is blamed', async () => {
+it('a run blames a client that never returns the value of a read', async () => {
   const client = () => ({ invoke: () => ({ type: 'ok' as const, result: [1] }) });
   await expect(runWorkload(READS, client, 3)).rejects.toThrow('never returned a value for read');
 });
@@ -101,7 +101,7 @@ async function judgeOneRead(checker: Checkers): Promise<unknown> {
   return (await judge({ ...READS, checker }, events)).map(({ violations }) => violations);
 }
 
-it('a checker that sorts a result does not change it for the next one', async () => {
+it('a checker that sorts a result does not change it for the next checker', async () => {
   const sorts: Checkers = ([read]) => ((read?.result as number[]).sort(), []);
   const shows: Checkers = ([read]) => [JSON.stringify(read?.result)];
   expect(await judgeOneRead([sorts, shows])).toEqual([[], [{ sentence: '[2,1]' }]]);

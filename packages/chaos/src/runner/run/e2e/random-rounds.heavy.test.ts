@@ -57,7 +57,7 @@ function watch(cluster: Cluster, look: () => void): void {
 }
 
 describe('the plan of a run with a time limit', () => {
-  it('fills the time after the goals with as many rounds as fit, which follow from the seed', async () => {
+  it('fills the time after the goals with as many rounds as fit, and the seed determines these rounds', async () => {
     const { plan, rounds } = await planOf();
     expect(plan.faults.slice(-rounds.length)).toEqual(rounds);
     expect(rounds.length).toBeGreaterThan(250);
@@ -87,7 +87,7 @@ describe('the plan of a run with a time limit', () => {
     [{ faults: ['pause', 'partition'] }, ['partition', 'pause']],
     [{ faults: ['kill', 'kill-all'] }, ['kill']],
     [{ faults: ['kill'] }, []],
-  ])('gives the rounds of %j the kinds %j', async (options, expected) => {
+  ])('given the options %j, uses the kinds %j in its rounds', async (options, expected) => {
     const { kinds, plan } = await planOf(options);
     expect(kinds).toEqual(expected);
     expect(plan.faults.at(-1)?.stopMs).toBeGreaterThan(3_570_000);
@@ -99,7 +99,7 @@ describe('the plan of a run with a time limit', () => {
     expect(new Set(strikes('partition').map(({ shape }) => shape))).toEqual(new Set(['both']));
   });
 
-  it('does not kill and cut off a service in one round if the test of an application lists its faults', async () => {
+  it('never combines kills and partitions in one round for an application whose test lists its faults', async () => {
     const cluster = new Cluster();
     cluster.system = { ...cluster.system, leadership: 'none' };
     cluster.nodes = [
@@ -123,7 +123,7 @@ describe('the plan of a run with a time limit', () => {
     expect(plan.faults.filter(({ action }) => action.kind === 'kill').length).toBeGreaterThan(100);
   });
 
-  it('makes listed rounds of the other listed faults, or of the default ones if there are none', async () => {
+  it('builds a listed `random-round` from the other listed faults, or from the default faults if no others are listed', async () => {
     expect((await planOf({ faults: ['random-round', 'pause'] })).kinds).toEqual(['pause']);
     expect((await planOf({ faults: ['random-round'] })).kinds).toEqual([
       'clock',
@@ -135,7 +135,7 @@ describe('the plan of a run with a time limit', () => {
 });
 
 describe('a random round', () => {
-  it.each([1, 2, 3, 5])('heals all that it has done to %i nodes', async (size) => {
+  it.each([1, 2, 3, 5])('undoes all its faults in a cluster of %i nodes', async (size) => {
     const { plan, rounds } = await planOf({}, {}, size);
     let cluster!: Cluster;
     const setUp = (given: Cluster): unknown => (cluster = clusterOf(size, given));
@@ -162,7 +162,7 @@ describe('a random round', () => {
     expect(isPausedAndCut).toBe(true);
   });
 
-  it('passes replicas in memory that copy the data after a restart, if the test kills only single nodes', async () => {
+  it('accepts in-memory replicas that copy their data after a restart, if the test kills only single nodes', async () => {
     let copies = new Set<string>();
     const setUp = (cluster: Cluster): void => {
       copies = new Set(['n1', 'n2', 'n3']);
@@ -189,7 +189,7 @@ describe('a random round', () => {
     expect(results.assumptions ?? []).toEqual([]);
   });
 
-  it('ends a run with a time limit if the system does not recover from it', async () => {
+  it('ends a time-limited run early if the system does not recover from the round', async () => {
     const { plan, rounds } = await planOf();
     let isStuck = false;
     const setUp = (cluster: Cluster): void =>
@@ -200,7 +200,7 @@ describe('a random round', () => {
     expect(results.faults.windows.at(-1)?.description).toMatch(/^random .*pauses.*partitions/);
   });
 
-  it('is shrunk kind by kind, down to one', async () => {
+  it('is shrunk by removing one kind of strike at a time, until one kind is left', async () => {
     const { rounds } = await planOf();
     const round = rounds.find(({ action }) => Object.keys(action.strikes).join() === 'kill,pause') as Round;
     const simpler = simplerThan(candidateOf([{ ...round, lastedMs: 10_000 }]));
@@ -213,7 +213,7 @@ describe('a random round', () => {
   });
 });
 
-it('ends a thorough run after fifteen minutes although restarts are slow, and stores the rounds that it has played', async () => {
+it('a thorough run ends after fifteen minutes even if restarts are slow, and stores the rounds that it has played', async () => {
   const setUp = (cluster: Cluster): void => {
     const restart = cluster.restart.bind(cluster);
     cluster.restart = (node) => new Promise((resolve) => setTimeout(() => resolve(restart(node)), 3000));

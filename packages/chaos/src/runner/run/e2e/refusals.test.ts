@@ -18,7 +18,7 @@ it.each<[string, (count: number) => Json, Partial<Workload>, string[]]>([
   ['the same as ever', () => 'booked', {}, []],
   ['a new number each time', (count) => count, {}, []],
   ['true and false in turn', (count) => count % 2 === 0, {}, []],
-])('a strict test whose writes end by answering %s', async (_, answerTo, fields, codes) => {
+])('a strict test checks for undeclared refusals when its last writes answer %s', async (_, answerTo, fields, codes) => {
   let count = 0;
   const { results } = await runInMemory({
     workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },

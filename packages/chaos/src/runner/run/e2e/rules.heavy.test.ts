@@ -36,7 +36,7 @@ describe('the rule convergence', () => {
     value: elements.filter((one) => one !== 1),
   });
 
-  it.each(NODES)('finds the element that %s lacks for ever', async (node) => {
+  it.each(NODES)('finds the element that %s permanently lacks', async (node) => {
     const { results } = await runInMemory({ workload: set(), client: setWith(node, lacksFirst) });
     expect(results.verdict).toBe('invalid');
     expect(results.reasons.join()).toMatch(
@@ -44,7 +44,7 @@ describe('the rule convergence', () => {
     );
   });
 
-  it('waits for a replica that lags, and lets nodes order a set as they like', async () => {
+  it('waits for a lagging replica, and lets nodes return a set in any order', async () => {
     const seen = new Set<string>();
     const client = setWith('n2', (elements) => {
       const isFirst = seen.size < seen.add(JSON.stringify(elements)).size;
@@ -90,7 +90,7 @@ describe('the rule convergence', () => {
     checker,
   });
 
-  it("holds for a test's own workload, whose checker still gets one final read", async () => {
+  it('applies to a custom workload too, whose checker still gets only one final read', async () => {
     const reads: number[] = [];
     const workload = own((operations) => (reads.push(operations.filter(({ f }) => f === 'read').length), []));
     const { results } = await runInMemory({ workload, client: setWith('n3', lacksFirst) });
@@ -98,7 +98,7 @@ describe('the rule convergence', () => {
     expect(reads).toEqual([1]);
   });
 
-  it('is inconclusive if answers may hold details of their node, until the test waives it', async () => {
+  it('is inconclusive if the answers may differ only in node-specific details, unless the test waives the rule', async () => {
     const fields = { workload: own(() => []), client: clientOf((node) => ({ type: 'ok', value: { node } })) };
     expect((await runInMemory(fields)).results.reasons).toEqual([
       expect.stringContaining('or waive convergence'),
@@ -128,7 +128,7 @@ describe('the rule liveness', () => {
     return runInMemory({ workload: set(), client, nemesis, startTimeoutMs: 1500, ...fields });
   }
 
-  it('finds a system that serves reads and never takes a write again', async () => {
+  it('finds a system that serves reads but never accepts a write again', async () => {
     const { results } = await run(() => true);
     expect(results.reasons).toEqual([
       expect.stringMatching(/^liveness: the system took no write .*"read-only"/),
@@ -136,7 +136,7 @@ describe('the rule liveness', () => {
     expect(results).toMatchObject({ verdict: 'invalid', recoveries: [{ milliseconds: null }] });
   });
 
-  it('finds one node that stays read-only although all took writes', async () => {
+  it('finds a node that stays read-only although all nodes accepted writes before', async () => {
     const { results } = await run((node) => node === 'n2');
     expect(results).toMatchObject({
       verdict: 'invalid',
@@ -164,7 +164,7 @@ describe('the rule liveness', () => {
     expect((await runInMemory({ workload: set(), client, nemesis })).results.reasons).toEqual([]);
   });
 
-  it('accepts that a failover changes the node that takes writes', async () => {
+  it('allows a failover to change which node accepts writes', async () => {
     const { results } = await run(
       (node) => node !== 'n2',
       {},
@@ -255,13 +255,14 @@ describe('the rule crashes', () => {
 describe('the rule durability', () => {
   const onlyWrites = ({ value }: Operation): boolean => (value as string[][]).every(([f]) => f !== 'r');
 
-  it('finds lost commits that the isolation level allows, and dates them at the write', async () => {
+  it('finds lost commits even if the isolation level allows them, and dates each loss by its write', async () => {
     const store = new MemoryStore('list-append');
     const client = clientOf((_, operation) =>
       onlyWrites(operation) ? { type: 'ok', value: operation.value } : store.apply(operation),
     );
     const { results, history } = await runInMemory({
-      // A check keeps its first ten losses. With more keys, the first final read to end may have only late ones.
+      // Use few keys. A check keeps only the first ten losses that it finds, and with more keys, the final read that
+      // ends first might reveal only late losses.
       workload: workloads['list-append']({
         isolation: 'read-committed',
         convergenceMs: 0,
@@ -276,7 +277,7 @@ describe('the rule durability', () => {
     expect(results.firstViolationSeconds).toBeLessThan(faultAt / 1e9);
   });
 
-  it('counts the losses of a set, and allows them, if the test waives it', async () => {
+  it('counts but allows the losses of a set if the test waives the rule', async () => {
     const store = new MemoryStore('set');
     const nemesis = faultAfter(200, () => store.forget());
     const client = clientOf((_, operation) => store.apply(operation));
@@ -297,7 +298,8 @@ describe('the rule exposure', () => {
 
   it('holds locks through a fault, and so finds a server that forgets them', async () => {
     const { store, fields } = locks();
-    // The locks that are released at once would show the loss only by luck.
+    // Forget only the locks that are held for a long time. Locks that are released at once would reveal the loss only
+    // by luck.
     const forget = (): void => {
       for (const key of store.cells.keys()) if ((key as string).startsWith('held')) store.cells.delete(key);
     };

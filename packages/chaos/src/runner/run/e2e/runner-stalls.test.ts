@@ -11,7 +11,10 @@ useVirtualTime();
 
 const STALL_MS = 100_000;
 
-/** `stall` moves the clocks on without running a timer, once, and `block` does so at each call. `runningMs` leaves those jumps out. */
+/**
+ * `stall` advances the clocks once without running any timer. `block` does the same on every call. `runningMs` returns
+ * the time without these jumps.
+ */
 function prepareStall(): { stall: () => void; block: (ms: number) => void; runningMs: () => number } {
   const runningMs = performance.now.bind(performance);
   let stalledMs = 0;
@@ -23,7 +26,7 @@ function prepareStall(): { stall: () => void; block: (ms: number) => void; runni
 it.each([
   ['a failover of 3 s', 3000, 'valid'],
   ['an outage that goes on after the stall', Infinity, 'invalid'],
-])('judges %s without the time in which the runner was stalled', async (_, outageMs, verdict) => {
+])('a run judges %s without counting the time in which the runner was stalled', async (_, outageMs, verdict) => {
   const { stall, runningMs } = prepareStall();
   let since = 0;
   const refuses = ({ down }: Cluster): boolean => {
@@ -40,7 +43,7 @@ it.each([
   expect((await judgeHistory(history)).verdict).toBe(verdict);
 });
 
-it('does not pass an outage during which a synchronous client blocks the runner in every call', async () => {
+it('a run does not excuse an outage during which a synchronous client blocks the runner in every call', async () => {
   const { block } = prepareStall();
   let since = 0;
   const refuses = ({ down }: Cluster): boolean => {
@@ -61,7 +64,7 @@ it('does not pass an outage during which a synchronous client blocks the runner 
 it.each([
   ['recovers', 5000, 'valid'],
   ['never recovers', Infinity, 'invalid'],
-])('waits after the last fault and a stall for a system that %s', async (_, outageMs, verdict) => {
+])('if the runner stalls after the last fault, it still waits for a system that %s', async (_, outageMs, verdict) => {
   const { stall, runningMs } = prepareStall();
   const store = new MemoryStore('register');
   let since = Infinity;
@@ -80,7 +83,7 @@ it.each([
   expect(results.verdict, results.reasons.join()).toBe(verdict);
 });
 
-it('gives a late write its time to converge after a stall in the final reads', async () => {
+it('a late write still gets its full time to converge if the runner stalls during the final reads', async () => {
   const { stall, runningMs } = prepareStall();
   const store = new MemoryStore('set');
   let lastAddAt = 0;
@@ -104,7 +107,7 @@ it('gives a late write its time to converge after a stall in the final reads', a
 it.each([
   [true, 1, 'unknown'],
   [false, 1, 'invalid'],
-])('with a stall %s, a timeout under `availability: %i` is %s', async (stalls, availability, verdict) => {
+])('if the runner stalls (%s), a timeout under `availability: %i` makes the run %s', async (stalls, availability, verdict) => {
   const { stall } = prepareStall();
   const store = new MemoryStore('register');
   let count = 0;

@@ -8,7 +8,7 @@ import { MemoryStore } from '../testing/memory-store.test.support.ts';
 
 useVirtualTime();
 
-it('reads all keys of transactions at the end, although the pool of the client is too small for the processes', async () => {
+it("the final reads cover all keys of the transactions even if the client's pool is too small for all processes", async () => {
   const store = new MemoryStore('list-append');
   const connected = new Set<string>();
   const client: Client = ({ id }) => {

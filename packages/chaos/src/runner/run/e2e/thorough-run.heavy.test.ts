@@ -21,7 +21,7 @@ async function planOf(timeLimitSeconds: number, faults?: string[]): Promise<Faul
   return (await thorough(faults).nemesis?.planIn?.(new Cluster(), parameters)) as FaultPlan;
 }
 
-it('passes a correct cluster, and says that its workload was too slow for a long lag', async () => {
+it('a thorough run passes a correct cluster, and reports that its workload was too slow for a long lag', async () => {
   const { results } = await run({}, { ...thorough(), ratePerSecond: 2 });
   expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual([
@@ -30,13 +30,13 @@ it('passes a correct cluster, and says that its workload was too slow for a long
   ]);
 });
 
-it('raises the rate until a node has missed more writes than etcd keeps', async () => {
+it('a thorough run raises the rate until a node has missed more writes than etcd keeps', async () => {
   const { results } = await run({}, { ...thorough(['sequence-catch-up']), ...limited(5) });
   expect(results.verdict).toBe('valid');
   expect(results.exposure?.notExercised.join()).not.toContain('long lag');
 });
 
-it('finds a cluster that elects no second leader while a node is down', async () => {
+it('a thorough run finds a cluster that elects no second leader while a node is down', async () => {
   let isStuck = false;
   const refuses = ({ down, links }: Cluster): boolean =>
     (isStuck = down.size > 0 && (isStuck || links.length > 0));
@@ -48,7 +48,7 @@ it('finds a cluster that elects no second leader while a node is down', async ()
   expect(results.reasons.join()).toContain('tolerates: 1');
 });
 
-it('does not count a restart after which the clock is right', async () => {
+it("sequence-clock-restarts does not count if a restart corrects the node's clock", async () => {
   const fields = { ...thorough(['sequence-clock-restarts']), ...limited(5) };
   const setUp = (cluster: Cluster): void => {
     const restart = cluster.restart.bind(cluster);
@@ -58,7 +58,7 @@ it('does not count a restart after which the clock is right', async () => {
   expect((await run({ setUp }, fields)).results.verdict).toBe('unknown');
 });
 
-it('makes all repetitions of a stored plan on a slow machine', async () => {
+it('a run plays all repetitions of a stored plan, even on a slow machine', async () => {
   const drawn = await planOf(60, ['sequence-restarts']);
   const counted = drawn.faults
     .slice(0, 3)
@@ -79,7 +79,7 @@ it('makes all repetitions of a stored plan on a slow machine', async () => {
   expect(restarts).toBe(3 * 6 * 2);
 });
 
-it('keeps a fault on a minority of nodes active until the system serves again', async () => {
+it('a thorough run keeps a fault on a minority of nodes active until the system serves again', async () => {
   let [since, hasRecovered] = [0, false];
   const refuses = ({ down }: Cluster): boolean => {
     if (down.size === 0) since = performance.now();
@@ -90,7 +90,7 @@ it('keeps a fault on a minority of nodes active until the system serves again', 
   expect(hasRecovered).toBe(true);
 });
 
-it('ends at its time limit, stores only the faults that it has played, and names the goals that it has not reached', async () => {
+it('a thorough run ends at its time limit, stores only the faults that it has played, and names its unmet goals', async () => {
   const begin = performance.now();
   const { results, folder } = await run({}, { ...thorough(), ...limited(15) });
   const stored = JSON.parse(readFileSync(folder.file('plan'), 'utf8')) as FaultPlan;
@@ -100,7 +100,7 @@ it('ends at its time limit, stores only the faults that it has played, and names
   expect(results.exposure?.notExercised.join()).toContain('election by a bare majority');
 });
 
-it('refuses a nemesis that draws no plan', async () => {
+it('thoroughNemesis refuses a nemesis that draws no plan', async () => {
   const own = { names: ['own'], run: () => Promise.resolve() };
   for (const given of [
     own,

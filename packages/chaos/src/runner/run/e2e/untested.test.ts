@@ -17,7 +17,7 @@ it.each<[string, string, Partial<Experiment>, ((cluster: Cluster) => unknown)?]>
   ['not tried', 'the machine cannot move clocks', {}, withoutClocks],
   ['not tried', 'a majority must keep running', { waive: ['durability'] }],
   ['not tried', 'the test excepts clock faults', { nemesis: nemesis({ except: ['clock'] }) }],
-])('lists a restart with a wrong clock as "%s" if %s', async (label, _, fields, setUp = () => undefined) => {
+])('the summary lists a restart with a wrong clock as "%s" if %s', async (label, _, fields, setUp = () => undefined) => {
   const short = { timeLimitSeconds: 12, isOpenEnded: false, ratePerSecond: 5 };
   const { results, history } = await run({ setUp }, { ...short, ...fields });
   const naming = results.exposure?.notExercised.filter((line) => line.includes('restart with a wrong clock'));
@@ -25,7 +25,7 @@ it.each<[string, string, Partial<Experiment>, ((cluster: Cluster) => unknown)?]>
   expect((await judgeHistory(history)).exposure).toEqual(results.exposure);
 });
 
-it('names the faults that were skipped or had no effect, unless a later attempt made up for that', () => {
+it('the summary names the faults that were skipped or had no effect, unless a later attempt succeeded', () => {
   const { view, run: start, at } = recordedView();
   const faults = [
     faultOf({ id: 'f1', kind: 'kill' }),

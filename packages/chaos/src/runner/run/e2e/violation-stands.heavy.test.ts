@@ -14,7 +14,10 @@ useVirtualTime();
 
 type Style = (found: string[], kept: string[]) => string[];
 
-/** How a checker words what it has found, with a list that outlives its calls. */
+/**
+ * Different ways in which a checker may report its findings. `kept` is a list that persists between the checker's
+ * calls.
+ */
 const STYLES: Readonly<Record<string, Style>> = {
   stateless: (found) => found,
   total: (found) => (found.length > 0 ? [`${found.length} are wrong.`] : []),
@@ -35,7 +38,7 @@ const cases = fc.record({
   seed: fc.nat(1000),
 });
 
-it('never exits with 0 once a checker has been given the loss of a job', async () => {
+it('a test never exits with 0 once its checker has seen a history with a lost job', async () => {
   let rejections = 0;
   const property = fc.asyncProperty(
     cases,

@@ -13,7 +13,7 @@ import { untilView } from '../setup/until-view.ts';
 import { Patience } from './patience.ts';
 import type { Job, Read, Undone, WorkProbe } from './work-probes.ts';
 
-/** A batch has `jobs` jobs, unless they take longer than `mostMs` to come. */
+/** A batch has `jobs` jobs, or fewer if the clients do not produce that many within `mostMs`. */
 const BATCH = { jobs: 5, mostMs: 1500 };
 const FIRST_HOLD_MS = 1000;
 const POLL_MS = { least: 100, most: 1000 };
@@ -25,13 +25,15 @@ export interface WorkParts {
   readonly view: RunView;
   /** The clock of the waits. */
   readonly nowMs: () => number;
-  /** Holds the clients while `step` runs, which begins once their operations have ended. */
+  /** Holds the clients while `step` runs. The step begins once the clients' open operations have ended. */
   readonly alone: <Result>(step: (read: Read) => Promise<Result>) => Promise<Result>;
   /** How long the workload allows its system to settle. */
   readonly convergenceMs: number;
-  /** How long all accepted work is awaited without progress. Undefined if the run does not wait for that. */
+  /**
+   * How long to wait for all accepted work while it makes no progress. Undefined if the run does not wait for all work.
+   */
   readonly backlogMs: number | undefined;
-  /** Called with the cause if the probe shows no job as done. Nothing is awaited from then on. */
+  /** Called with the cause if the probe shows no job as done. The runner waits for no jobs after that. */
   readonly onUnseen: (why: string) => void;
   /** Called with what the run waits for, and with undefined when the wait is over. */
   readonly onWaiting: (what: string | undefined) => void;
@@ -41,7 +43,10 @@ export interface WorkParts {
 /** The result of one check of the jobs, or the error of the read that failed. */
 type Sight =
   | {
-      /** The unfinished jobs: `all` of them, and the number that were accepted `earlier` than the batches. */
+      /**
+       * `all` describes all unfinished jobs. `earlier` counts the unfinished jobs that were accepted before the
+       * batches.
+       */
       readonly all: Undone;
       readonly earlier: number;
       /** Whether a whole batch is done. */
@@ -79,7 +84,7 @@ export class AcceptedWork implements WorkWaits {
     return this.#isSeen;
   }
 
-  /** How long the work that the runner could not wait for may go without progress. */
+  /** If the runner cannot see which jobs are done: how long the backlog may later go without progress. Otherwise 0. */
   get unseenBacklogMs(): number {
     return this.#isSeen ? 0 : (this.#parts.backlogMs ?? 0);
   }
@@ -104,7 +109,8 @@ export class AcceptedWork implements WorkWaits {
   }
 
   async awaitNew(timeoutMs: number): Promise<string | undefined> {
-    // A long wait after each fault would take too long. The wait before each restart finds a stuck worker too.
+    // If jobs are slow, waiting after every fault would take too long. A stuck worker is still found by the wait before
+    // each restart.
     return this.#slowMs > 0 ? undefined : await this.#await('new', timeoutMs);
   }
 
@@ -129,7 +135,7 @@ export class AcceptedWork implements WorkWaits {
     if (!this.#isSeen) return undefined;
     try {
       const undone = await this.#follow(wanted, Math.max(timeoutMs, this.#parts.convergenceMs));
-      // The next fault must find the services at work.
+      // Let the clients send new jobs, so that the services are busy when the next fault begins.
       if (undone === undefined && this.#hasClients) await this.#nextBatch();
       return this.#parts.signal.aborted ? undefined : undone;
     } finally {
@@ -151,7 +157,8 @@ export class AcceptedWork implements WorkWaits {
         if ('all' in sight) {
           const { all, earlier, hasResumed } = sight;
           if (all.count === 0 || hasResumed) return true;
-          // Further jobs would only add to the backlog of a worker that makes progress.
+          // Keep holding the clients while the worker makes progress, because further jobs would only add to its
+          // backlog.
           hold.observe(all.count);
           patience.observe(earlier);
         }
@@ -159,7 +166,8 @@ export class AcceptedWork implements WorkWaits {
         await pauseFor(pauseMs, signal);
       }
     };
-    // New jobs cannot help earlier ones that wait for their next attempt.
+    // When waiting for all jobs, hold the clients without a limit. New jobs cannot help earlier jobs that are waiting
+    // for a retry.
     for (let holdMs = wanted === 'all' ? Infinity : FIRST_HOLD_MS; !isOver(); holdMs *= 2) {
       const batch = wanted === 'new' ? await this.#nextBatch() : [];
       if (batch.length > 0) batches.push(batch);
@@ -187,7 +195,7 @@ export class AcceptedWork implements WorkWaits {
     }
   }
 
-  /** Lets the clients work, and returns the jobs that they have begun and had accepted meanwhile. */
+  /** Lets the clients work, and returns the jobs that were both submitted and accepted during that time. */
   async #nextBatch(): Promise<Job[]> {
     const { recorder, signal, nowMs } = this.#parts;
     const [since, from] = [recorder.now(), this.#open.length];

@@ -3,7 +3,7 @@ import type { GuardedCheck } from '../../verdict/guarded-check.ts';
 
 /** What the checkers of a workload say of a history while the nodes still run. */
 export interface CheckerAnswer {
-  /** The number of violations, of which `sentences` may have only the first. */
+  /** The number of violations. `sentences` may describe only the first of them. */
   readonly count: number;
   readonly sentences: readonly string[];
 }

@@ -36,17 +36,17 @@ describe('what a client returns', () => {
     ['', ''],
     [null, null],
     [undefined, null],
-  ])('is recorded for a read of %o', (value, expected) => {
+  ])('is recorded correctly if a read returns %o', (value, expected) => {
     expect(recorded(READ, { type: 'ok', value })).toMatchObject({ type: 'ok', value: expected });
   });
 
-  it.each([[true], [[3]], [{ v: 3 }], [Buffer.from('3')], [NaN]])('is refused for a read of %o', (value) => {
+  it.each([[true], [[3]], [{ v: 3 }], [Buffer.from('3')], [NaN]])('is refused if a read returns %o', (value) => {
     expect(() => validator().validate(READ, { type: 'ok', value })).toThrow(
       mistake(/value of read r: expected/),
     );
   });
 
-  it('is refused where the workload writes no numbers', () => {
+  it('is refused if it is a number and the workload writes no numbers', () => {
     const get: Invocation = { ...READ, f: 'get' };
     expect(() => validator('kv').validate(get, { type: 'ok', value: 3 })).toThrow(
       mistake(/get r: .*found 3/),
@@ -66,7 +66,7 @@ describe('what a client returns', () => {
     },
   );
 
-  it('keeps the result of a write and further fields, and overwrites nothing of the operation', () => {
+  it("is recorded with the result of a write and any extra fields, but cannot overwrite the operation's own fields", () => {
     const returned = { f: 'put', key: 'other', process: 1, type: 'ok', value: ['OK', { rows: 1 }], shard: 2 };
     expect(recorded(WRITE, returned)).toMatchObject({
       ...WRITE,
@@ -76,7 +76,7 @@ describe('what a client returns', () => {
     });
   });
 
-  it('leaves a history that can be read again', () => {
+  it('is converted so that the history can be read again', () => {
     const circular: Record<string, unknown> = {};
     circular['self'] = circular;
     const returned = { type: 'info', error: new Error('reset'), node: 1, revision: '12', circular, id: 1n };

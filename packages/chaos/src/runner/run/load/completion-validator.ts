@@ -21,8 +21,8 @@ const RECORDED = new Set('index time process f key request workload beside final
 const INTERPRETED = new Set(['type', 'value', 'current', 'answer', 'since', 'node', 'revision', 'error']);
 
 /**
- * Validates what the client of a test returns. A value that the checker would misread, such as a row count in place of a boolean,
- * would make a healthy system look broken; it fails with `bad_client` instead.
+ * Validates what the client of a test returns. A value that the checker would misread, such as a row count in place of
+ * a boolean, would make a healthy system look broken. Such a value causes a `bad_client` error instead.
  */
 export class CompletionValidator {
   readonly #workload: ValidatedWorkload;
@@ -68,7 +68,7 @@ export class CompletionValidator {
         ...(isReported ? { current: this.#storedValue(invocation, 'current', current) } : {}),
       };
     } else if (f === 'delete' && typeof value === 'boolean') stored = { value };
-    // The value of a write's completion is the written one.
+    // The `value` of a write's completion is the value that was written, so store the client's answer in `result`.
     else if (value !== undefined) result = { result: asJson(value) };
     return {
       ...toCompletion(invocation, { ...common, ...stored }, (text) =>
@@ -89,7 +89,8 @@ export class CompletionValidator {
     if ((conversion !== undefined || reads.includes(operation.f)) && operation.value === undefined)
       this.#note(operation.f, value !== undefined);
     if (conversion === undefined && value === undefined) return common;
-    // Only an operation that has no argument may leave out a result that needs conversion.
+    // A missing result is converted as null only if the operation has no argument. Otherwise `convert` falls back to
+    // the argument.
     const given = value === undefined && operation.value === undefined ? null : value;
     return { ...common, value: convert(operation, given, conversion ?? ((json) => json)) };
   }
@@ -100,8 +101,9 @@ export class CompletionValidator {
   }
 
   /**
-   * A client may leave the value out for a missing key or a refused compare-and-set. One that always leaves it out has forgotten it:
-   * taken at its word, it would show that the system loses every write.
+   * Throws if the client never returned a value for some function. A client may omit the value for a missing key or a
+   * refused compare-and-set. But a client that always omits it has simply forgotten to return it, and believing that
+   * client would make the system appear to lose every write.
    */
   expectValues(): void {
     for (const [f, hadValue] of this.#hadValue) {
@@ -118,7 +120,9 @@ export class CompletionValidator {
     this.#hadValue.set(f, hasValue || this.#hadValue.get(f) === true);
   }
 
-  /** Returns the value as text, which {@link decode} takes. A number survives that round trip unchanged. */
+  /**
+   * Returns the value as text, in the form that {@link decode} accepts. A number survives that round trip unchanged.
+   */
   #storedValue(invocation: Invocation, field: string, value: unknown): string | null {
     if (value === null || typeof value === 'string') return value;
     const hasNumbers = this.#workload.storeModel === 'register';
@@ -133,14 +137,19 @@ export class CompletionValidator {
   }
 }
 
-/** A connection's outcome has the operation's value by default, which for `cas` says nothing. */
+/**
+ * Converts the result of a `cas` to a boolean. By default, a connection's outcome has the operation's own value, which
+ * does not say whether the `cas` matched.
+ */
 function withBoolean(invocation: Invocation, returned: unknown): unknown {
   if (commonFields(invocation, returned).type !== 'ok') return returned;
   const fields = returned as Fields;
   return { ...fields, value: convert(invocation, fields['value'], yesOrNo) };
 }
 
-/** The type, the optional details, and further fields of the client's own, all in a form that the history file can hold. */
+/**
+ * Extracts the type, the optional details and the client's extra fields, all in a form that the history file can hold.
+ */
 function commonFields(invocation: Operation, returned: unknown): Common {
   if (typeof returned !== 'object' || returned === null)
     throw mistake(invocation, 'result', "an object such as { type: 'ok', value }", returned);
@@ -160,7 +169,10 @@ function commonFields(invocation: Operation, returned: unknown): Common {
   };
 }
 
-/** Without a value, the reads of a transaction would count as reads of empty keys. */
+/**
+ * Validates the result of a transaction. A transaction with reads must return a value, because its reads would
+ * otherwise count as reads of empty keys.
+ */
 function ofTransaction(
   operation: Operation,
   { value, commit = null }: Fields,
@@ -180,7 +192,10 @@ function ofTransaction(
   return { ...rest, commit: toJson(BigInt(commit as bigint | number | string)) as number | string };
 }
 
-/** A missing value reaches the conversion as the operation's own, which is the default of an outcome. */
+/**
+ * Applies `conversion` to the value that the client returned. If the client returned no value, the operation's own
+ * value is used, as it is by default for any outcome.
+ */
 function convert(
   operation: Operation,
   value: unknown,
@@ -213,7 +228,10 @@ export function mistake(
   );
 }
 
-/** A copy, since the client may change its object later; a description where JSON cannot hold it. */
+/**
+ * Returns a copy, since the client may change its object later. A value that JSON cannot hold is replaced by a
+ * description.
+ */
 function asJson(value: unknown): unknown {
   try {
     return JSON.parse(JSON.stringify(value)) as unknown;

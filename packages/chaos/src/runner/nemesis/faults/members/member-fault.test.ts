@@ -12,7 +12,7 @@ const namesOf = (admin: ScriptedMembers): string[] => admin.members.map(({ name 
 const ANYBODY = { prefer: 'anybody', draw: 0.3 } as const;
 
 describe('a member fault', () => {
-  it('adds a node that votes, and removes it again unless it stays', async () => {
+  it('adds a voting node, and removes it again unless the plan says that it stays', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-add', draw: 0.5, stays: false }));
     expect(admin.calls).toEqual(['add n6 by n3 n4', 'remove n6', 'release n6']);
@@ -29,7 +29,7 @@ describe('a member fault', () => {
     expect(admin.nodes).toHaveLength(6);
   });
 
-  it('removes the leader, sees it end, and brings its name back without data', async () => {
+  it('removes the leader, waits for it to exit, and then adds an empty node with the same name', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-remove', target: LEADER }));
     expect(admin.calls).toEqual(['remove n3', 'add n3 by n1 n2']);
@@ -41,7 +41,7 @@ describe('a member fault', () => {
     expect(namesOf(admin)).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
   });
 
-  it('sees a removal although the members take seconds to list', async () => {
+  it('confirms a removal even if listing the members takes seconds', async () => {
     const admin = new ScriptedMembers();
     admin.listMs = () => (admin.calls.length === 0 ? 0 : 3000);
     const { lines } = await play(admin, one({ kind: 'member-remove', target: LEADER }));
@@ -49,7 +49,7 @@ describe('a member fault', () => {
   });
 
   it.each(['member-remove', 'member-replace'] as const)(
-    'claims nothing about members that could not be listed: %s',
+    'is indeterminate if the members could not be listed: %s',
     async (kind) => {
       const admin = new ScriptedMembers();
       admin.listMs = () => (admin.calls.some((call) => /^re(move|place)/.test(call)) ? 60_000 : 0);
@@ -70,7 +70,7 @@ describe('a member fault', () => {
     expect(admin.down.size).toBe(0);
   });
 
-  it('counts if the cluster agreed to the change, although the run ends before the change is seen', async () => {
+  it('completes a change that the cluster has accepted, even if the run ends before the change is visible', async () => {
     const admin = new ScriptedMembers();
     admin.isSlow = true;
     const end = new AbortController();
@@ -108,7 +108,7 @@ describe('a member fault', () => {
   });
 
   it.each(['member-remove', 'member-replace'] as const)(
-    'records that the cluster refused it, and leaves everything as it was: %s',
+    'is recorded as skipped and changes nothing if the cluster refuses it: %s',
     async (kind) => {
       const admin = new ScriptedMembers();
       admin.refusal = 'quorum_at_risk';
@@ -145,7 +145,7 @@ describe('a member', () => {
       last: 50,
     }));
 
-  it('can be spared if a majority of the voters holds everything without it', () => {
+  it('can be spared if a majority of the voters still has the whole log without it', () => {
     expect(canSpare(voters(50, 50, 50, 50, 50), 'n1', 50)).toBe(true);
     expect(canSpare(voters(50, 50, 50, 50, null), 'n1', 50)).toBe(true);
     expect(canSpare(voters(50, 50, 50, 49, null), 'n1', 50)).toBe(false);

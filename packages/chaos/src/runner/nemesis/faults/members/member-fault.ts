@@ -24,11 +24,11 @@ export interface MemberState extends FaultState {
   member?: ClusterMember;
   /** The cluster has accepted the change; it may complete later. */
   isAgreed?: boolean;
-  /** Collected by `start`, since a change must be complete before it is undone. */
+  /** The evidence is collected by `start`, because a change must be complete before it is undone. */
   proof?: Evidence;
 }
 
-/** What all changes of members share. */
+/** The fields that all membership faults share. */
 export const MEMBER_FAULT = {
   minNodes: 3,
   effects: ['changes-members'] as const,
@@ -159,7 +159,9 @@ export function others({ environment }: MemberAdmin, node: string): string[] {
   return environment.nodes.map(({ id }) => id).filter((id) => id !== node);
 }
 
-/** A node that was just started does not listen yet. */
+/**
+ * Whether the error says that a node is unreachable, as happens when a node has just started and is not listening yet.
+ */
 function isInactive(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'node_unreachable';
 }

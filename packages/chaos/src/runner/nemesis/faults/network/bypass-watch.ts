@@ -4,7 +4,10 @@ import { warn } from '../../../../util/unknown-names.ts';
 import type { Bypass, Environment } from '../../../environment/environment.ts';
 
 const MIN_PAUSE_MS = 250;
-/** If searches are slow, the pauses between them keep their share of the time below a tenth. */
+/**
+ * The pause after a search is at least this many times as long as the search, so that slow searches take less than a
+ * tenth of the time.
+ */
 const PAUSE_PER_SEARCH = 10;
 
 /** What is known about paths that bypass a cut. */

@@ -1,4 +1,5 @@
-// The options by which every network fault names its links, and the links that they stand for when the fault is due.
+// The options with which every network fault selects its links, and the code that resolves these options to links when
+// the fault is due.
 import { z } from 'zod';
 
 import { ChaosError } from '../../../../errors.ts';
@@ -19,7 +20,10 @@ export interface TrafficFaultOptions {
    * clients. Default: `all` with a `port`, and otherwise the fault's own choice.
    */
   readonly on?: 'node' | 'link' | 'all' | readonly Link[];
-  /** Only the traffic to and from this port: its name, or the number on which the node itself listens. */
+  /**
+   * Restricts the fault to the traffic to and from this port. Give either the port's name or the number on which the
+   * node itself listens.
+   */
   readonly port?: number | string;
   /** A name that distinguishes this fault if a run has several faults of the same kind. */
   readonly name?: string;
@@ -58,12 +62,14 @@ export interface ChosenLinks {
   readonly where: string;
 }
 
-/** The links that the options fix; undefined if they leave them to the fault. */
+/** The links that the options specify, or undefined if the options let the fault choose. */
 export function fixedLinks({ on, port }: TrafficFaultOptions): LinkPlan['on'] {
   return on ?? (port === undefined ? undefined : 'all');
 }
 
-/** The fields in which a fault on these links differs from one between nodes. */
+/**
+ * The fields of a fault that must be overridden if any of these links ends at the test's clients instead of at a node.
+ */
 export function fieldsFor(
   on: LinkPlan['on'],
 ): Partial<Pick<Fault, 'facilities' | 'minNodes' | 'effects' | 'occupies' | 'unsupported'>> {
@@ -122,7 +128,7 @@ async function chooseWholeLinks(
   };
 }
 
-/** The ends of these links, except the test. */
+/** The nodes at the ends of these links. The test itself is not included. */
 export function nodesOf(links: readonly Link[]): string[] {
   return [...new Set(links.flatMap(({ from, to }) => [from, to]))].filter((end) => end !== TEST);
 }

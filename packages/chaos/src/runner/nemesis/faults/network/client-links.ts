@@ -10,9 +10,13 @@ import { NO_CLIENT_LINKS } from './link-controls.ts';
 
 /** How long the links are watched, to find those that are in use. */
 const SAMPLE_MS = 500;
-/** A link with less than this share of the busiest one's traffic carries only a driver's heartbeats. */
+/**
+ * A link with less than this share of the traffic of the busiest link is assumed to carry only a driver's heartbeats.
+ */
 const IDLE_SHARE = 0.1;
-/** Between the break of the connections and the cut: time for a driver to connect again and repeat its request. */
+/**
+ * The time between breaking the connections and cutting the link. It lets a driver reconnect and repeat its request.
+ */
 const RECONNECT_MS = 1000;
 /** A cut that ends before the default timeout of an operation is only a delay. */
 const LEAST_CUT_MS = 3000;
@@ -56,7 +60,10 @@ const LINK_FAULT = {
   },
 } satisfies Partial<Fault<object, LinkState>>;
 
-/** The connections break first, so that writes take effect and their clients never learn of it. */
+/**
+ * Separates the clients from a node. Their connections are broken first, so that some writes take effect although their
+ * clients never get the answer.
+ */
 export const clientPartition: Fault<TargetPlan, LinkState> = {
   ...LINK_FAULT,
   name: 'client-partition',
@@ -83,7 +90,10 @@ export const clientLatency: Fault<TargetPlan & Delay, LinkState & Delay> = {
     clientLinks.traffic.shape(id, between([TEST], [node]), { delayMs }),
 };
 
-/** The link to the target, or to another node if the clients do not use that one. `what` begins the description. */
+/**
+ * Chooses the clients' link to the target node, or their link to another node if they do not use the target. `what` is
+ * the beginning of the fault's description.
+ */
 async function chooseLink(target: Target, context: FaultContext, what: string): Promise<LinkState> {
   const { clientLinks } = context.environment;
   if (clientLinks === undefined) throw new ChaosError('fault_unsupported', NO_CLIENT_LINKS);

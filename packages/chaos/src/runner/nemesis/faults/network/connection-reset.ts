@@ -15,7 +15,7 @@ import {
 import { addRule, countRule, removeRule, ruleObstacle } from './link-controls.ts';
 
 interface Rhythm {
-  /** If set, the open connections are reset this often, and new ones work in between. */
+  /** If set, the open connections are reset at this interval, and new connections work between the resets. */
   readonly everyMs?: number | undefined;
 }
 
@@ -73,7 +73,7 @@ async function start(state: ResetState, { id, environment }: FaultContext): Prom
   const { signal } = state.end;
   if (everyMs === undefined) return await addRule(environment, id, { action: 'reset', links });
   const resetOpen = (): Promise<void> => addRule(environment, id, { action: 'reset-open', links });
-  // The pause begins when a reset has ended, so that connections get their time on a busy computer too.
+  // The pause begins only when a reset has finished, so that connections get the full interval even on a busy computer.
   const pause = (): Promise<void> => pauseFor(everyMs, signal, { ref: false });
   const repeat = async (): Promise<void> => {
     for (await pause(); !signal.aborted; await pause()) await resetOpen();

@@ -6,12 +6,15 @@ import type { PartitionTraffic, Traffic } from './partition-evidence.ts';
 
 const byEnvironment = new WeakMap<Environment, Cuts>();
 
-/** Whether a cut of these links ends at the test or hits only a port. `Environment.cut` can do neither. */
+/**
+ * Whether any of these links ends at the test's clients or is limited to one port. `Environment.cut` cannot cut such
+ * links.
+ */
 export function isPartial(links: readonly PortLink[]): boolean {
   return links.some((link) => link.port !== undefined || endsAtTest(link));
 }
 
-/** The links that are cut now, by all faults together, and what they have carried. */
+/** Tracks the links that are currently cut by any fault, and the traffic on the links. */
 export class Cuts {
   readonly #environment: Environment;
   readonly #byFault = new Map<string, readonly Link[]>();
@@ -56,7 +59,7 @@ export class Cuts {
     this.#total = combine(this.#total, recent, 1);
   }
 
-  /** Reads the counters now, since those of a container end with it. */
+  /** Reads the traffic counters now, because a container's counters are lost when the container stops. */
   async saveCounters(): Promise<void> {
     this.#saved = (await this.#read().catch(() => undefined)) ?? this.#saved;
   }
@@ -77,7 +80,9 @@ export class Cuts {
     return { before: this.#total, recent: this.#recent };
   }
 
-  /** The traffic since {@link Cuts.past} showed `before`; undefined if the environment counts none. */
+  /**
+   * The traffic since `before` was read from {@link Cuts.past}. Undefined if the environment does not count traffic.
+   */
   async since(before: Traffic): Promise<Traffic | undefined> {
     const current = await this.#read();
     return current && combine(combine(this.#total, current, 1), before, -1);

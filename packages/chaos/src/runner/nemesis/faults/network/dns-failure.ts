@@ -58,7 +58,8 @@ export function dnsFailure(options: Omit<TrafficFaultOptions, 'port'> = {}): Fau
     },
     start: async ({ links, names }, { id, environment, run }) => {
       await addRule(environment, id, { action: 'hide-name', links, names });
-      // Reset the connections, or the program would never look a name up. A scripted test decides that for itself.
+      // Reset the connections, because otherwise the program would never look up a name. A scripted test decides for
+      // itself whether to reset them.
       if (run === undefined || (await ruleObstacle(environment, 'reset-open')) !== undefined) return;
       await addRule(environment, `${id} reset`, { action: 'reset-open', links });
     },

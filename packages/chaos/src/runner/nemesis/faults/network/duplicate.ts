@@ -1,7 +1,10 @@
 import type { Fault } from '../../interface/fault.ts';
 import { trafficFault } from './traffic-fault.ts';
 
-/** Delivers some messages a second time, up to an election timeout later. TCP would hide a copy of a packet. */
+/**
+ * Delivers some messages a second time, up to an election timeout later. It duplicates whole messages, because TCP
+ * would discard a duplicate packet.
+ */
 export const duplicate: Fault = {
   ...trafficFault(
     {

@@ -5,7 +5,7 @@ import { trafficOptionsSchema, type TrafficFaultOptions } from './choose-links.t
 import { describeDelays, trafficFault } from './traffic-fault.ts';
 
 export interface JitterOptions extends TrafficFaultOptions {
-  /** The longest delay in each direction. Default: a fifth or half of the election timeout, by the seed. */
+  /** The longest delay in each direction. By default, the seed chooses a fifth or half of the election timeout. */
   readonly ms?: number;
 }
 

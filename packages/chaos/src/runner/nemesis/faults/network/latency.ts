@@ -5,7 +5,7 @@ import { trafficOptionsSchema, type TrafficFaultOptions } from './choose-links.t
 import { describeDelays, trafficFault } from './traffic-fault.ts';
 
 export interface LatencyOptions extends TrafficFaultOptions {
-  /** The delay in each direction. Default: a tenth, a fifth or half of the election timeout, by the seed. */
+  /** The delay in each direction. By default, the seed chooses a tenth, a fifth or half of the election timeout. */
   readonly ms?: number;
 }
 

@@ -1,5 +1,5 @@
-// A fault names links, and need not know what carries them. The environment controls the links between nodes, and the
-// runner's proxies control the links that end at the test.
+// A fault only names its links, and need not know how they are implemented. The environment controls the links between
+// nodes, and the runner's proxies control the links that end at the test's clients.
 import { ChaosError } from '../../../../errors.ts';
 import type { ClientLinks } from '../../../environment/controls/network/client-link.ts';
 import {

@@ -6,7 +6,7 @@ import { trafficOptionsSchema, type TrafficFaultOptions } from './choose-links.t
 import { trafficFault } from './traffic-fault.ts';
 
 export interface LossOptions extends TrafficFaultOptions {
-  /** The probability that a packet is dropped, above 0 and up to 1. Default: 0.1, 0.2 or 0.4, by the seed. */
+  /** The probability that a packet is dropped, above 0 and up to 1. By default, the seed chooses 0.1, 0.2 or 0.4. */
   readonly probability?: number;
 }
 

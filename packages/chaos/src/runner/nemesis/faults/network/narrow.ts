@@ -5,7 +5,10 @@ import { trafficOptionsSchema, type TrafficFaultOptions } from './choose-links.t
 import { trafficFault } from './traffic-fault.ts';
 
 export interface NarrowOptions extends TrafficFaultOptions {
-  /** The rate of each link, headers included; at least 8,000. Default: 32,000 or 128,000, by the seed. */
+  /**
+   * The rate of each link, including headers. It must be at least 8,000. By default, the seed chooses 32,000 or
+   * 128,000.
+   */
   readonly bitsPerSecond?: number;
 }
 

@@ -5,7 +5,7 @@ import { hasEffect } from '../../../history/fault-record.ts';
 import type { Evidence } from '../../interface/injection.ts';
 import type { BypassFindings } from './bypass-watch.ts';
 
-/** What the nodes sent each other, by `from>to`. */
+/** The traffic between the nodes, keyed by `from>to`. */
 export type Traffic = ReadonlyMap<string, LinkTraffic>;
 
 /** What was seen of the nodes' own traffic around one partition. */
@@ -14,9 +14,9 @@ export interface PartitionTraffic {
   readonly cut: readonly Link[];
   /** The links that no fault cut, between nodes that ran. */
   readonly intact: readonly Link[];
-  /** From the start of the run to the fault. */
+  /** The traffic from the start of the run until the fault. */
   readonly before: Traffic;
-  /** From the previous cut or heal to the fault. */
+  /** The traffic from the previous cut or heal until the fault. */
   readonly recent: Traffic;
   readonly during: Traffic;
 }
@@ -58,7 +58,10 @@ export function judgeTraffic(traffic: PartitionTraffic): Evidence {
   return { status: 'indeterminate', ...objection, ...evidence, measured };
 }
 
-/** If the runner relays every message, the cut needs no further evidence, since a correct system may send nothing. */
+/**
+ * If the runner relays every message, no message can bypass the cut. The cut then counts as installed even if it
+ * dropped nothing, since a correct system may send nothing.
+ */
 export function describeRelayedCut(cut: readonly Link[], during: Traffic = new Map()): Evidence {
   const bytesLost = lost(during, cut);
   const evidence = `the runner dropped ${size(bytesLost)} of messages on ${nameLinks(cut)}`;
@@ -129,8 +132,8 @@ function explainNoLoss({ cut, intact, before, during }: PartitionTraffic): Incon
 }
 
 /**
- * A cluster that has stopped altogether proves no partition. With two nodes, or a star cut at its hub, no
- * intact link remains to check.
+ * Detects that the intact links fell silent too. Silence on the cut links then proves nothing, because the whole
+ * cluster may have stopped. With two nodes, or with a star that is cut at its hub, there is no intact link to check.
  */
 function findSilence({ cut, intact, recent, during }: PartitionTraffic): Inconclusive | undefined {
   // The reverse direction of a one-way cut may carry only responses, which stop when the requests stop.
@@ -154,13 +157,18 @@ function size(bytes: number): string {
   return `${amount.toFixed(amount < 10 ? 1 : 0)} ${unit}`;
 }
 
-/** Whether a partition showed that the nodes use no link, and no other path between them either. */
+/**
+ * Whether a partition showed that the nodes do not communicate at all, neither over the links nor over any other path.
+ */
 export function showsNoTraffic(fault: FaultRecord): boolean {
   const { noTraffic = false, bypassed = false, mayBeBypassed = false } = fault.findings ?? {};
   return noTraffic && !bypassed && !mayBeBypassed;
 }
 
-/** A sequence cuts links too, but changes them too often for evidence about single links. */
+/**
+ * Whether the fault is a partition. Sequences are excluded: they cut links too, but change the cuts too often to give
+ * evidence about individual links.
+ */
 export function isPartition(fault: FaultRecord): boolean {
   return hasEffect(fault, 'cuts-links') && !hasEffect(fault, 'interrupts-recovery');
 }

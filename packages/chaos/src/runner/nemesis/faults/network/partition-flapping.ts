@@ -68,7 +68,7 @@ async function flap(
   const { signal } = state.end;
   const cuts = Cuts.of(environment);
   await pauseFor(state.cutMs, signal, { ref: false });
-  // On a busy machine the probes may use up the fault's time, so the loop runs until it has healed at least once.
+  // On a busy machine the probes may use up all of the fault's time, so the loop always heals the cut at least once.
   do {
     await cuts.set(id, []);
     const { before } = cuts.past;

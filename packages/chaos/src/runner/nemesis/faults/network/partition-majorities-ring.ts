@@ -8,7 +8,8 @@ import { PARTITION, type PartitionState } from './partition.ts';
 interface RingPlan {
   readonly order: readonly string[];
   /**
-   * With three nodes, the middle node keeps its links. If that node is the leader, the others may not notice the cut.
+   * If set, the leader is never the middle node of three. The middle node keeps all its links, so the other nodes might
+   * not notice the cut if it were the leader.
    */
   readonly hitsLeader?: boolean;
 }

@@ -4,7 +4,7 @@ import { idsOf } from '../../interface/nodes.ts';
 import { isolate } from './grudge.ts';
 import { PARTITION, type PartitionState } from './partition.ts';
 
-/** Separates a node from all others: a follower, unless a goal of the run asks for another. */
+/** Separates one node from all others. It chooses a follower, unless a goal of the run asks for a different node. */
 export const partitionOne: Fault<TargetPlan, PartitionState> = {
   ...PARTITION,
   name: 'partition-one',
@@ -13,7 +13,8 @@ export const partitionOne: Fault<TargetPlan, PartitionState> = {
   prepare: async ({ target }, context) => {
     const { node, note } = await context.choose(target);
     const links = isolate(idsOf(context.environment), [node]);
-    // A known leader has a kind of its own, `partition-leader`.
+    // Only a guessed leader is mentioned in the description, because the isolation of a known leader is a separate kind
+    // of fault, `partition-leader`.
     const who = guessesLeader(context.environment) ? `${node}${note}` : node;
     return { nodes: [node], description: `${who} separated from all others`, links };
   },

@@ -13,7 +13,7 @@ import { PARTITION } from './partition.ts';
 useVirtualTime();
 
 const ISOLATE_LEADER = one({ kind: 'partition-leader', target: LEADER });
-/** Of three nodes, it separates n1 from the leader n3 and from n2. */
+/** A plan for three nodes that separates n1 from n2 and from the leader, n3. */
 const ISOLATE_N1 = one({ kind: 'partition-halves', order: ['n1', 'n2', 'n3'] });
 const DIRECT = { from: 'n1', to: 'n3', protocol: 'tcp', port: 7000 } as const;
 const STAR: ScriptedEnvironment['sends'] = ({ from, to }) => from === 'n3' || to === 'n3';
@@ -38,7 +38,7 @@ const indeterminate = (reason: RegExp): Partial<FaultRecord> => ({
 });
 
 describe('a partition is installed', () => {
-  it('when traffic flowed on its links, was lost there, and flowed on the others', async () => {
+  it('when its links carried traffic before and dropped it during the fault, while the other links kept working', async () => {
     expect(await outcome(cluster({ sends: STAR }), ISOLATE_N1)).toMatchObject({
       status: 'installed',
       evidence:
@@ -47,7 +47,7 @@ describe('a partition is installed', () => {
     });
   });
 
-  it('when an environment that counts no traffic shows it by probes', async () => {
+  it('when probes confirm it in an environment that does not count traffic', async () => {
     const environment = Object.assign(cluster(), { witness: undefined });
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject({
       status: 'installed',
@@ -74,7 +74,7 @@ describe('a partition is installed', () => {
     expect(await outcome(cluster(), [...ISOLATE_N1, kill])).toMatchObject({ status: 'installed' });
   });
 
-  it('when its losses came before another fault reset the counters', async () => {
+  it('when it dropped traffic only before another fault reset the counters', async () => {
     const environment = cluster();
     let isIdle = false;
     environment.sends = ({ from, to }) => !isIdle || (from !== 'n1' && to !== 'n1');
@@ -133,7 +133,7 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/was down/));
   });
 
-  it.each(['n1', 'n2'])('when %s has a direct connection, on a cut link or another', async (from) => {
+  it.each(['n1', 'n2'])('when %s has a direct connection, whether or not that link is cut', async (from) => {
     const environment = cluster({ bypasses: async () => [{ ...DIRECT, from }] });
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject({
       ...indeterminate(/connected directly at port 7000/),
@@ -180,12 +180,12 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/`witness`/));
   });
 
-  it('when the environment counts no traffic, and the leader stays', async () => {
+  it('when the environment counts no traffic, and the isolated leader keeps its role', async () => {
     const environment = Object.assign(cluster({ feels: false }), { witness: undefined });
     expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(indeterminate(/still the leader/));
   });
 
-  it('when the leader stays, and one of its links in use lost nothing', async () => {
+  it('when the isolated leader keeps its role, and one of its active links dropped nothing', async () => {
     const environment = cluster({ feels: false, bypasses: async () => [] });
     environment.sends = (link) =>
       STAR(link) && (environment.links.length === 0 || ![link.from, link.to].includes('n1'));

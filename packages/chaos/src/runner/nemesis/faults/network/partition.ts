@@ -21,15 +21,15 @@ import {
   type Traffic,
 } from './partition-evidence.ts';
 
-/** `nodes` are those that the partition affects most. */
+/** In a partition, `nodes` lists the nodes that are most affected. */
 export interface PartitionState extends FaultState {
   readonly links: readonly PortLink[];
-  /** The leader, if it is separated from all others: the others must not follow it for long. */
+  /** The leader, if the partition separates it from all other nodes. These nodes must then soon stop following it. */
   readonly leader?: string | undefined;
   past?: Cuts['past'];
   probes?: readonly Probe[];
   bypassWatch?: BypassWatch;
-  /** What passed while a flapping cut was healed. */
+  /** The traffic that got through during the periods in which a flapping cut was healed. */
   between?: Traffic;
 }
 
@@ -120,9 +120,10 @@ async function judgePartition(
   const traffic: PartitionTraffic = {
     ...past,
     during: combine(counted, between, -1),
-    // What a link lost before another fault killed one of its ends still counts.
+    // Traffic that a link dropped still counts if another fault later killed one of the link's nodes.
     cut: links.filter(bothEndsRun(probes)),
-    // In an application, the links between later tiers fall silent when a cut stops the requests earlier on.
+    // Only links within one role are checked. In an application, a cut that stops the requests in one tier also
+    // silences the links between the later tiers.
     intact: uncut
       .filter(bothEndsRun([...probes, ...lateProbes]))
       .filter(({ from, to }) => peersOf(environment, from).includes(to)),
@@ -135,7 +136,10 @@ async function judgePartition(
 
 const warned = new WeakSet<Environment>();
 
-/** An environment need not have `witness`. Its probes are then trusted, although they do not show that the nodes use the links. */
+/**
+ * Judges a partition in an environment that has no `witness` method. The environment's probes are then trusted,
+ * although they do not show that the nodes use the links.
+ */
 function judgeProbes(environment: Environment, cut: readonly Link[], probes: readonly Probe[]): Evidence {
   const missing = "the environment does not count the nodes' traffic";
   const blocked = probes.filter((each) => each.passes === false && includes(cut, each));

@@ -23,7 +23,7 @@ const PLANNING: PlanContext = {
   target: () => ({ prefer: 'leader', draw: 0 }),
 };
 
-/** Takes a fault through its life, in a cluster that n2 leads. */
+/** Runs a fault from start to stop in a cluster whose leader is n2. */
 async function inject(fault: Fault, counts: Partial<ShapedTraffic> = {}) {
   const shapes = new Map<string, { links: string[]; shape: LinkShape }>();
   const traffic: TrafficControl = {
@@ -51,7 +51,7 @@ describe('a fault that shapes links', () => {
     ['link', 'n2>n3 n3>n2', 'between n2 (the leader) and n3'],
     ['all', 'n1>n2 n1>n3 n2>n1 n2>n3 n3>n1 n3>n2', 'between all nodes'],
     [[{ from: 'n3', to: 'n1' }], 'n3>n1', 'on n3→n1'],
-  ] as const)('acts on %j', async (on, links, where) => {
+  ] as const)('selects the right links if `on` is %j', async (on, links, where) => {
     expect(await inject(latency({ ms: 200, on }))).toMatchObject({
       links: links.split(' '),
       description: `a delay of 200 ms ${where}`,
@@ -72,7 +72,7 @@ describe('a fault that shapes links', () => {
     expect((await inject(fault, counts)).evidence.status).toBe('indeterminate');
   });
 
-  it('overlaps with another only if their evidence is separate', () => {
+  it('may overlap another such fault only if their evidence can be told apart', () => {
     expect([loss(), jitter(), narrow()].map((other) => mayOverlap(latency(), other))).toEqual([
       true,
       false,

@@ -106,7 +106,7 @@ export function describeDelays({ delayed, delayedMs, method }: ShapedTraffic): s
     : `${delayed} packets of the nodes were held for ${mean} ms on average`;
 }
 
-/** The sum over the links between nodes and those to the test. */
+/** Sums the measurements of the links between nodes and of the links to the test's clients. */
 async function measure(
   links: readonly PortLink[],
   { id, environment }: FaultContext,

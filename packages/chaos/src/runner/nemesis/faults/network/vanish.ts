@@ -10,7 +10,7 @@ import { isolate } from './grudge.ts';
 import { addRule, countRule, removeRule, ruleObstacle } from './link-controls.ts';
 
 interface VanishState extends ProcessState {
-  /** To and from the node. */
+  /** The links to and from the node. */
   readonly links: readonly Link[];
 }
 
@@ -32,7 +32,8 @@ export const vanish: Fault<TargetPlan, VanishState> = {
     const links = isolate(idsOf(context.environment), state.nodes);
     return { ...state, links, description: `${state.node} vanished without closing its connections` };
   },
-  // A peer with a request in flight would retransmit it, and so learn that the connection is gone.
+  // The node vanishes while the clients are idle. A peer with a request in flight would retransmit it, and so learn
+  // that the connection is gone.
   start: (state, context) => whileIdle(context, () => start(state, context)),
   evidence,
   stop: async (state, context) => {
@@ -48,7 +49,7 @@ async function start(state: VanishState, context: FaultContext): Promise<void> {
   const { id, environment } = context;
   const { node, links } = state;
   await Cuts.of(environment).set(id, links);
-  // The node must not react to the end of its sockets.
+  // Pause the node first, so that it cannot react to the loss of its sockets.
   await environment.pause(node);
   try {
     await addRule(environment, id, { action: 'abandon', links: links.filter(({ from }) => from === node) });

@@ -17,7 +17,10 @@ interface StarveState extends FaultState {
 
 const NO_CONTROL = 'this environment cannot limit the processor time of a node';
 
-/** A node gets a fraction of the processor time that it needs. A quota does that, so the machine itself stays idle. */
+/**
+ * Gives a node only a fraction of the processor time that it needs. The limit is a quota and not competing load, so the
+ * machine itself stays idle.
+ */
 export const cpuStarve: Fault<StarvePlan, StarveState> = {
   name: 'cpu-starve',
   colour: '#b5651d',

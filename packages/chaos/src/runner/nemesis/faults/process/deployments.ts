@@ -1,4 +1,4 @@
-// What a deployment does to a node: it gets its stop signal, and its grace period in which to finish its work.
+// Faults that imitate a deployment. A node gets its stop signal, and then a grace period in which to finish its work.
 import { ChaosError } from '../../../../errors.ts';
 import { formatDuration } from '../../../../util/temporal.ts';
 import { awaitService } from '../../interface/await-write.ts';
@@ -78,7 +78,7 @@ export const rollingRestart: Fault<RollingPlan, DeploymentState & Pick<RollingPl
       await shutDown(node, state, context);
       await context.environment.restart(node);
       state.down = undefined;
-      // As a deployment does, it halts at a node that does not come back.
+      // Like a real deployment, the rolling restart halts at a node that does not come back.
       const silence = await awaitAnswers(context, [node]);
       if (silence !== undefined)
         throw new ChaosError('environment_failed', `the rolling restart was halted: ${silence}`);

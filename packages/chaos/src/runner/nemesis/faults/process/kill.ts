@@ -39,7 +39,7 @@ export const kill: Fault<TargetPlan & Timing, ProcessState & Timing> = {
   },
 };
 
-/** Holds the clients of a run, and takes the step once the nodes have had time to finish their work. */
+/** Holds back the clients of a run, and runs `step` once the nodes have had time to finish their work. */
 export async function whileIdle(context: FaultContext, step: () => Promise<void>): Promise<void> {
   if (context.run === undefined) await step();
   else await context.run.clients.holdDuring(() => context.wait(IDLE_MS).then(step));

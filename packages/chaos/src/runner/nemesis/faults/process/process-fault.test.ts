@@ -15,7 +15,7 @@ useVirtualTime();
 
 const count = (running: number, stopped = 0): ProcessCount => ({ running, stopped });
 
-/** `counts`: what the kernel lists before the fault, at its start, and at its end. */
+/** `counts` holds the process counts that the kernel reports before the fault, at its start and at its end. */
 async function inject(
   kind: 'kill' | 'pause',
   counts: readonly ProcessCount[],
@@ -77,7 +77,7 @@ describe('a kill', () => {
     },
   );
 
-  it('counts only if the node answered before the kill, where processes cannot be listed', async () => {
+  it('counts only if the node answered beforehand, in an environment that cannot list processes', async () => {
     expect(await inject('kill', [])).toMatchObject({
       status: 'installed',
       evidence: expect.stringContaining('cannot be listed') as string,
@@ -92,7 +92,7 @@ describe('a kill', () => {
 });
 
 describe('a pause', () => {
-  it('does not count if the node answers late, but before the end', async () => {
+  it('does not count if the node answers late, but before the pause ends', async () => {
     const environment = new ScriptedEnvironment();
     let answer = (): void => undefined;
     const status = (): Promise<NodeStatus> =>

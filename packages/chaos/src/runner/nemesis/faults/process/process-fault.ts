@@ -154,7 +154,7 @@ function isAsked({ environment: { system, nodes }, node }: Victim): boolean {
   );
 }
 
-/** Never settles if `status` does not. */
+/** Whether the node answers `status`. If `status` never settles, this function never settles either. */
 async function answers({ environment, node }: Victim, signal: AbortSignal): Promise<boolean> {
   const address = environment.nodes.find(({ id }) => id === node);
   // Without `status`, an open port does not count as an answer, since the kernel keeps it open for a paused process.

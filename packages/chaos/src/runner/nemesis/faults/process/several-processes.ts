@@ -27,12 +27,12 @@ type Action = keyof typeof ACTIONS;
 
 export const killAll: Fault<object, SeveralState> = atOnce('kill-all', 'kill', allNodes('killed at once'));
 
-/** `kill-minority`, `pause-majority` and so on. */
+/** Creates the faults `kill-minority`, `pause-majority` and so on. */
 export function onShare(action: Action, share: Share): Fault<SharePlan, SeveralState> {
   return atOnce(`${action}-${share}`, action, shareOfNodes(share, ACTIONS[action].happens));
 }
 
-/** `kill:sentinel` and so on. */
+/** Creates the faults that hit a whole role, such as `kill:sentinel`. */
 export function onRole(action: Action, role: string): Fault<object, SeveralState> {
   return atOnce(`${action}:${role}`, action, allNodes(ACTIONS[action].happens, role));
 }

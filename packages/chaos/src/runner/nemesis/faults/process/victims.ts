@@ -7,7 +7,7 @@ import { shuffle } from '../../interface/shuffle.ts';
 
 export type Share = 'minority' | 'majority';
 
-/** `target` is the first victim. The others are the first of `order`. */
+/** `target` is the first victim. The other victims are taken from the beginning of `order`. */
 export interface SharePlan extends TargetPlan {
   readonly order: readonly string[];
 }
@@ -18,7 +18,10 @@ export type Victims<Plan extends object> = Pick<
   'reach' | 'minNodes' | 'plan' | 'prepare'
 >;
 
-/** The largest minority or the smallest majority of the nodes of one role. `happens` ends the description. */
+/**
+ * Picks the largest minority or the smallest majority of the nodes of one role. `happens` is the end of the fault's
+ * description.
+ */
 export function shareOfNodes(share: Share, happens: string): Victims<SharePlan> {
   return {
     reach: share,
@@ -45,7 +48,10 @@ export function shareOfNodes(share: Share, happens: string): Victims<SharePlan> 
   };
 }
 
-/** All nodes of a role or, without one, all that suffer faults. `happens` ends the description. */
+/**
+ * Picks all nodes of a role. If no role is given, it picks all nodes that faults may hit. `happens` is the end of the
+ * fault's description.
+ */
 export function allNodes(happens: string, role?: string): Victims<object> {
   const select = (environment: Environment): string[] =>
     role === undefined

@@ -14,14 +14,17 @@ export type Shape = (typeof SHAPES)[number];
 
 /** One injection within a round. */
 export interface Strike {
-  /** The wait since the end of the previous strike of this kind. A partition with 0 replaces the previous one without a heal. */
+  /**
+   * The time between the end of the previous strike of this kind and this strike. If it is 0 for a partition, that
+   * partition replaces the previous one without a heal in between.
+   */
   readonly afterMs: number;
   readonly lengthMs: number;
   readonly target: Target;
   /** For a kill: how many nodes it hits, if more than one. */
   readonly share?: 'majority' | 'all';
   readonly losesPower?: boolean;
-  /** For a kill: the moment in the node's writes for which it waits. */
+  /** For a kill: the point in the node's disk writes at which the node is killed. */
   readonly crashPoint?: CrashPoint;
   readonly shape?: Shape;
   /** For a delay: how long messages to the node are delayed. For a clock: how far it jumps. */
@@ -30,7 +33,7 @@ export interface Strike {
 
 /** `target` chooses the role whose nodes the round hits. */
 export interface RoundPlan extends TargetPlan {
-  /** With `minority`, all strikes together never take a majority of that role away. */
+  /** With `minority`, the strikes never disable a majority of that role at the same time. */
   readonly reach: RoundGroup['reach'];
   /** The strikes of each kind. A list begins again if the round outlasts it. */
   readonly strikes: Readonly<Partial<Record<StrikeKind, readonly Strike[]>>>;
@@ -40,7 +43,7 @@ export interface RoundPlan extends TargetPlan {
 
 export const ROUND_MS = 10_000;
 
-/** The times suit an election timeout of up to a second, and grow with a longer one. */
+/** These ranges suit an election timeout of up to a second. They are scaled up for a longer timeout. */
 const RANGES_MS = {
   first: [100, 2000],
   after: [200, 3000],
@@ -62,7 +65,7 @@ export function drawRound(scope: RoundScope, context: PlanContext): RoundPlan {
   const { random } = context;
   const { node, reach } = random.pick(scope.groups);
   const kinds = drawKinds(scope, reach, random);
-  // A round either has power losses or has none, like any other kind.
+  // Power losses are drawn like any other kind of strike: a round either includes them or has none at all.
   const within = { ...scope, losesPower: scope.losesPower && random.chance(1 / 2) };
   return {
     target: { prefer: 'anybody', draw: 0, node },
@@ -71,12 +74,16 @@ export function drawRound(scope: RoundScope, context: PlanContext): RoundPlan {
   };
 }
 
-/** One fault may undo what another has begun, so each round lacks some kinds (Groce et al., "Swarm Testing", 2012). */
+/**
+ * Draws a random subset of the kinds for a round. Leaving some kinds out finds more bugs, because one fault may undo
+ * the state that another has built up (Groce et al., "Swarm Testing", 2012).
+ */
 function drawKinds({ kinds }: RoundScope, reach: RoundGroup['reach'], random: Random): StrikeKind[] {
   const isStrong = (kind: StrikeKind): boolean => kind !== 'delay' && kind !== 'clock';
   for (;;) {
     const drawn = kinds.filter(() => random.chance(1 / 2));
-    // A service may exit by design if it starts without its dependencies.
+    // Do not combine kills and partitions for a single service. It could then restart while it is cut off from its
+    // dependencies, and may exit by design.
     const mayStartAlone = reach === 'node' && drawn.includes('kill') && drawn.includes('partition');
     if (!mayStartAlone && (kinds.some(isStrong) ? drawn.some(isStrong) : drawn.length > 0)) return drawn;
   }
@@ -136,7 +143,9 @@ function drawSize(
   }
 }
 
-/** On a logarithmic scale, since nobody knows whether a bug needs a tenth of a second or a minute. */
+/**
+ * Draws a duration on a logarithmic scale, because it is not known whether a bug needs a tenth of a second or a minute.
+ */
 function between([low, high]: readonly [number, number], random: Random, scale = 1): number {
   return Math.round(scale * low * (high / low) ** random.fraction());
 }

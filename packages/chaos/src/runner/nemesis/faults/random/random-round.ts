@@ -1,8 +1,9 @@
-// A random round looks for the bugs that no goal and no sequence was written for. It draws some kinds of faults, and each kind then
-// strikes again and again, whatever the others are doing. At its end everything is healed, and the system must recover.
+// A random round looks for bugs that no goal or sequence was designed to find. It draws some kinds of faults, and each
+// kind then strikes repeatedly, independently of the other kinds. At the end of the round everything is healed, and the
+// system must recover.
 //
-// To the player, the report and shrinking, a round is one fault with steps, like a sequence. round-scope.ts says what the rounds of a
-// run may do, draw-round.ts makes the plan of one round, and round-player.ts plays it.
+// The player, the report and shrinking all treat a round as one fault with steps, like a sequence. round-scope.ts says
+// what the rounds of a run may do, draw-round.ts makes the plan of one round, and round-player.ts plays it.
 import { ChaosError } from '../../../../errors.ts';
 import type { Effect } from '../../../history/effects.ts';
 import type { Fault, FaultState, OptionalStep } from '../../interface/fault.ts';
@@ -19,7 +20,10 @@ interface RoundState extends FaultState {
   playing?: Promise<void>;
 }
 
-/** For each kind: its effect, what a description calls it, and the step by which shrinking leaves it out. */
+/**
+ * For each kind of strike: its effect, its name in descriptions, and the name of the step that shrinking removes to
+ * leave the kind out.
+ */
 const TRAITS: Readonly<Record<StrikeKind, { effect: Effect; noun: string; step: OptionalStep }>> = {
   kill: { effect: 'restarts', noun: 'kills', step: 'restarts' },
   pause: { effect: 'pauses', noun: 'pauses', step: 'pauses' },
@@ -33,10 +37,10 @@ export const ROUND_STEPS: readonly OptionalStep[] = [
   'power-losses',
   'crash-points',
 ];
-/** What a paced plan gives every fault with steps. */
+/** The base length that a paced plan gives to every fault that has steps. */
 const USUAL_MS = 3000;
 
-/** It plays any stored round. Only {@link randomRoundWithin} can draw one. */
+/** This fault can play any stored round, but cannot draw a new one. Use {@link randomRoundWithin} for that. */
 export const randomRound: Fault<RoundPlan, RoundState> = {
   name: 'random-round',
   effects: ['interrupts-recovery', 'overlaps-at-random'],
@@ -75,11 +79,13 @@ export const randomRound: Fault<RoundPlan, RoundState> = {
   evidence: async ({ plan, steps, player, playing }, { signal }) => {
     player.end();
     await playing?.catch((cause: unknown) => {
-      // A node that has crashed ends the round, and the strikes before may be the cause.
+      // A crashed node ends the round early. The round still counts, because its earlier strikes may have caused the
+      // crash.
       const isRefused = cause instanceof ChaosError && cause.code === 'fault_refused';
       if (!signal.aborted && !(isRefused && steps.hasBegun)) throw cause;
     });
-    // One kind that the system has felt is enough: a cut of a node that is down loses no traffic.
+    // It is enough that one kind of strike had an effect. For example, a cut drops no traffic if its node is down at
+    // the time.
     const kinds = kindsOf(plan);
     const hitsProcesses = kinds.includes('kill') || kinds.includes('pause');
     return await steps.evidence(hitsProcesses ? [] : kinds.slice(0, 1).map((kind) => TRAITS[kind].effect));
@@ -126,7 +132,7 @@ function traitsOf(plan: RoundPlan): ReturnType<NonNullable<Fault['traitsOf']>> {
       ...(losesPower(plan) || hasCrashPoints ? (['disk'] as const) : []),
       ...(kinds.includes('clock') ? (['clock'] as const) : []),
     ],
-    // The last kind stays, since a round without strikes is no fault.
+    // Shrinking cannot remove the only remaining kind, because a round without strikes would do nothing.
     optionalSteps: [
       ...(kinds.length > 1 ? kinds.map((kind) => TRAITS[kind].step) : []),
       ...(losesPower(plan) ? (['power-losses'] as const) : []),

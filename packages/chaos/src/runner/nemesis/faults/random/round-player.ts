@@ -17,9 +17,12 @@ export class RoundPlayer {
   readonly #steps: SequenceSteps;
   readonly #plan: RoundPlan;
   readonly #end = new AbortController();
-  /** The nodes that a kill or a pause holds. */
+  /** The nodes that are currently killed or paused by a strike. */
   readonly #held = new Set<string>();
-  /** In a round that spares the majority: the node that each kind has taken away or delayed. */
+  /**
+   * For each kind of strike, the node that it has disabled or delayed. Used only in a round that must leave a majority
+   * intact.
+   */
   readonly #absent = new Map<StrikeKind, string>();
   #isCut = false;
   #lastChange: Promise<unknown> = Promise.resolve();
@@ -41,7 +44,7 @@ export class RoundPlayer {
     }
   }
 
-  /** No further strike begins, and those in force are cut short. */
+  /** Prevents further strikes, and ends the active strikes early. */
   end(): void {
     this.#end.abort();
   }
@@ -62,7 +65,7 @@ export class RoundPlayer {
     if (kind === 'partition') await this.#heal();
   }
 
-  /** The nodes of the round, beginning with the one at which the strike aims. */
+  /** The nodes of the round, beginning with the strike's target. */
   async #inOrderOfAim({ target }: Strike): Promise<string[]> {
     const { nodes, context } = this.#steps;
     const { environment } = context;
@@ -129,7 +132,10 @@ export class RoundPlayer {
     });
   }
 
-  /** The pause and its end each take a turn, and other changes may come between them. */
+  /**
+   * The lock on the environment is held while the node is being paused and while it is being resumed. It is released in
+   * between, so that other changes can run.
+   */
   async #pause(node: string, lengthMs: number): Promise<void> {
     let endTurn = await this.#takeTurn();
     try {

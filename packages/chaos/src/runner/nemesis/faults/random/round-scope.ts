@@ -1,5 +1,6 @@
-// What the random rounds of a run may do. A round only combines faults that the run may also inject one by one, so it respects the
-// test's list of faults, its `except` and `waive`, and what the environment supports.
+// Decides what the random rounds of a run may do. A round only combines faults that the run may also inject
+// individually. It therefore respects the test's list of faults, the options `except` and `waive`, and the limits of
+// the environment.
 import type { Environment } from '../../../environment/environment.ts';
 import { isBackend, isCluster, serviceOf, type Application } from '../../../history/application.ts';
 import { reachesMajority } from '../../../history/effects.ts';
@@ -17,7 +18,7 @@ export interface RoundGroup {
 export interface RoundScope {
   readonly kinds: readonly StrikeKind[];
   readonly shapes: readonly Shape[];
-  /** What a kill may hit instead of one node. */
+  /** The groups of nodes that a kill may hit instead of a single node. */
   readonly shares: readonly ('majority' | 'all')[];
   readonly losesPower: boolean;
   readonly groups: readonly RoundGroup[];
@@ -39,7 +40,8 @@ export interface ScopeFacts {
 export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
   const { allowed, fitting, keepsMajority } = facts;
   const fits = (...names: string[]): boolean => fitting.some(({ name }) => names.includes(name));
-  // Overlapping strikes soon take a majority away. That is allowed only if the run has another fault that does so.
+  // Overlapping strikes soon disable a majority of the nodes. This is allowed only if the run has another fault that
+  // also disables a majority.
   const mayLoseMajority = !keepsMajority && fitting.some(reachesMajority);
   const mayRestartMajority =
     mayLoseMajority &&
@@ -52,8 +54,8 @@ export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
     ...(fits('kill-all') ? (['all'] as const) : []),
   ];
   const has: Record<StrikeKind, boolean> = {
-    // If no fault of the run restarts a majority, the system may keep its data only in memory. It then needs time
-    // between restarts, which strikes do not allow.
+    // If no fault of the run restarts a majority, the system may be one that keeps its data only in memory. Such a
+    // system needs time between restarts, and random kills would not give it that time.
     kill: fits('kill') && mayRestartMajority,
     pause: fits('pause'),
     partition: fits('partition-one') && allowed.some(({ name }) => name === 'partition-leader'),

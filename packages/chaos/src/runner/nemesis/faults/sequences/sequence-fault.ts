@@ -44,13 +44,13 @@ interface Sequence extends Pick<
   readonly effects: readonly Effect[];
   /** The fault is held until this many rounds are done. Default 1. */
   readonly leastRounds?: number;
-  /** The iteration of `rounds` ends when the fault is due to end. */
+  /** Plays the sequence. The iterator `rounds` finishes when the fault is due to end. */
   play(steps: SequenceSteps, rounds: Iterable<Round>, isRepeat: boolean): Promise<void>;
 }
 
-/** The drawn rounds repeat while the fault lasts. */
+/** The number of rounds that are drawn. They are repeated for as long as the fault lasts. */
 const DRAWN_ROUNDS = 8;
-/** No round begins this long after the fault was due to end, so that the last one ends within `timeoutMs`. */
+/** No new round begins once the fault is overdue by this much, so that the last round ends within `timeoutMs`. */
 const MOST_OVERTIME_MS = 150_000;
 
 /** A fault whose steps react to the system. */
@@ -77,7 +77,7 @@ export function sequenceFault(sequence: Sequence): Fault<SequencePlan, SequenceS
       const { environment } = context;
       const targets = targetsOf(environment);
       const { node } = await context.choose(plan.target);
-      // The services of an application take turns, unless the sequence is about a majority.
+      // In an application, the sequence hits all services in turn, unless it needs the majority of one role.
       const isOfAll = environment.system.leadership === 'none' && minNodes < 3;
       const groupOf = (one: string): string[] => (isOfAll ? targets : peersOf(environment, one));
       const leader = [node, ...targets].find((one) => isOfAll || groupOf(one).length >= minNodes);

@@ -29,7 +29,10 @@ export class SequenceSteps {
   readonly nodes: readonly string[];
   /** The node that was last seen to lead. In a system without elections, each round uses the next node instead. */
   leader: string;
-  /** Set once no leader appeared or no write succeeded, since further steps would hit a cluster that does nothing. */
+  /**
+   * Set once a wait for a leader or for a write has failed. Further steps would be pointless, because the cluster is
+   * doing nothing.
+   */
   isStuck = false;
   readonly context: FaultContext;
   /** Further figures for the evidence. */
@@ -106,8 +109,8 @@ export class SequenceSteps {
   }
 
   /**
-   * Waits until the system has acknowledged a write, and so has something to lose. Clients may need a while to find a new leader.
-   * False if none came within `timeoutMs`.
+   * Waits until the system has acknowledged a write, so that it has data to lose. Clients may need a while to find a
+   * new leader. Returns false if no write was acknowledged within `timeoutMs`.
    */
   async awaitWrite(timeoutMs = this.#lengthOf(2)): Promise<boolean> {
     const { run, signal } = this.context;
@@ -135,7 +138,7 @@ export class SequenceSteps {
     this.note(`${group.join(', ')} cut off from the others`);
   }
 
-  /** Drops what the node sends (`mute`) or what it receives (`deaf`). `absent` stay cut off. */
+  /** Drops the messages that the node sends (`mute`) or receives (`deaf`). The nodes in `absent` stay cut off. */
   async cutOneWay(node: string, way: 'mute' | 'deaf', absent: readonly string[] = []): Promise<void> {
     if (!this.has('one-way-cuts')) return;
     await this.cut([...oneWay(idsOf(this.context.environment), node, way), ...this.#linksOf(absent)]);
@@ -200,7 +203,9 @@ export class SequenceSteps {
     this.#isDelaying = false;
   }
 
-  /** Whether the node was stopped at a crash point. Its restart must then follow. */
+  /**
+   * Tries to stop the node at a crash point, and returns whether it succeeded. If so, the caller must restart the node.
+   */
   async stopAt(node: string, point: CrashPoint): Promise<boolean> {
     if (!this.has('crash-points')) return false;
     const write = await disksOf(this.context).stopAt?.(node, point, CRASH_POINT_MS[point]);
@@ -331,7 +336,10 @@ export class SequenceSteps {
     if (!this.isStuck) this.isStuck = !(await this.#poll(this.#patienceMs, isFound));
   }
 
-  /** The sequence counts if its kills ended processes, its pauses stopped them, and its cuts and delays hit traffic of the nodes. */
+  /**
+   * The sequence counts only if its steps had an effect: its kills ended processes, its pauses stopped processes, and
+   * its cuts and delays hit the nodes' traffic.
+   */
   async evidence(effects: readonly Effect[]): Promise<Evidence> {
     const traffic = this.#trafficBefore && (await this.#cuts.since(this.#trafficBefore));
     const bytesLost = [...(traffic?.values() ?? [])].reduce((total, { lost }) => total + lost, 0);

@@ -1,4 +1,5 @@
-// Bugs of consensus and of recovery need a second fault while the system recovers from the first.
+// Many bugs in consensus and in recovery appear only if a second fault strikes while the system is recovering from the
+// first. The sequences in this file create such situations.
 import type { CrashPoint } from '../../../environment/controls/disk/disks.ts';
 import { settleAll } from '../../../environment/controls/network/settle-all.ts';
 import type { Fault } from '../../interface/fault.ts';
@@ -9,7 +10,7 @@ import { latency } from '../network/latency.ts';
 import { sequenceFault, type Round } from './sequence-fault.ts';
 import type { SequenceSteps } from './sequence-steps.ts';
 
-/** Clients get this long to write, and to read what was lost. */
+/** How long the clients get to write, and to make the reads that would reveal lost data. */
 export const WORK_MS = 700;
 /**
  * When the power losses are repeated, only one round in this many does more than crash a node, which leaves time for
@@ -69,8 +70,8 @@ export const sequenceLeaders: Fault = sequenceFault({
 });
 
 /**
- * In the majority that remains, only a node that has just restarted has the latest writes. In every second round the node that
- * falls behind is the leader, so that only the restarted node can tell it of the latest term.
+ * Leaves a majority in which the only node with the latest writes has just restarted. In every second round, the node
+ * that falls behind is the leader. It can then learn the latest term only from the restarted node.
  */
 export const sequenceLagging: Fault = sequenceFault({
   name: 'sequence-lagging',
@@ -116,7 +117,10 @@ async function restartWhileOthersLag(
   await steps.wait(WORK_MS);
 }
 
-/** A node is back before its peers have missed it, and must recover from the state that its last recovery has left. */
+/**
+ * Restarts a node so quickly that its peers do not notice its absence. The node must recover from the state that its
+ * previous recovery left behind.
+ */
 export const sequenceRestarts: Fault = sequenceFault({
   name: 'sequence-restarts',
   description: 'the leader and other nodes restarted at once, again and again',
@@ -135,7 +139,10 @@ export const sequenceRestarts: Fault = sequenceFault({
   },
 });
 
-/** Files are inconsistent for a millisecond at a time, which a crash at a random moment hardly ever hits. */
+/**
+ * Crashes nodes in the middle of their writes. Files are inconsistent for only about a millisecond at a time, so a
+ * crash at a random moment would hardly ever hit such a state.
+ */
 export const sequencePowerLosses: Fault = sequenceFault({
   name: 'sequence-power-losses',
   description: 'nodes crash or lose power in the middle of their writes, and restart at once',
@@ -229,7 +236,10 @@ export const sequencePauses: Fault = sequenceFault({
   },
 });
 
-/** A leader that times its lease by the wall clock still trusts the lease long after it was replaced. */
+/**
+ * Cuts off the leader and sets its wall clock back. A leader that times its lease by the wall clock then still trusts
+ * the lease long after it was replaced.
+ */
 export const sequenceClock: Fault = sequenceFault({
   name: 'sequence-clock',
   description: 'the leader cut off while its wall clock goes back',
@@ -249,7 +259,8 @@ export const sequenceClock: Fault = sequenceFault({
     for (const { delayMs } of rounds) {
       const absent = [steps.leader];
       offsetMs -= 30_000;
-      // A lease that is renewed after the jump is not prolonged.
+      // Isolate the leader before the clock jumps, because the jump would not prolong a lease that is renewed
+      // afterwards.
       await steps.isolate(absent);
       await steps.setClock(steps.leader, offsetMs);
       await steps.awaitLeader(absent);
@@ -258,12 +269,16 @@ export const sequenceClock: Fault = sequenceFault({
   },
 });
 
-/** At this rate, a leader that steps down after one election timeout without a majority stays for ten timeouts. */
+/**
+ * At this clock rate, a leader that should step down after one election timeout without a majority keeps its role for
+ * ten timeouts.
+ */
 const SLOW_RATE = 0.1;
 
 /**
- * A leader is replaced long before its own timers tell it, and must not answer reads meanwhile. The largest minority is cut off
- * together, so that followers still answer it.
+ * Slows the leader's clock, so that the leader is replaced long before its own timers tell it so. It must not answer
+ * reads in the meantime. The leader is cut off together with the largest possible minority, so that some followers
+ * still answer it.
  */
 export const sequenceSlowClock: Fault = sequenceFault({
   name: 'sequence-slow-clock',
@@ -279,7 +294,7 @@ export const sequenceSlowClock: Fault = sequenceFault({
   async play(steps, rounds) {
     for (const { draw } of rounds) {
       const minority = [steps.leader, ...steps.followers(draw)].slice(0, steps.minority);
-      // Either step alone soon ends the leadership.
+      // Take both steps at the same time, because either step alone would soon end the leadership.
       await settleAll([steps.setClockRate(minority, SLOW_RATE), steps.separate(minority)]);
       await steps.awaitLeader(minority);
       await steps.awaitWrite();

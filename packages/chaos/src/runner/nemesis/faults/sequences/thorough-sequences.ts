@@ -13,7 +13,10 @@ import { MAX_DELAY_MS, WORK_MS } from './sequences.ts';
 
 /** etcd keeps 5,000 entries for a follower that is behind. */
 export const LONG_LAG_WRITES = 6000;
-/** Enough for a system that is set to take snapshots often, and quick enough for many crashes. */
+/**
+ * Enough writes to cause a snapshot in a system that is configured to take snapshots often, but few enough to leave
+ * time for many crashes.
+ */
 const SHORT_LAG_WRITES = 500;
 /**
  * The wait for writes is abandoned after a period with fewer writes than this, since the workload or the system is then
@@ -39,9 +42,10 @@ export const sequenceCatchUp: Fault = sequenceFault({
   async play(steps, rounds) {
     let writes = LONG_LAG_WRITES;
     for (const { draw, delayMs } of rounds) {
-      // A deposed leader also has entries that the snapshot must replace.
+      // Sometimes choose the leader, because a deposed leader also has entries that the snapshot must replace.
       const node = (steps.elects && draw < 1 / 3 ? undefined : steps.followers(draw)[0]) ?? steps.leader;
-      // After a long cut, TCP may wait for many seconds before it sends again.
+      // For a long lag, the node is killed instead of cut off. After a long cut, TCP may wait for many seconds before
+      // it sends again.
       const isDown = writes === LONG_LAG_WRITES;
       await (isDown ? steps.kill(node) : steps.isolate([node]));
       await steps.awaitLeader([node]);
@@ -80,7 +84,8 @@ async function awaitLag(steps: SequenceSteps, node: string, writes: number): Pro
       if (await run.until(() => service.takenWrites - before >= writes, LEAST_PROGRESS.ms)) return;
     }
   };
-  // The workers of an application would need many minutes for such a backlog.
+  // The rate is not raised for a system with background work, because its workers would need many minutes to clear such
+  // a backlog.
   await ((run.work === undefined ? run.clients.raiseRateDuring?.(wait) : undefined) ?? wait());
   signal.throwIfAborted();
   const missed = service.takenWrites - before;
@@ -125,9 +130,9 @@ export const sequenceBareMajority: Fault = sequenceFault({
 });
 
 /**
- * The leader is paused until its followers campaign, while the clients wait so that all logs are current. Either the candidates
- * cannot reach each other, and their requests meet at a voter whose disk is slow, or all disks and messages are so slow that
- * elections overlap.
+ * Pauses the leader until its followers campaign. The clients wait meanwhile, so that all logs are current. There are
+ * two variants. In the first, the candidates cannot reach each other, and their vote requests arrive at a voter whose
+ * disk is slow. In the second, all disks and messages are so slow that elections overlap.
  */
 export const sequenceSlowElections: Fault = sequenceFault({
   name: 'sequence-slow-elections',
@@ -179,7 +184,10 @@ async function separate(steps: SequenceSteps, nodes: readonly string[]): Promise
   steps.note(`${half.join(', ')} cut off from ${nodes.slice(half.length).join(', ')}`);
 }
 
-/** A node compares what it has stored with a wall clock that is behind or ahead: first the leader, then every node. */
+/**
+ * Restarts nodes with a wall clock that is behind or ahead, so that they compare their stored data with a wrong time.
+ * It hits the leader first, and then every node.
+ */
 export const sequenceClockRestarts: Fault = sequenceFault({
   name: 'sequence-clock-restarts',
   description: 'nodes restart with a wrong wall clock',
