@@ -79,12 +79,15 @@ export class NemesisDriver {
     );
   }
 
-  /** The plan of an application follows from the traffic between its services. */
+  /**
+   * Whether planning must wait until the clients are working. The plan of an application is derived from the traffic
+   * between its services.
+   */
   get plansUnderLoad(): boolean {
     return servicesOf(this.#parts.environment) !== undefined;
   }
 
-  /** Has the nemesis draw its plan, and stores that. */
+  /** Asks the nemesis to draw its plan, and stores the plan. */
   async plan(work?: LiveRun['work']): Promise<void> {
     const { seed, timeLimitSeconds } = this.#experiment;
     const { environment, callTimeoutMs, progress, view, folder, policy } = this.#parts;
@@ -118,7 +121,11 @@ export class NemesisDriver {
     if (depth === 'default') this.thoroughEffects = await this.#planThoroughEffects(parameters);
   }
 
-  /** Only the planner knows all that may rule a fault out. A nemesis that a test has wrapped refuses a thorough run. */
+  /**
+   * Finds the effects that a thorough run would have by actually planning one, because only the planner knows
+   * everything that may rule out a fault. The result is empty for a nemesis that a test has wrapped, since such a
+   * nemesis refuses a thorough run.
+   */
   async #planThoroughEffects(parameters: RunParameters): Promise<string[]> {
     const { environment } = this.#parts;
     const onePass = { ...parameters, timeLimitSeconds: 1, isOpenEnded: true };
@@ -275,7 +282,7 @@ export class NemesisDriver {
    */
   #lacksOperations(): boolean {
     const { view, recorder, recoveryMs, minOperations, policy } = this.#parts;
-    // A run with a time limit makes up for the outages that it has caused.
+    // A run with a time limit gets overtime to make up for the outages that it has caused.
     const hadOutage = view.faults.latestOfMajority !== undefined;
     const overtimeMs = policy.extendsTime ? OVERTIME_MS.openEnded : hadOutage ? OVERTIME_MS.limited : 0;
     const { succeeded, service } = view;
@@ -301,7 +308,10 @@ export class NemesisDriver {
     for (const { kind } of faults) this.#announced.add(kind);
   }
 
-  /** A skipped fault may cost a long run its verdict, so the user learns of it while there is time to start again. */
+  /**
+   * Prints a skipped fault at once. A skipped fault may make a long run inconclusive, so the user should learn of it
+   * while there is still time to start again.
+   */
   #announceSkipped(event: HistoryEvent): void {
     if (event.process !== 'nemesis' || event.f !== 'stop' || !('status' in event.value)) return;
     const { kind, status, reason = 'no reason given' } = event.value;

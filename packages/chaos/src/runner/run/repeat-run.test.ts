@@ -29,12 +29,12 @@ async function runWithLateSetUp(
   return [results.verdict, runs.length];
 }
 
-it('repeats a run that may have failed because of a late set-up service, and waits for that service', async () => {
+it('a run that may have failed because of a late set-up service is repeated, and the repetition waits for that service', async () => {
   expect(await runWithLateSetUp((isAwaited) => !isAwaited)).toEqual(['valid', 2]);
   expect(await runWithLateSetUp(() => true)).toEqual(['invalid', 2]);
   expect(await runWithLateSetUp(() => false)).toEqual(['valid', 1]);
 });
 
-it('does not let the repetition after a late set-up excuse a violation that may be due to a fault', async () => {
+it('the repetition after a late set-up does not excuse a violation that may be due to a fault', async () => {
   expect(await runWithLateSetUp((isAwaited) => !isAwaited, false)).toEqual(['unknown', 2]);
 });

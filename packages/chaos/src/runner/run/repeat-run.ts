@@ -21,9 +21,9 @@ export interface Restrictions {
   readonly withheld: readonly Aid[];
   /** The services that turned out to prepare the system. */
   readonly awaited: readonly string[];
-  /** One for each of these restrictions, with how it was found. */
+  /** One assumption for each of these restrictions, which says how the need for it was found. */
   readonly assumptions: readonly Assumption[];
-  /** Set if the run is to fail before its first fault unless the system serves. */
+  /** Set if the run must fail before its first fault in case the system does not serve requests. */
   readonly mustServe?: boolean;
   /** Set if this instance of the test has seen the writes of an earlier run. */
   readonly isReused?: boolean;
@@ -31,7 +31,7 @@ export interface Restrictions {
   readonly unexplained?: Reason;
 }
 
-/** What is known of a run, also of one without a verdict. */
+/** What is known about a run, even if it has no verdict. */
 export interface AttemptFacts {
   directory?: string;
   /** The aids that the nodes had although the test did not ask for them. */
@@ -120,7 +120,10 @@ function failureOf(attempt: Attempt): string | undefined {
     ?.message;
 }
 
-/** Whether a run without an aid shows that the aid was not the cause: the system still does not serve, or has the same error. */
+/**
+ * Whether a run without an aid shows that the aid was not the cause. That is so if the system still does not serve
+ * requests, or still has the same error.
+ */
 function refutes(
   { hasServed, outcome }: Attempt,
   { mustServe, withheld }: Restrictions,
@@ -191,7 +194,10 @@ function repetitionsWithoutAids(last: Attempt, before: Restrictions): Restrictio
   return choices.map((some) => ({ ...without(some, failure), mustServe: true }));
 }
 
-/** A late set-up destroys the first writes. It does not explain a violation that may have begun with a fault. */
+/**
+ * Finds a violation that a late set-up does not explain. A late set-up destroys only the first writes, so it does not
+ * account for a violation that may have begun with a fault.
+ */
 function violationAfterFault({ results, folder }: RunOutcome): Pick<Restrictions, 'unexplained'> {
   const { firstViolationSeconds = Infinity, faults, causes } = results;
   const violation = causes?.find(({ code }) => code === 'violation');

@@ -47,7 +47,7 @@ describe('repeatTest', () => {
     expect(outcome.runs.map(({ experiment }) => experiment.seed)).toEqual(seeds);
   });
 
-  it('runs as many seeds in parallel as it has jobs, and begins none after an invalid one', async () => {
+  it('runs as many seeds in parallel as it has jobs, and starts no further seed after an invalid run', async () => {
     const running = new Map<number, (run: Promise<FinishedRun>) => void>();
     const outcome = repeatTest(
       { count: 9, jobs: 2, seed: 1 },
@@ -91,7 +91,7 @@ describe('repeatTest', () => {
     expect(await readFile(files.markdown, 'utf8')).toContain('**No verdict:** `no leader`');
   });
 
-  it('refuses a count or a file before the first run', async () => {
+  it('refuses an invalid count or an unwritable output file before the first run', async () => {
     for (const wrong of [{ count: 0 }, { junit: directory }, { markdown: directory }]) {
       const repeated = repeatTest({ seed: 1, ...wrong }, () => expect.unreachable());
       await expect(repeated).rejects.toMatchObject({ code: 'bad_arguments' });

@@ -10,11 +10,11 @@ import { renderMarkdown } from '../report/markdown.ts';
 import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
 
 export interface RepeatOptions {
-  /** How many runs, at most. Default 1. */
+  /** The maximum number of runs. Default 1. */
   readonly count?: number | undefined;
   /** How many runs are performed in parallel. Default 1. */
   readonly jobs?: number | undefined;
-  /** The seed of the first run; each further run has the next one. */
+  /** The seed of the first run. Each further run uses the next higher seed. */
   readonly seed: number;
   /** When aborted, no further run begins. */
   readonly signal?: AbortSignal | undefined;
@@ -31,8 +31,9 @@ export interface RepeatOutcome {
 }
 
 /**
- * Runs a test with consecutive seeds until a run is invalid. `number` counts from 1. If a run rejects, so does this,
- * after the files have been written with the error. If another run is invalid, the error is only a warning.
+ * Runs a test with consecutive seeds until a run is invalid. `number` counts from 1. If a run rejects, this function
+ * writes the error to the output files and then rejects too. But if another run is invalid, the error causes only a
+ * warning.
  */
 export async function repeatTest(
   options: RepeatOptions,
@@ -50,7 +51,8 @@ export async function repeatTest(
   const isInvalid = (): boolean => runs.some(({ results }) => results.verdict === 'invalid');
   const unfinished = (): string | undefined =>
     runs.length === count || isInvalid() ? undefined : `only ${runs.length} of ${count} runs have finished`;
-  // The files are written early: a wrong path is found at once, and a killed job leaves no result that passes.
+  // Write the files early, so that a wrong path is found at once, and so that a killed job leaves no passing result
+  // behind.
   await write(markdown, '');
   let error: string | undefined;
   let begun = 0;

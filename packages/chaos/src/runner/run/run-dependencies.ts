@@ -16,7 +16,7 @@ export type RunObserver = (
 
 export interface RunDependencies {
   readonly observer: RunObserver | undefined;
-  /** Set if the run is to fail before its first fault unless the system serves. */
+  /** Set if the run must fail before its first fault in case the system does not serve requests. */
   readonly mustServe: boolean;
   readonly environment: Environment;
   readonly groups: Groups;
@@ -32,7 +32,7 @@ export interface RunDependencies {
   readonly callTimeoutMs: number;
   readonly output: Output | undefined;
   readonly signal: AbortSignal | undefined;
-  /** Ends the run with its reason as the error. */
+  /** Aborting this signal ends the run, with the abort reason as the error. */
   readonly failure: AbortSignal | undefined;
   /** Called once, when a violation is found while the nodes run. */
   readonly onViolation: (() => void) | undefined;

@@ -21,7 +21,7 @@ useVirtualTime();
 let store: string;
 let cluster: FakeCluster;
 
-/** As a test file runs `seaworthyServer`. */
+/** Runs an experiment in the way that a test file runs `seaworthyServer`. */
 const withOwnLogCheck: typeof runExperiment = (given, options) => {
   Object.assign(cluster.system, { checkLogs: checkRaftLogs });
   return executeExperiment(given, options);
@@ -72,7 +72,7 @@ describe('runExperiment', () => {
     ],
     [{ nodes: ['n1', 'n1'] }, /nodes: expected one or more distinct ids/],
     [{ concurrency: 0 }, /concurrency: expected a number above 0, found 0/],
-  ])('refuses what it cannot carry out before anything starts: %o', async (wrong, message) => {
+  ])('refuses an invalid experiment before anything starts: %o', async (wrong, message) => {
     const asked = runExperiment(experiment(wrong as Partial<Experiment>), { store });
     await expect(asked).rejects.toMatchObject({
       code: 'bad_arguments',
@@ -89,7 +89,7 @@ describe('runExperiment', () => {
     expect(results.operations).toMatchObject({ ok: 0 });
   });
 
-  it('leaves a folder with everything in it, and a verdict', async () => {
+  it('gives a verdict, and leaves a folder with all files of the run', async () => {
     const { output, text } = collect();
     const { folder, experiment: record, results } = await runExperiment(experiment(), { store, output });
     expect(results.reasons).toEqual([]);
@@ -268,7 +268,7 @@ describe('analyzeRun', () => {
   });
 });
 
-it('keeps control characters out of the progress and the summary', async () => {
+it('keeps control characters out of the progress lines and the summary', async () => {
   const { output, text } = collect();
   const makeEnvironment: Experiment['makeEnvironment'] = async ({ onWaiting }) => {
     onWaiting?.('\x1b[2J');

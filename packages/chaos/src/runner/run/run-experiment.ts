@@ -41,9 +41,9 @@ export interface RunOptions {
    * When aborted, the run ends early: faults are undone, nodes stopped, and the history so far is checked.
    */
   readonly signal?: AbortSignal;
-  /** Keeps what the nodes stored, in the folder of the run. */
+  /** Keeps the nodes' data in the run's folder. */
   readonly keepData?: boolean;
-  /** Milliseconds for the search of the checker. Default 120,000. */
+  /** The time limit for the checker's search, in milliseconds. Default 120,000. */
   readonly checkTimeLimitMs?: number;
   /** Once a checker has found a violation, all faults are repaired and the run ends, without final operations. */
   readonly stopAtFirstViolation?: boolean;
@@ -59,11 +59,14 @@ export interface RunOutcome {
   readonly history: readonly HistoryEvent[];
 }
 
-/** What a particular system, or the command line, adds to a run. Without `checkLogs`, the logs are checked as its definition says. */
+/**
+ * What a particular system, or the command line, adds to a run. If `checkLogs` is missing, the logs are checked as the
+ * system's definition says.
+ */
 export interface RunExtensions extends SystemChecks {
   readonly observer?: RunObserver;
   readonly planGroup?: (experiment: Experiment) => SystemGroup | undefined;
-  /** Ends the run with its reason as the error. */
+  /** Aborting this signal ends the run, with the abort reason as the error. */
   readonly failure?: AbortSignal;
   /** Called with the folder of the run, when a violation is found while the nodes run. */
   readonly onViolation?: (directory: string) => void;
@@ -101,7 +104,7 @@ export async function executeExperiment(
   );
 }
 
-/** The outcome of a run of another process. */
+/** The outcome of a run that another process has performed. */
 export function storedOutcome(
   directory: string,
   found: Pick<RunOutcome, 'experiment' | 'results'>,
@@ -116,7 +119,7 @@ export function storedOutcome(
   };
 }
 
-/** One run on one cluster. Its error is part of the result. */
+/** Performs one run on one cluster. An error is returned as part of the result instead of being thrown. */
 export async function attemptExperiment(
   experiment: Experiment,
   options: RunOptions,
@@ -260,7 +263,8 @@ async function runOnce(
     ...run.remarks,
     ...(environment.caveats ?? []).flatMap(({ text, without }) => (without ? [] : text)),
   ];
-  // A Node.js program always gets the module that controls its clock, so a run with other faults would have it too.
+  // Do not list the clock as an aid of a Node.js program. Such a program always gets the module that controls its
+  // clock, whichever faults the run has.
   const aids = facts.aids.filter((aid) => aid !== 'clock' || made.system.runtime !== 'node');
   const final: ExperimentRecord = {
     ...record,
@@ -307,10 +311,11 @@ function aidsOf({ disks, hasReplacedClocks }: Environment): Aid[] {
   return (['disk', 'clock'] as const).filter((aid) => has[aid] === true);
 }
 
-/** A run is inconclusive with fewer successful operations than this share of those planned. */
+/** A run is inconclusive if less than this share of the planned operations succeeds. */
 const MIN_SHARE = 1 / 4;
 /**
- * A thorough run spends much of its time in outages, so at most this much of it counts towards the planned operations.
+ * A thorough run spends much of its time in outages, so at most this many of its seconds count when the planned
+ * operations are calculated.
  */
 const THOROUGH_SECONDS = 120;
 

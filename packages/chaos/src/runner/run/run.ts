@@ -91,8 +91,8 @@ const AFTER_RECOVERY_MS = 1000;
 
 /**
  * Runs one test. It starts the nodes, lets clients work while the nemesis injects faults, waits until the healed system
- * takes writes again, and performs the final reads. Checkers receive events as they are recorded. Call `tearDown` even
- * after a failure.
+ * accepts writes again, and performs the final reads. Checkers receive events as they are recorded. Call `tearDown`
+ * even after a failure.
  */
 export class Run {
   readonly recorder: Recorder;
@@ -198,7 +198,7 @@ export class Run {
     });
     this.#failures = [parts.failure ?? [], this.#clients.misuse, this.#liveCheck.failure].flat();
     const stop = (this.#interrupted = firstAbort([parts.signal, ...this.#failures], this.#over.signal));
-    // Every client listens to it.
+    // Every client adds a listener to these signals.
     setMaxListeners(0, this.#interrupted, this.#decided.signal);
     if (stop.aborted) this.#decided.abort();
     for (const next of [this.#decided, this.#abandoned])
@@ -220,7 +220,10 @@ export class Run {
     return this.#rechecks?.suspicion;
   }
 
-  /** Whether all nodes have come up, and a write was answered, or a read if the workload has no writes. */
+  /**
+   * Whether all nodes have come up and the system has answered a write. If the workload has no writes, a successful
+   * read counts instead.
+   */
   get hasServed(): boolean {
     const { service, succeeded } = this.#check.view;
     return this.#neverUp.size === 0 && (service.hasWrites ? service.hasAnsweredWrite : succeeded > 0);
@@ -278,7 +281,8 @@ export class Run {
       () => this.recorder.end(),
     ]);
     this.#progress.stop();
-    // That a client program never answered, or answered too often, may become apparent only when it is closed.
+    // Check for misuse again. A client program may turn out only when it is closed to have never answered, or to have
+    // answered too often.
     if (failures.length === 0) this.#clients.misuse.throwIfAborted();
     if (failures.length === 1 && failures[0] instanceof ChaosError) throw failures[0];
     if (failures.length > 0) throw new AggregateError(failures, messageOf(failures[0]));
@@ -288,7 +292,8 @@ export class Run {
     await this.#environment.stop().catch((error: unknown) => {
       if (!this.#isPerformed) throw error;
       this.stopFailure = { error };
-      // The last crashes, and problems of the set-up, are found only as the nodes stop.
+      // A failed stop makes the run inconclusive, because the last crashes and any problems of the set-up are found
+      // only while the nodes stop.
       this.#report('run_failed', `the environment did not stop: ${messageOf(error)}`);
     });
   }
@@ -348,7 +353,7 @@ export class Run {
     if (!this.faults.plansUnderLoad) await this.faults.plan();
     this.awaits('the clients to connect');
     await this.#clients.open(this.#network.nodes, this.#interrupted);
-    // A power loss must not take what the set-up wrote.
+    // Sync the disks, so that a power loss cannot destroy the data that the set-up wrote.
     await environment.disks?.sync();
   }
 
@@ -413,7 +418,10 @@ export class Run {
     }
   }
 
-  /** The rest of the run would only repeat the mistake, and bury it under timeouts. */
+  /**
+   * Stops the run at a mistake of the tested program. The rest of the run would only repeat the mistake, and bury it
+   * under timeouts.
+   */
   #stopAt({ kind, node, description }: Mistake): void {
     if (this.#decided.signal.aborted || (kind === 'protocol' && this.#waives(kind))) return;
     // The crash monitor has recorded the exit, and the rules may excuse it.

@@ -1,7 +1,10 @@
 import type { FaultWindow } from '../view/fault-windows.ts';
 import { warn } from '../../util/unknown-names.ts';
 
-/** The runner cannot check the fault of a test's own nemesis, and refusing one without evidence would break working tests. */
+/**
+ * Warns of faults that a custom nemesis recorded without evidence. The runner cannot check such faults itself, and
+ * rejecting them would break tests that work.
+ */
 export function warnOfUnprovedFaults(faults: readonly FaultWindow[]): void {
   const unproved = faults
     .filter(({ to, evidence, measured }) => to !== null && evidence === undefined && measured === undefined)

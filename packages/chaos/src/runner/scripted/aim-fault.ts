@@ -48,7 +48,10 @@ const ON_THE_TESTS_LINK: ReadonlyMap<Fault, Fault> = new Map<Fault, Fault>([
   [clientLatency, latency({ name: clientLatency.name, ms: 100 })],
 ]);
 
-/** These partitions are defined by the links that they cut, so on other links they are not what their names say. */
+/**
+ * These partitions are defined by the links that they choose. If they were aimed at other links, their names would be
+ * wrong.
+ */
 const CHOOSE_THEIR_LINKS: ReadonlySet<Fault> = new Set<Fault>([
   partitionBridge,
   partitionHalves,
@@ -56,9 +59,9 @@ const CHOOSE_THEIR_LINKS: ReadonlySet<Fault> = new Set<Fault>([
   partitionMajoritiesRing,
 ]);
 
-/** Throws `bad_arguments` for an unknown name, and for that of a group other than `partition`. */
+/** Throws `bad_arguments` for an unknown name, and for the name of any group other than `partition`. */
 function faultOf(given: string | ListedFault): Fault {
-  // Errors name the fault as the test does.
+  // Keep the name that the test used, so that errors show that name.
   if (given === 'partition') return { ...partitionOne, name: given };
   const { faults } = selectFaults([given], []);
   if (faults.length === 1) return faults[0] as Fault;
@@ -68,7 +71,7 @@ function faultOf(given: string | ListedFault): Fault {
   );
 }
 
-/** Throws `bad_arguments` if there are none. */
+/** The nodes that this name of a node, service or role refers to. Throws `bad_arguments` if there are none. */
 export function nodesNamed({ nodes }: Pick<Environment, 'nodes'>, name: string): string[] {
   const namesOf = ({ id, service, role }: NodeAddress): string[] => [id, service ?? id, role ?? id];
   const found = nodes.filter((node) => namesOf(node).includes(name)).map(({ id }) => id);
@@ -82,7 +85,10 @@ export function nodesNamed({ nodes }: Pick<Environment, 'nodes'>, name: string):
   );
 }
 
-/** The faults that together hit the target. Throws `bad_arguments`, as does `prepare` of a fault that cannot be aimed so. */
+/**
+ * Returns the faults that together hit the target. Throws `bad_arguments` for invalid arguments. If a fault cannot be
+ * aimed at such a target, its `prepare` throws the same error.
+ */
 export function aimFault(
   given: string | ListedFault,
   target: FaultTarget | undefined,
@@ -149,7 +155,10 @@ function linksOfTest({ name }: Fault, target: FaultTarget | undefined, environme
   throw new ChaosError('bad_arguments', `${name} needs a target: add the name of a node (${ids.join(', ')})`);
 }
 
-/** A test should not depend on a randomly chosen node. */
+/**
+ * Makes a fault without a target fail if it would have to choose a node at random. A test should not depend on a
+ * randomly chosen node.
+ */
 function unaimed(fault: Fault): Fault {
   return {
     ...fault,

@@ -79,7 +79,8 @@ class ConnectedSystem implements RunningSystem {
   async open(): Promise<void> {
     this.#layout = (await this.#call({ method: 'describe' })) as SystemLayout;
     const { nodes, routes } = this.#layout;
-    // Without proxies of its own, the network reads only these. It leads the nodes' own names to their ports.
+    // A network without proxies of its own reads only these two fields. It resolves the nodes' own names to their
+    // ports.
     this.#network = new ClientNetwork({ nodes, routes } as Environment, false);
     await this.#network.open();
   }
@@ -128,7 +129,7 @@ class ConnectedSystem implements RunningSystem {
     return this.stop();
   }
 
-  /** After the end there is nothing to heal, just as for a system that this process has started. */
+  /** Once the system has stopped, healing does nothing, just as it does for a system that this process has started. */
   async #heal(which: { readonly injection?: number }): Promise<void> {
     await this.#call({ method: 'heal', ...which }).catch((error: unknown) => {
       if (!this.#socket.destroyed) throw error;

@@ -43,7 +43,7 @@ export async function ask(
   );
 }
 
-/** A connection of the test to a port that echoes, which ends with the test. */
+/** Opens a connection from the test to an echoing port. The connection is closed when the test ends. */
 export function open(system: RunningSystem, node: string, port = 'echo'): Socket {
   const { host, ports } = system.node(node);
   const socket = connect(ports[port] ?? 0, host).on('error', () => undefined);
@@ -80,7 +80,7 @@ export function testFaultsBetweenNodes(
 ): void {
   const between = { between: ['n1', 'n2'] } as const;
 
-  it('resets idle connections at both ends, and new ones until it is healed', async () => {
+  it('resets idle connections at both ends, and resets new connections until it is healed', async () => {
     const system = started();
     await Promise.all([ask(system, 'n1', '/echo/n2/echo'), ask(system, 'n2', '/echo/n1/other')]);
     await system.inject('connection-reset', 'n2');

@@ -45,7 +45,7 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
 
   describe('a fault between nodes', () => testFaultsBetweenNodes(() => system, { shapes: true }));
 
-  it('a repeated reset lets new connections work until the next one', async () => {
+  it('a repeated reset lets new connections work until the next reset', async () => {
     const reset = connectionReset();
     const repeated: Fault = {
       ...reset,
@@ -60,8 +60,9 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     }, 20_000);
   });
 
-  it('a node that vanishes leaves its peer an established connection, and keeps no socket that could close it', async () => {
-    // In the shared system, a connection that an earlier test has begun may still repeat its handshake.
+  it('a node that vanishes leaves its peer with an established connection, and keeps no socket that could close it', async () => {
+    // Start a separate system. In the shared system, a connection from an earlier test may still be repeating its
+    // handshake.
     await using own = await startSystem({ system: echoSystem, nodes: 2, env: 'namespaces' });
     await ask(own, 'n1', '/echo/n2/echo');
     await own.inject('vanish', 'n2');
@@ -71,7 +72,7 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     expect(await ask(own, 'n1', '/echo/n2/echo')).toEqual(ANSWERED);
   });
 
-  it('another process injects faults and reads logs, and its faults are healed before the next one connects', async () => {
+  it('another process can inject faults and read logs, and its faults are healed before the next process connects', async () => {
     const output = await runProgram(`const system = await connectSystem('${await system.share()}');
       await fetch(system.node('n1').url + '/from-afar');
       await system.inject(faults.partition({ port: 'http' }), { between: ['@test', 'n1'] });
@@ -96,13 +97,13 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     ]);
   });
 
-  it('a connection needs the whole address', async () => {
+  it('a connection is refused unless it has the complete, correct address', async () => {
     const address = (await system.share()).replace(/\w+$/, '0'.repeat(32));
     await expect(connectSystem(address)).rejects.toMatchObject({ code: 'environment_unavailable' });
     await expect(connectSystem(undefined)).rejects.toMatchObject({ code: 'bad_arguments' });
   });
 
-  it('a run has evidence of a reset, and of faults on one port and on the links of its clients', async () => {
+  it("a run finds evidence for a reset, for a fault on one port, and for a fault on its clients' links", async () => {
     const clients = ['app1', 'app2'].map((to) => ({ from: '@test', to }));
     const nemesis = [
       faults.connectionReset({ port: 'sql' }),

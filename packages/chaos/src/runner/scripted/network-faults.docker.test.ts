@@ -64,17 +64,17 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(await echo(open(system, 'n1'))).toEqual(ANSWERED);
     });
 
-    it('does not reach a server of this computer at a published port, and the start warns about that server', () => {
+    it('does not reach an unrelated local server on a published port, and startSystem warns about that server', () => {
       expect(warnings.join().match(/localhost:\d+/g)).toEqual([`localhost:${takenPort}`]);
     });
 
-    it('is healed only when a service that has just crashed runs again', async () => {
+    it('counts as healed only when a service that has just crashed is running again', async () => {
       await ask(system, 'n1', '/exit');
       await system.heal();
       expect(await echo(open(system, 'n1'))).toEqual(ANSWERED);
     });
 
-    it('can be traced in a log with long lines', async () => {
+    it('can be traced in a log whose long lines are returned whole', async () => {
       await ask(system, 'n1', '/print');
       await vi.waitUntil(async () => (await system.logs('n1')).includes('xxx\n'), 20_000);
       expect((await system.logs('n1')).match(/^x+$/m)?.[0].length).toBe(40_000);
@@ -82,7 +82,8 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
 
     it('hides the name of one service from the other', async () => {
       await system.inject('dns-failure', 'n2');
-      // A search domain of this computer makes the resolver ask further servers, which it cannot reach.
+      // EAI_AGAIN is possible because a search domain of this computer makes the resolver ask further servers, which it
+      // cannot reach.
       expect(await ask(system, 'n1', '/echo/n2/echo')).toMatch(/^(ENOTFOUND|EAI_AGAIN)$/);
       expect([await ask(system, 'n2', '/echo/n1/echo'), await ask(system, 'n1', '/echo/n1/echo')]).toEqual([
         ANSWERED,

@@ -7,8 +7,8 @@ import { awaitNodes, fateOf, type AbsentNode } from '../run/monitoring/await-nod
 const POLL_MS = 100;
 
 /**
- * Waits until each of these nodes answers or has exited, and restarts the nodes that have exited. A node that is
- * crashing does neither for a while. Returns the nodes that were down. Throws `environment_failed` if a node keeps
+ * Waits until each of these nodes either answers or has exited, and restarts the nodes that have exited. A node that is
+ * crashing may do neither for a while. Returns the nodes that were down. Throws `environment_failed` if a node keeps
  * running without answering.
  */
 export async function restartCrashed(
@@ -33,9 +33,10 @@ export async function restartCrashed(
     const exited = ended.filter(({ id }) => isSilent(id));
     silent = silent.filter(({ node }) => !exited.some(({ id }) => id === node));
     for (const { id } of exited) warn(`${id} has exited unexpectedly, and is being restarted`);
-    // A restart does nothing to a node that runs.
+    // Restart the silent nodes whose processes cannot be listed. That is harmless, because a restart does nothing to a
+    // running node.
     const unlisted = open.filter(({ id }, at) => counts[at] === undefined && isSilent(id));
-    // At once, so that the environment can start them in the order of their dependencies.
+    // Restart all nodes together, so that the environment can start them in the order of their dependencies.
     await Promise.all([...exited, ...unlisted].map(({ id }) => environment.restart(id)));
     open = open.filter(({ id }) => isSilent(id));
     for (const { id } of [...ended, ...open]) wereDown.add(id);

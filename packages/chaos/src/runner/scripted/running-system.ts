@@ -11,7 +11,7 @@ export interface InjectedFault extends AsyncDisposable {
 
 /** The methods that a wrapper written for release 0.3.0 lacks. */
 interface LaterMethods {
-  /** What a node has printed so far, or all nodes of a service or role, one after the other. */
+  /** What a node has printed so far. For a service or role, it is the output of all its nodes, one after the other. */
   logs(name: string): Promise<string>;
   /** An address by which `connectSystem` reaches this system from another process of this computer. */
   share(): Promise<string>;
@@ -33,7 +33,7 @@ export interface RunningSystem<Port extends string = string>
   extends AsyncDisposable, OptionalToImplement<LaterMethods> {
   /** Where the test reaches the nodes. The addresses survive every fault. */
   readonly nodes: readonly Endpoint<Port>[];
-  /** The node of this name, or the first of this service or role. */
+  /** The node with this name, or the first node of this service or role. */
   node(name: string): Endpoint<Port>;
   /** Resolves when the fault is in force. A fault such as `kill-all` needs no target. */
   inject(fault: string | ListedFault, target?: FaultTarget): Promise<InjectedFault>;
@@ -57,8 +57,8 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 /**
- * Warns of an argument that is ignored. A function or an instance of a class passes, since a test
- * runner calls a hook such as `afterEach(system.heal)` with its context.
+ * Warns of an argument that is ignored. A function or an instance of a class causes no warning, because a test runner
+ * passes its context to a hook such as `afterEach(system.heal)`.
  */
 export function warnOfSurplus(
   call: string,

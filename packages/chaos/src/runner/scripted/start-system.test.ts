@@ -20,7 +20,7 @@ async function startFake(members: Partial<Environment> = {}): Promise<RunningSys
   return system;
 }
 
-it('warns of an unhealthy node, and waits until its health check passes', async () => {
+it('startSystem warns of an unhealthy node, and waits until its health check passes', async () => {
   const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warnings.mockRestore());
   const answers = [false, false, true];
@@ -37,12 +37,12 @@ it.each([
     "partition needs a target: add the name of a node (n1, n2, n3), or a link such as { between: ['n1', 'n2'] }",
   ],
   ['kill', 'kill needs a target: add the name of a node (n1, n2, n3)'],
-])('says what to add to %s without a target', async (fault, message) => {
+])('inject says what to add if %s is given no target', async (fault, message) => {
   const system = await startFake();
   await expect(system.inject(fault)).rejects.toMatchObject({ code: 'bad_arguments', message });
 });
 
-it('reads a log through the environment if its file lags, including the log of a service that is not a node', async () => {
+it('logs() reads through the environment if the log file lags, and also reads the log of a service that is not a node', async () => {
   const readLog = async (name: string): Promise<string> => {
     if (name === 'typo') throw new Error('no such container');
     return `${name} is up\n`;
@@ -69,7 +69,7 @@ it.each<[keyof RunningSystem & string, unknown[], string]>([
 });
 
 it.each(['partition', 'pause'])(
-  'restarts a node that is still exiting when a %s is healed',
+  'a node that is still exiting when a %s is healed gets restarted',
   async (fault) => {
     const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warnings.mockRestore());
@@ -94,7 +94,7 @@ it.each(['partition', 'pause'])(
   },
 );
 
-it.each([false, true])('heals the network before it restarts a node; shared: %s', async (isShared) => {
+it.each([false, true])('heal() restores the network before it restarts a node (shared system: %s)', async (isShared) => {
   let cuts = 0;
   const atRestart: number[] = [];
   const own = await startFake({
@@ -109,7 +109,7 @@ it.each([false, true])('heals the network before it restarts a node; shared: %s'
   expect(atRestart).toEqual([0]);
 });
 
-it('does not start a killed node a second time if it exits at its restart', async () => {
+it('heal() does not start a killed node a second time if it exits after its restart', async () => {
   let [runs, starts] = [true, 0];
   const system = await startFake({
     system: { hasStatus: false, leadership: 'none' } as Environment['system'],
@@ -123,14 +123,14 @@ it('does not start a killed node a second time if it exits at its restart', asyn
   await expect(system.heal()).rejects.toThrow('n2 did not come up');
 });
 
-it('does not start a node again that answers though its launcher has exited', async () => {
+it('heal() does not restart a node that answers although its launcher has exited', async () => {
   const restart = vi.fn<(node: string) => Promise<void>>().mockResolvedValue();
   const system = await startFake({ processes: async () => ({ running: 0, stopped: 0 }), restart });
   await system.heal();
   expect(restart).not.toHaveBeenCalled();
 });
 
-it('restarts a crashed node only once its exit has been reported', async () => {
+it('heal() restarts a crashed node only once its exit has been reported', async () => {
   const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warnings.mockRestore());
   let state: 'up' | 'zombie' | 'down' = 'up';
@@ -149,7 +149,7 @@ it('restarts a crashed node only once its exit has been reported', async () => {
   expect(state).toBe('up');
 });
 
-it('waits for the health of a node that was restarted under a fault when that fault is healed', async () => {
+it('healing a fault waits for the health check of a node that was restarted during that fault', async () => {
   const isHealthy = vi.fn<(node: string) => Promise<boolean>>().mockResolvedValue(true);
   const system = await startFake({ isHealthy });
   await system.inject('partition', 'n2');

@@ -1,4 +1,5 @@
-// Faults in an ordinary test: the environments and the faults of a run, without its workload, plan and verdict.
+// Lets an ordinary test inject faults. It uses the environments and the faults of a run, but has no workload, plan or
+// verdict.
 import { randomBytes } from 'node:crypto';
 import { mkdir, readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
@@ -37,14 +38,20 @@ import { whenIdle } from './when-idle.ts';
 
 const CALL_TIMEOUT_MS = 60_000;
 
-/** The fields of a test that say what runs, and where. With `compose`, `nodes` defaults to all services but the set-ups. */
+/**
+ * The fields of a test that say what runs, and where. With `compose`, `nodes` defaults to all services except the
+ * set-up services.
+ */
 export interface StartOptions<Port extends string = string> extends Pick<
   TestDefinition<Port>,
   PlacementField
 > {
   /** The faults of disks and clocks that the test will inject. These must be set up before the nodes start. */
   readonly prepare?: readonly (string | ListedFault)[];
-  /** A folder in whose `logs/` the output of the nodes is kept. Default: a temporary one, which `stop` removes. */
+  /**
+   * The output of the nodes is kept in the subfolder `logs/` of this folder. Default: a temporary folder, which `stop`
+   * removes.
+   */
   readonly directory?: string;
 }
 
@@ -150,7 +157,7 @@ export class ScriptedSystem implements RunningSystem {
       throw new ChaosError('no_leader', `no node became the leader within ${formatDuration(startTimeoutMs)}`);
     await environment.disks?.sync();
     environment.unref?.();
-    // What a failure leaves behind is removed at the exit.
+    // If this stop fails, whatever it leaves behind is removed when the process exits.
     this.#cancelIdleStop = whenIdle(() => void this.stop().catch(() => undefined));
   }
 
@@ -247,14 +254,15 @@ export class ScriptedSystem implements RunningSystem {
     return this.#inTurn(async () => {
       if (this.#stopped.signal.aborted) return;
       const injections = select().filter((one) => this.#faults.active.has(one));
-      // A second start would hide that a node does not recover from its stop.
+      // The nodes that these faults have stopped get only one start. A second start would hide that a node does not
+      // recover from its stop.
       const stopped = injections.flatMap(({ fault, state }) =>
         fault.effects?.some((effect) => effect === 'stops' || effect === 'shuts-down') ? state.nodes : [],
       );
       const restarted = await this.#faults.stop(injections);
       let starting = [...restarted, ...(await this.#restartCrashed(stopped))];
       const started: string[] = [];
-      // A further node may crash while these start.
+      // Another node may crash while these nodes are starting.
       while (starting.length > 0) {
         await this.#awaitAnswers(starting);
         started.push(...starting);
@@ -262,7 +270,7 @@ export class ScriptedSystem implements RunningSystem {
       }
       await this.#network.links.follow(started, 'restarted');
       for (const id of started) this.#unchecked.add(id);
-      // A fault in force may well fail a health check.
+      // Skip the health checks while a fault is active, because the fault may well make them fail.
       if (this.#faults.active.size > 0) return;
       await this.#awaitHealth([...this.#unchecked]).finally(() => this.#unchecked.clear());
     });
@@ -280,7 +288,7 @@ export class ScriptedSystem implements RunningSystem {
   async #stop(): Promise<void> {
     try {
       (await this.#server?.catch(() => undefined))?.close();
-      // A fault may have timers, or have changed something outside the environment.
+      // Stop the faults first, because a fault may have timers, or may have changed something outside the environment.
       await this.#faults.stop([...this.#faults.active]).catch(() => undefined);
       await this.#network.close().finally(() => this.#environment.stop());
     } finally {

@@ -22,7 +22,7 @@ export type SentFault = string | Recipe | { readonly own: string };
 export type SystemCall =
   | { readonly method: 'describe' }
   | { readonly method: 'inject'; readonly fault: SentFault; readonly target: FaultTarget | undefined }
-  /** `injection`: the result of `inject`. Default: all of this connection. */
+  /** `injection` is the result of `inject`. By default, all injections of this connection are healed. */
   | { readonly method: 'heal'; readonly injection?: number }
   | { readonly method: 'logs'; readonly name: string };
 
@@ -81,7 +81,8 @@ export class SystemServer {
     const injections = new Map<number, InjectedFault>();
     let queue: Promise<unknown> = Promise.resolve();
     this.#sockets.add(socket.setNoDelay().unref());
-    // The next test file must not find the faults of one that has crashed.
+    // Heal a connection's faults when it ends, so that the next test file does not find the faults of a file that has
+    // crashed.
     const release = (): void => {
       if (!this.#sockets.delete(socket)) return;
       const healed = queue
@@ -89,7 +90,7 @@ export class SystemServer {
         .catch(() => undefined);
       this.#healed = this.#healed.then(() => healed);
     };
-    // `close` alone could come after the first request of the next file.
+    // Listen for `end` too, because `close` could come after the first request of the next test file.
     socket.on('error', release).once('end', release).once('close', release);
     createInterface({ input: socket })
       .on('error', () => undefined)

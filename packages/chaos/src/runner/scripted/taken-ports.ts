@@ -5,8 +5,9 @@ import type { Environment } from '../environment/environment.ts';
 import { readSocketTable } from '../environment/local/socket-table.ts';
 
 /**
- * Warns of each port that the compose file publishes and at which a server of this computer listens, such as the developer's own
- * database. A warning at the connection would come too late, and would miss child processes and native drivers.
+ * Warns of each port that the compose file publishes and on which a local server is already listening, such as the
+ * developer's own database. Warning only when the test connects would be too late, and would miss child processes and
+ * native drivers.
  */
 export async function warnOfTakenPorts({ hostPorts = [] }: Environment): Promise<void> {
   if (hostPorts.length === 0) return;

@@ -28,7 +28,7 @@ afterEach(() => system.heal());
 afterAll(() => system.stop());
 
 describe('the replacements that the guide names for the toxics of Toxiproxy', () => {
-  it('timeout holds the data, also before the first connection, and delivers it when healed', async () => {
+  it('`timeout` holds back data, even on the first connection, and delivers it when healed', async () => {
     await system.inject('partition', LINK);
     const socket = open(system, 'n1');
     expect([await echo(socket, 'a', SILENCE_MS), await echo(open(system, 'n2'))]).toEqual([
@@ -75,7 +75,7 @@ describe('the replacements that the guide names for the toxics of Toxiproxy', ()
     expect(await echo(open(system, 'n1'))).toBe('ECONNRESET');
   });
 
-  it('down refuses the first connection, and accepts the first after the heal', async () => {
+  it('`down` refuses the very first connection, and accepts the first connection after the heal', async () => {
     await system.inject('kill', 'n1');
     expect(await echo(open(system, 'n1'))).toBe('ECONNREFUSED');
     await system.heal();
@@ -95,7 +95,7 @@ describe('the link between the test and a node', () => {
     expect([await echo(open(system, 'n1'), 'x', SILENCE_MS), socket.bytesRead]).toEqual(['no answer', 0]);
   });
 
-  it('hides that the node is down while it is cut, whichever came first', async () => {
+  it('stays silent while it is cut even if the node is down, whichever fault came first', async () => {
     const first = await system.inject('partition', LINK);
     await system.inject('kill', 'n1');
     expect(await echo(open(system, 'n1'), 'x', SILENCE_MS)).toBe('no answer');
@@ -116,14 +116,14 @@ describe('the link between the test and a node', () => {
     expect(answers).toEqual(['no answer', ANSWERED]);
   });
 
-  it('keeps the names client-partition and client-latency', async () => {
+  it('supports the fault names client-partition and client-latency', async () => {
     await system.inject('client-partition', 'n1');
     await system.inject('client-latency', 'n2');
     expect(await echo(open(system, 'n1'), 'x', SILENCE_MS)).toBe('no answer');
     expect(await echo(open(system, 'n2'))).toBeGreaterThanOrEqual(200);
   });
 
-  it('carries traffic while the test blocks', () => {
+  it('carries traffic while the test blocks its event loop', () => {
     const program = `fetch('${system.node('n1').url}/x').then(({ status }) => process.stdout.write(String(status)))`;
     expect(execFileSync(process.execPath, ['-e', program], { encoding: 'utf8', timeout: 20_000 })).toBe(
       '200',
@@ -147,14 +147,14 @@ it.each<[string | ListedFault, FaultTarget | undefined, string, string]>([
   ],
   ['dns-failure', 'n1', 'fault_unsupported', 'compose file'],
   ['dns-failure', LINK, 'fault_unsupported', 'cannot be reached by a name'],
-])('refuses a fault that would not do what it says: %#', async (fault, target, code, text) => {
+])('inject refuses a fault that would not do what its name says: %#', async (fault, target, code, text) => {
   await expect(system.inject(fault, target)).rejects.toMatchObject({
     code,
     message: expect.stringContaining(text) as unknown,
   });
 });
 
-it.each(['logs', 'node'] as const)('says that %s needs a name', async (method) => {
+it.each(['logs', 'node'] as const)('%s() reports that it needs a name', async (method) => {
   await expect(async () => await system[method](undefined as never)).rejects.toMatchObject({
     code: 'bad_arguments',
     message: 'expected the name of a node (n1, n2), found undefined',

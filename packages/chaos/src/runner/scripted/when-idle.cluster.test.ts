@@ -32,7 +32,7 @@ async function start(body: string, flags: readonly string[] = [], env: NodeJS.Pr
   return { child, closed, output: () => output };
 }
 
-it.each([[['--test']], [[]]])('ends a failed test, and its node, with the flags %j', async (flags) => {
+it.each([[['--test']], [[]]])('a failed test exits, and its node is stopped, with the flags %j', async (flags) => {
   const { closed, output } = await start(
     `import { test } from 'node:test';
     test('a', async () => {
@@ -49,7 +49,7 @@ it.each([[['--test']], [[]]])('ends a failed test, and its node, with the flags 
   expect(() => process.kill(Number(/the node is (\d+)/.exec(output())?.[1]), 0)).toThrow('ESRCH');
 });
 
-it('keeps a script alive for its signal and says so once, even if a test has started it', async () => {
+it('a script that waits for a signal stays alive and says so once, even if a test has started it', async () => {
   const { child, closed, output } = await start(START, [], { NODE_TEST_CONTEXT: 'child-v8' });
   await vi.waitFor(() => expect(output()).toContain('stays alive'), 60_000);
   child.kill();

@@ -13,7 +13,7 @@ let hasExplained = false;
 
 /**
  * Calls `task` when the program has nothing left to do. If the program listens for a signal, it may be waiting for that
- * signal, so it is kept alive instead, although Node.js would normally exit. Returns a function that cancels this.
+ * signal, so it is kept alive instead, although Node.js would normally exit. Returns a function that cancels the task.
  */
 export function whenIdle(task: () => void): () => void {
   if (tasks.size === 0) process.on('beforeExit', onIdle).on('removeListener', releaseUnlessAwaited);
@@ -48,8 +48,9 @@ function awaitedSignals(): NodeJS.Signals[] {
 }
 
 /**
- * Only Node's list of its loaded modules shows a test file that was run directly. The variable is a worse sign, since a script
- * that a test has started inherits it.
+ * Whether this process runs Node's test runner. A test file that was run directly can be detected only through Node's
+ * list of its loaded modules. The variable `NODE_TEST_CONTEXT` is only a fallback, because a script that a test has
+ * started inherits it.
  */
 function runsNodeTest(): boolean {
   const loaded = Reflect.get(process, 'moduleLoadList') as readonly string[] | undefined;

@@ -33,7 +33,7 @@ describe('a test', () => {
     [{ nemesis: nemesis({ except: ['clock'] }) }, 15],
     [{ workload: 'list-append' as const, nodes: 1 }, 8],
     [{ workload: 'list-append' as const, nodes: 1, nemesis: ['kill'] }, 3],
-  ])('with kv and %j has %i clients', (fields, concurrency) => {
+  ])('with the workload kv and the fields %j has %i clients', (fields, concurrency) => {
     const { definition } = defineTest(TEST).with({ workload: 'kv', ...fields });
     expect(toExperiment(definition, 7)).toMatchObject({ concurrency });
   });
@@ -43,11 +43,11 @@ describe('a test', () => {
     expect(toExperiment(definition, 7)).toMatchObject({ timeLimitSeconds: 40 });
   });
 
-  it('has a client, by its type', () => {
+  it('has a type in which `client` is always set', () => {
     expectTypeOf(defineTest(TEST).definition.client).not.toBeNullable();
   });
 
-  it('is copied with other fields', () => {
+  it('can be copied with some fields changed', () => {
     const { definition } = defineTest(TEST).with({ nodes: ['a', 'b'], timeLimit: '6h', nemesis: ['kill'] });
     expect(toExperiment(definition, 0)).toMatchObject({
       nodes: ['a', 'b'],
@@ -56,7 +56,7 @@ describe('a test', () => {
     });
   });
 
-  it('gives its isolation level to a workload, which keeps all else', () => {
+  it('passes its isolation level to the workload, whose other settings are kept', () => {
     const generator = { f: 'read' };
     const workload = { ...workloads.bank({ accounts: 3, isolation: 'causal' }), generator };
     const { definition } = defineTest({ ...TEST, workload, isolation: 'strong-serializable' });
@@ -112,7 +112,7 @@ describe('a test', () => {
     expect(() => defineTest({ ...TEST, ...fields })).toThrow(expect.objectContaining(refusal));
   });
 
-  it('has its fields in the manual', () => {
+  it('has all its fields documented in the manual', () => {
     const fields: Record<keyof TestDefinition, true> = {
       name: true,
       system: true,

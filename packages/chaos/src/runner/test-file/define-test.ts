@@ -1,5 +1,6 @@
-// `defineTest` is the short form of a test. `toExperiment` validates the definition, fills in the defaults and makes an
-// experiment of it, which the general runner performs. The command line loads a test file and takes the same way.
+// `defineTest` is the short form of a test. `toExperiment` validates the definition, fills in the defaults and turns it
+// into an experiment, which the general runner performs. The command line loads a test file and then follows the same
+// steps.
 import { AssertionError } from 'node:assert';
 import { randomInt } from 'node:crypto';
 
@@ -13,20 +14,26 @@ import { toExperiment } from './to-experiment.ts';
 
 /** A test that `seaworthy-chaos run FILE` or a test runner can run, any number of times. */
 export interface ChaosTest<Port extends string = string> {
-  /** As it was given, so a test of `maelstrom` has no `client`. */
+  /** The definition as it was given. A test that uses `maelstrom` therefore has no `client`, despite the type. */
   readonly definition: TestDefinition<Port> & Required<Pick<TestDefinition<Port>, 'client'>>;
   /** The same test with these fields replaced. */
   with(changes: Partial<TestDefinition<Port>>): ChaosTest<Port>;
-  /** Resolves whatever the verdict. Rejects with a `ChaosError` if there is none. The default store is `store`. */
+  /**
+   * Runs the test, and resolves whatever the verdict is. Rejects with a `ChaosError` if the run has no verdict. The
+   * default store is the folder `store`.
+   */
   run(options?: Partial<RunOptions>): Promise<RunOutcome>;
-  /** As `run`, but rejects with an `AssertionError` that holds the summary unless the verdict is `valid`. It warns of each assumption of a valid run. */
+  /**
+   * Like `run`, but rejects unless the verdict is `valid`. The error is an `AssertionError` that contains the summary.
+   * For a valid run, it warns of each assumption.
+   */
   verify(options?: Partial<RunOptions>): Promise<RunOutcome>;
 }
 
 /** Makes a test from a system, a client, a workload and faults. Throws `bad_arguments` if a part is invalid. */
 export function defineTest<Port extends string = string>(definition: TestDefinition<Port>): ChaosTest<Port> {
   const general = definition as TestDefinition;
-  // A mistake shows where the test is defined, not only when it runs.
+  // Validate now, so that a mistake is reported where the test is defined, and not only when it runs.
   toExperiment(general, 0);
   const run: ChaosTest['run'] = async (options = {}) => {
     const experiment = toExperiment(general, Number(definition.seed ?? randomInt(0, 2 ** 32)));

@@ -15,13 +15,13 @@ export function isTestFile(path: string): boolean {
 }
 
 /**
- * The test that a file exports: by default or, as a `variant`, by name; `no-failover` names `noFailover`.
- * Throws `bad_arguments`, or `bad_test` if the file throws.
+ * Loads the test that a file exports. This is the default export, or the named export `variant`. The variant
+ * `no-failover` refers to the export `noFailover`. Throws `bad_arguments`, or `bad_test` if the file throws.
  */
 export async function loadTest(path: string, variant?: string): Promise<TestDefinition> {
   const tests = new Map<string, TestDefinition>();
   for (const [name, value] of Object.entries(await importFile(resolve(path)))) {
-    // The file may have its own copy of this package, so a test is known by its shape.
+    // The file may have its own copy of this package, so a test is recognized by its shape.
     const { definition } = (value ?? {}) as { definition?: TestDefinition };
     if (definition !== undefined) tests.set(dashed(name), definition);
   }
@@ -39,7 +39,8 @@ async function importFile(file: string): Promise<Readonly<Record<string, unknown
   if (!existsSync(file))
     throw new ChaosError('bad_arguments', `cannot read the test ${file}: file not found`);
   providePackage(file);
-  // A driver may keep `dns.lookup` as it finds it when it is loaded.
+  // Install the hook before the import, because a driver may keep a reference to `dns.lookup` from the time when it is
+  // loaded.
   ClientNetwork.installHook();
   try {
     return (await import(pathToFileURL(file).href)) as Record<string, unknown>;
@@ -67,7 +68,10 @@ function providePackage(file: string): void {
   }
 }
 
-/** Node.js 26 warns of `register`. Its successor is missing in Node.js 20, and so in the types. */
+/**
+ * Node.js 26 warns if `register` is used. Its successor, `registerHooks`, is missing in Node.js 20, and therefore also
+ * in the type definitions.
+ */
 function registerHook(data: hook.EntryPoints): void {
   if (parseInt(process.versions.node) < 26)
     return modules.register(`./resolve-hook${EXTENSION}`, import.meta.url, { data });

@@ -20,7 +20,10 @@ function call(service, body) {
 
 const load = async (key, initial) => (await call('lin-kv', { type: 'read', key })).value ?? initial;
 
-/** Applies `change` to a copy of the key's value, until that is stored; resolves with what it returns. */
+/**
+ * Applies `change` to a copy of the key's value, and retries until the new value is stored. Resolves to the result of
+ * `change`.
+ */
 async function update(key, initial, change) {
   for (;;) {
     const from = await load(key, initial);
@@ -117,7 +120,7 @@ const ECHOES = {
   'no-reply-id': (echo) => ({ echo, in_reply_to: undefined }),
   surplus: (echo) => ({ echo, extra: 1 }),
   exits: () => process.exit(3),
-  // Endless writes would pile up in the node, and crash it, if the runner is slow to read them.
+  // Write only once. Endless writes would pile up in the node and crash it if the runner is slow to read them.
   floods: () => new Promise(() => process.stdout.write('x'.repeat(17 << 20))),
 };
 

@@ -76,7 +76,7 @@ function withFault(name: string, action: object, count = 2): Partial<TestDefinit
 }
 
 describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
-  it('is told that it never flushes its output', async () => {
+  it('gets a hint if it never flushes its output', async () => {
     await expect(run('echo', 'never-flushes', { nodes: 1 })).rejects.toThrow(
       /n0 did not answer init .* flush the output/,
     );
@@ -120,14 +120,14 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     },
   );
 
-  it('is not linearizable if it calls a written key missing, unless the test has waived integrity', async () => {
+  it('is not linearizable if it reports a written key as missing, unless the test has waived integrity', async () => {
     const { results } = await run('lin-kv', 'refuses');
     expect(results.linearizability.verdict).toBe('invalid');
     expect(results.remarks?.join()).not.toContain('waive');
     expect((await run('lin-kv', 'refuses', { waive: ['integrity'] })).results.reasons).toEqual([]);
   });
 
-  it('is told which rule to waive for a malformed reply that Maelstrom lets pass', async () => {
+  it('is told which rule to waive for a malformed reply that Maelstrom accepts', async () => {
     const { results } = await run('unique-ids', 'null-id', { nodes: 1 });
     expect(results.remarks?.[0]).toMatch(/stricter than Maelstrom.* add --waive protocol\.$/);
   });
@@ -135,7 +135,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
   it.each([
     ['lin-kv', ['n1'], 'n1 (the guessed leader) separated from all others'],
     ['broadcast', [], 'n2 separated from all others'],
-  ])('has a guessed leader only if %s can have one', async (name, leaders, description) => {
+  ])('gets a guessed leader only if its workload can have a leader: %s', async (name, leaders, description) => {
     const action = { kind: 'partition-one', target: { prefer: 'leader', draw: 0, node: 'n2' } };
     const { results } = await run(name, 'heartbeats', { ...withFault(name, action, 3), nodes: 3 });
     expect(results.faults.windows).toMatchObject([{ description }]);
@@ -155,7 +155,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     expect(results.remarks?.join()).not.toContain('stricter');
   });
 
-  it("has the runner's own reads among the operations by which its messages are divided", async () => {
+  it("has its messages per operation calculated with the runner's own reads included", async () => {
     // The node forwards each request to a service, which answers it.
     const { results } = await run('lin-kv');
     expect(describeFigures(results)[0]?.[1]).toMatch(/^2\.00 per operation/);
@@ -184,7 +184,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
   it.each([
     ['', 'valid'],
     ['forgets', 'invalid'],
-  ])('finds its files again after a kill, with the bug "%s"', async (bug, verdict) => {
+  ])('still has its files after a kill, with the bug "%s"', async (bug, verdict) => {
     const kill = withFault('broadcast', { kind: 'kill', target: { prefer: 'anybody', draw: 0 } });
     const workload = { ...workloadOf('broadcast'), initial: { f: 'broadcast', value: -1 } };
     const { results } = await run('broadcast', bug, { ...kill, workload });
@@ -198,6 +198,6 @@ it.each([
   [{ nodes: ['c1'] }, 'c1 names a client'],
   [{ nodes: 101 }, 'from 1 to 100'],
   [{ env: 'docker' }, 'cannot be combined with maelstrom'],
-] as const)('refuses a test for Maelstrom with %j', (fields, message) => {
+] as const)('defineTest refuses a test for Maelstrom with %j', (fields, message) => {
   expect(() => defineTest({ maelstrom: { bin: NODE }, workload: 'echo', ...fields })).toThrow(message);
 });

@@ -18,7 +18,7 @@ import { whole } from '../run/setup/settings.ts';
 
 /** A program that exchanges Maelstrom's messages on its standard input and output. */
 export interface MaelstromOptions {
-  /** Its path, or a list of that and its arguments. */
+  /** The program's path, or a list of the path and the arguments. */
   readonly bin: string | readonly string[];
   /** The mean delay of a message between servers, in milliseconds. Default 0. */
   readonly latency?: number;
@@ -32,7 +32,10 @@ export interface MaelstromOptions {
 
 export const MAX_PROGRAMS = 100;
 
-/** The workloads that put their writes in one order. In the others, the hub of a star would be mistaken for a leader. */
+/**
+ * The workloads that put their writes in a single order. The runner guesses a leader only for these, because in other
+ * workloads the hub of a star would be mistaken for a leader.
+ */
 const ORDERED_WORKLOADS: readonly string[] = ['lin-kv', 'kafka', 'txn-list-append', 'txn-rw-register'];
 
 export const maelstromSchema = z.strictObject({
@@ -83,11 +86,13 @@ export function maelstromParts(
       }),
     operationTimeoutMs: workload === 'lin-kv' ? Math.max(1000, 10 * latency) : 5000,
     minOperations: 1,
-    // Further operations would change the messages per operation of periodic gossip.
+    // There is no quiet phase, because its additional operations would distort the number of messages per operation for
+    // a program that gossips periodically.
     quietMs: 0,
     stricterThan: {
       tool: 'Maelstrom',
-      // Maelstrom fails a node that has exited, and an echo without a proper reply.
+      // These two rules are not stricter than Maelstrom, which also fails a run if a node has exited or if an echo gets
+      // no proper reply.
       rules: RULES.filter((rule) => rule !== 'crashes' && (rule !== 'protocol' || workload !== 'echo')),
     },
   };

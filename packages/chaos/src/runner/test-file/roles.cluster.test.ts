@@ -4,7 +4,7 @@ import { hasNamespaces } from '../environment/testing/has-namespaces.test.suppor
 import { runShop, shop } from '../environment/testing/shop.test.support.ts';
 
 describe('a system with roles', () => {
-  it.runIf(hasNamespaces())('has clients on one role, and cuts another off from it', async () => {
+  it.runIf(hasNamespaces())('connects its clients to one role, and cuts another role off from that role', async () => {
     const { results, history } = await runShop({
       faultRoles: ['db'],
       nemesis: ['partition-one', 'kill:app'],

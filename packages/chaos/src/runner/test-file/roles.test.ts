@@ -17,7 +17,7 @@ const test: TestDefinition = {
 };
 
 describe('roles', () => {
-  it('name the nodes, from a test or from a flag', () => {
+  it('determine the names of the nodes, whether they come from a test or from a flag', () => {
     for (const nodes of [test.nodes, 'db=3, app=web'])
       expect(toExperiment({ ...test, nodes } as TestDefinition, 1).nodes).toEqual([
         'db1',
@@ -54,7 +54,7 @@ describe('roles', () => {
     ['partition-halves', ['app'], 'web separated from db1, db2, db3'],
     ['kill-all', ['db'], 'db1, db2, db3 killed at once'],
     ['power-loss:app', ['db'], 'web without power'],
-  ])('give %s its victims, with faults on %j', async (name, faultRoles, description) => {
+  ])('determine the victims of %s if `faultRoles` is %j', async (name, faultRoles, description) => {
     const roles = readRoles(parseTest({ ...test, ...(faultRoles && { faultRoles }) }));
     const environment = withRoles(
       { nodes: roles.nodes.map((id) => ({ id })) } as unknown as Environment,

@@ -1,4 +1,4 @@
-// The nodes of a test with their roles, and which of them have clients and suffer faults.
+// The nodes of a test with their roles, which nodes the clients connect to, and which nodes faults may hit.
 import { ChaosError } from '../../errors.ts';
 import { DEFAULTS } from '../../util/defaults.ts';
 import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';

@@ -26,9 +26,10 @@ export type Duration = number | string;
 type Overload<Parameters extends never[]> = <_Generic>(...parameters: Parameters) => unknown;
 
 /**
- * Lets the functions of an inline system take their parameter types from `SystemDescription`. TypeScript infers none
- * if two members of a union offer different ones, but skips a member that has both a generic and a plain overload.
- * A function with more parameters than a description's still takes the types of `SystemUnderTest`.
+ * Lets the functions of an inline system take their parameter types from `SystemDescription`. TypeScript infers no
+ * parameter types if two members of a union offer different types. But it skips a member that has both a generic and a
+ * plain overload. A function that has more parameters than its counterpart in `SystemDescription` still takes the types
+ * of `SystemUnderTest`.
  */
 type WithoutContextualTypes = {
   command: Overload<[never]>;
@@ -43,16 +44,22 @@ export interface TestDefinition<Port extends string = string> {
   readonly name?: string;
   /** Optional with `compose`. */
   readonly system?: SystemDescription<Port> | (WithoutContextualTypes & SystemUnderTest);
-  /** A function, or a program that speaks JSON lines: its path, or a list with its arguments. Required without `maelstrom`. */
+  /**
+   * A function, or a program that communicates in JSON lines. A program is given as its path, or as a list of the path
+   * and the arguments. Required unless `maelstrom` is set.
+   */
   readonly client?: Client<Port> | string | readonly string[];
   /** The nodes are processes of this program. It takes the place of `system` and `client`. */
   readonly maelstrom?: MaelstromOptions;
   readonly workload: BuiltInWorkloadName | MaelstromWorkloadName | Workload;
   /** The level that the system promises, for the workloads `list-append`, `rw-register` and `bank`. */
   readonly isolation?: IsolationLevelName;
-  /** Names of faults and of their groups, and faults of your own. Default: those that the goals need. */
+  /** Names of faults and of their groups, and faults of your own. Default: the faults that the run's goals need. */
   readonly nemesis?: NonNullable<NemesisOptions['faults']> | Nemesis;
-  /** How many, or their names, also by role; with `compose`, names of services. Default: 3, or one for each host of `ssh`. */
+  /**
+   * The number of nodes or their names, optionally by role. With `compose`, the names are names of services. Default:
+   * 3, or one node for each host of `ssh`.
+   */
   readonly nodes?: number | readonly string[] | Readonly<Record<string, number | readonly string[]>>;
   /** The roles whose nodes clients connect to. Required if there are several roles. */
   readonly clientRoles?: readonly string[];
@@ -75,11 +82,14 @@ export interface TestDefinition<Port extends string = string> {
   readonly ssh?: SshOptions;
   /** Where the nodes run without `compose` and `ssh`. Default `auto`. */
   readonly env?: EnvironmentChoice;
-  /** How long faults are injected. Default: until the goals of the run are met; with `nemesis`, 6 s for each kind and at least 30 s. */
+  /**
+   * How long faults are injected. By default, they are injected until the goals of the run are met. If `nemesis` is
+   * set, the default is 6 s for each kind of fault, and at least 30 s.
+   */
   readonly timeLimit?: Duration;
   /** Gives the run further goals and about fifteen minutes, for rare bugs. Default false. */
   readonly thorough?: boolean;
-  /** About how long a fault, and the gap after it, lasts. Default 3 s. */
+  /** The approximate length of a fault, and also of the gap after it. Default 3 s. */
   readonly interval?: Duration;
   /** The maximum number of simultaneous faults. Default 1. */
   readonly overlap?: number;
@@ -91,15 +101,18 @@ export interface TestDefinition<Port extends string = string> {
   readonly seed?: number;
   /** How many keys are in use at a time. */
   readonly keys?: number;
-  /** With fewer successful operations the verdict is `unknown`. Default: a quarter of those planned. */
+  /** With fewer successful operations, the verdict is `unknown`. Default: a quarter of the planned operations. */
   readonly minOperations?: number;
   /** The rules that the system does not promise to keep. The verdict names them. */
   readonly waive?: readonly Rule[];
-  /** Makes a run inconclusive if the runner had to assume what the test does not declare. Default false. */
+  /** Makes a run inconclusive if the runner had to assume something that the test does not declare. Default false. */
   readonly strict?: boolean;
-  /** How many nodes may be down or cut off while the system still takes writes. Default: it promises nothing. */
+  /**
+   * How many nodes may be down or cut off while the system still accepts writes. By default, the system makes no such
+   * promise.
+   */
   readonly tolerates?: number;
-  /** The share of the operations that must succeed, from 0 to 1. Default: it promises nothing. */
+  /** The share of the operations that must succeed, from 0 to 1. By default, the system makes no such promise. */
   readonly availability?: number;
   /** The size of a node's disk under disk faults, in MiB. */
   readonly diskSize?: number;
@@ -193,7 +206,7 @@ const PLACEMENT = {
 export type PlacementField = keyof typeof PLACEMENT;
 export type Placement = Pick<ParsedTest, PlacementField>;
 
-/** Validates only these fields, and `more`. Throws `bad_arguments`. */
+/** Validates only the placement fields and the additional fields in `more`. Throws `bad_arguments`. */
 export function parsePlacement(what: string, given: unknown, more: z.ZodRawShape): Placement {
   const placement = parseDefinition(what, schema.pick(PLACEMENT).extend(more), given) as Placement;
   const conflict = findMisplacement(placement);

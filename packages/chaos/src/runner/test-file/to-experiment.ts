@@ -32,13 +32,13 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     maelstrom === undefined ? test : { ...test, nodes: maelstromNodes(test.nodes ?? DEFAULTS.nodes) },
   );
   const { nodes } = roles;
-  // A service may have several replicas.
+  // Skip this check for a compose file, because one service may have several replicas.
   if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined)
     throw new ChaosError('bad_arguments', `tolerates: expected fewer than the ${nodes.length} nodes`);
   const hasDefaultFaults =
     test.nemesis === undefined || ('run' in test.nemesis && test.nemesis.isDefault === true);
   const getsMoreClients = hasDefaultFaults && typeof test.client === 'function';
-  // The number of operations that must succeed follows from this time, and not from what the goals add to it.
+  // The number of operations that must succeed is derived from this time, without the extra time that the goals add.
   const leastSeconds = Math.max(
     30,
     Math.min(
@@ -76,7 +76,10 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   return experiment;
 }
 
-/** The nodes that suffer faults, less those that are alone in their role: the goals of an application set the length of its run. */
+/**
+ * Counts the nodes that faults may hit, except the nodes that are alone in their role. Such nodes are services of an
+ * application, and the length of an application's run is set by its goals instead.
+ */
 function countReplicas({ withFaults, byNode }: Roles): number {
   const roles = [...byNode.values()];
   const isAlone = (node: string): boolean =>
@@ -148,7 +151,8 @@ function nemesisOf(
   plan: FaultPlan | undefined,
 ): Nemesis {
   if (faults === undefined || !('run' in faults)) {
-    // Such a program cannot name its leader, so the advice to let it do that would only confuse.
+    // A program for Maelstrom cannot report its leader. Exclude `partition-leader`, because the resulting advice to
+    // report the leader would only confuse the user.
     const except = maelstrom && faults?.includes('partition-leader') === false ? ['partition-leader'] : [];
     return nemesis({ faults, except, overlap, intervalMs: interval && 1000 * interval, plan });
   }

@@ -4,7 +4,7 @@
 import { keysChecks } from './keys-results.ts';
 import type { CheckReport, ExperimentRecord, Results } from './results.ts';
 
-/** Every check of a run: those of the workload, of the rules, of ordered keys, and of the invariants. */
+/** Every check of a run: the checks of the workload, of the rules, of ordered keys, and of the invariants. */
 export function allChecks({ hasRaftLogs = true }: ExperimentRecord, results: Results): CheckReport[] {
   return [
     ...workloadChecks(results),

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { addClockSample } from './clock-samples.ts';
 import type { ClockSample } from './results.ts';
 
-it('keeps few clock samples of a long run, with every jump among them', () => {
+it('addClockSample keeps only a few samples of a long run, but keeps every jump', () => {
   const samples: ClockSample[] = [];
   for (let time = 0; time < 2000; time++) {
     const wallOffsetMs = time === 300 ? 5000 : time % 3;

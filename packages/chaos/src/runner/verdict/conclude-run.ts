@@ -54,7 +54,7 @@ export interface RunFacts {
   readonly requirements: RunRequirements;
   /** Problems of the run itself, which make it inconclusive. */
   readonly runErrors: readonly Reason[];
-  /** How the cluster was left, where that is known. */
+  /** The final state of the cluster, if it is known. */
   readonly ending?: FinalState | undefined;
 }
 
@@ -63,7 +63,7 @@ export interface RunFindings extends RunFacts {
   readonly checks: readonly CheckReport[];
   /** The reports of the rules that the workload checks itself, such as `durability`. */
   readonly rules?: readonly CheckReport[];
-  /** It may be iterated several times. */
+  /** The history, which may be iterated several times. */
   readonly history: Iterable<HistoryEvent>;
   readonly runCheckers: readonly RunChecker[];
   /** Remarks on how the run was set up. */
@@ -251,7 +251,7 @@ function conclude(
   const undecided = reports
     .filter(({ verdict }) => verdict === 'unknown')
     .map(({ name, reason }): Reason => ({ code: 'undecided', message: reason ?? name }));
-  // A flood explains why the checks lack their operations.
+  // A flood of messages explains why the checks have too few operations, so the undecided checks are not listed.
   const causes = hasReason(others, 'flooded') ? others : [...undecided, ...others];
   return { verdict: causes.length > 0 ? 'unknown' : 'valid', causes };
 }

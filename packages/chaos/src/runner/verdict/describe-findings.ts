@@ -18,7 +18,7 @@ export function describeEdges({ cycle = [] }: CheckerViolation): string[] {
   return cycle.map(({ type, sentence }) => `${type}: ${sentence}`);
 }
 
-/** The reasons of a run, each with the edges of its violation. */
+/** The reasons of a run. A reason that describes a cycle comes with the edges of that cycle. */
 export function explainReasons(reasons: readonly string[], checks: readonly CheckerResult[]): Finding[] {
   const cycles = checks.flatMap(({ violations }) => violations.filter(({ cycle }) => cycle !== undefined));
   return reasons.map((line) => {

@@ -10,7 +10,10 @@ import { attemptsByName } from './required-names.ts';
 
 /** The minimum of faults and operations that makes a run conclusive. */
 export interface RunRequirements {
-  /** Kinds of faults, or groups of them, each of which must have taken effect. `clock` is met by `clock-jump`, too. */
+  /**
+   * The kinds of faults, or groups of kinds, that must each have taken effect. For example, `clock` is also satisfied
+   * by `clock-jump`.
+   */
   readonly nemeses: readonly string[];
   /** This many operations must have succeeded, and at least one. */
   readonly minOperations: number;
@@ -91,7 +94,7 @@ function findVainPartitions(
         : 'the nodes communicated around the blocked links, so there was no partition',
     );
   else {
-    // Earlier partitions were recorded as installed, but the nodes may have bypassed those by the same path.
+    // Earlier partitions were recorded as installed, but the nodes may have bypassed them by the same path.
     const bypassed = partitions.find((fault) => fault.findings?.bypassed === true);
     if (bypassed !== undefined)
       reasons.push(`no partition counts, since ${bypassed.reason ?? 'one was bypassed'}`);
@@ -107,7 +110,7 @@ function findVainPartitions(
   return reasons;
 }
 
-/** Whether a fault took the leader away for long enough that another one must have been elected. */
+/** Whether a fault disabled the leader for so long that a new leader must have been elected. */
 function needsElection(fault: FaultWindow, windows: readonly FaultWindow[]): boolean {
   const { status, from, to } = fault;
   const { keepsRole, successor } = fault.findings ?? {};

@@ -129,7 +129,7 @@ export class GuardedCheck {
     }));
   }
 
-  /** A report with the verdict `unknown`, for a checker that cannot give its own. */
+  /** A report with the verdict `unknown`, for a checker that cannot give a report of its own. */
   undecided(reason: string): CheckReport {
     const { name, model } = this.#checker;
     return { name, ...(model === undefined ? {} : { model }), verdict: 'unknown', violations: [], reason };

@@ -19,8 +19,9 @@ const BATCH = 1000;
 const ENOUGH_BESIDE = 500;
 
 /**
- * Passes the events of a run to the checkers of its workload, and folds them into its view. Every way to a verdict leads through it:
- * the live run, `analyze`, `check` and `checkRun`. A checker that fails does not stop the others, whose violations still count.
+ * Passes the events of a run to the checkers of its workload, and updates the run's view with them. Every verdict is
+ * produced through this class, whether by the live run, `analyze`, `check` or `checkRun`. A checker that fails does not
+ * stop the other checkers, and their violations still count.
  */
 export class HistoryCheck {
   readonly view = new RunView();
@@ -116,8 +117,8 @@ export class HistoryCheck {
     const { run, end, phases } = this.view;
     const hasFailed =
       end === undefined ? run !== undefined : end.troubleCodes?.includes('run_failed') === true;
-    // In a run that failed before its end, such a checker would report data as lost that was merely unread or still on
-    // its way.
+    // If the run failed before its end, a checker that needs the whole run must have proof of a violation. Otherwise it
+    // would report data as lost that was merely unread or still in transit.
     const needsProof = this.#needsWholeRun && hasFailed && !phases.has('last look');
     const reports: CheckReport[] = [];
     for (const check of this.#checks) {
@@ -132,7 +133,7 @@ export class HistoryCheck {
     return [...reports, ...this.#finishBeside()];
   }
 
-  /** Like {@link finish}, if all checkers are built in. */
+  /** Like {@link finish}, but synchronous. All checkers must be built in. */
   finishNow(): CheckReport[] {
     this.flush();
     const reports = [...this.#checks.map((check) => check.finishNow()), ...this.#finishBeside()];

@@ -8,13 +8,13 @@ export interface KeysViolation {
   readonly check: KeysCheck;
   /** One sentence that describes the contradiction. */
   readonly sentence: string;
-  /** History indices of the invocations that it is about. */
+  /** The history indexes of the invocations that the violation concerns. */
   readonly operations: readonly number[];
 }
 
 export interface KeysResults {
   readonly verdict: 'valid' | 'invalid' | 'unknown';
-  /** Why, where the verdict is `unknown`. */
+  /** The reason, if the verdict is `unknown`. */
   readonly reason?: string;
   /** Operations on ordered keys that were answered. */
   readonly operations: number;

@@ -15,7 +15,7 @@ const kill = {
   to: 8e9,
 } as const;
 
-it('names the fault that was being injected when a node crashed, and none that came later', () => {
+it('a crash is attributed to the fault that was being injected at the time, and not to a later fault', () => {
   expect(describeLocation(locateMoment(4.5e9, [kill]))).toContain('after: queue killed');
   expect(describeLocation(locateMoment(4.2e9, [kill]))).toBe('');
 });

@@ -9,7 +9,7 @@ import { byHarshness } from './harshness.ts';
 
 type Windows = readonly FaultWindow[];
 
-/** The answer to an operation, or else its invocation. */
+/** The answer to an operation, or its invocation if it has no answer. */
 type Answer = OperationEvent & { readonly invocation: OperationEvent };
 
 /** Where and when a violation happened. */
@@ -26,11 +26,11 @@ export interface Location {
   readonly seenAt: number;
   readonly node: string | undefined;
   /**
-   * The faults that the sentence names: those between `time` and `seenAt`. If there are fewer than two, these are the
-   * last two suspects instead.
+   * The faults that the violation's sentence names, which are the faults between `time` and `seenAt`. If there are
+   * fewer than two such faults, the last two suspects are named instead.
    */
   readonly faults: Windows;
-  /** Every fault that may have caused it. */
+  /** Every fault that may have caused the violation. */
   readonly suspects: Windows;
 }
 
@@ -91,7 +91,7 @@ function narrowDown(
   write: Answer | undefined,
   injected: Windows,
 ): Omit<Location, 'time' | 'node'> | undefined {
-  // A read says nothing about a write that was acknowledged only after it had begun.
+  // A read says nothing about a write that was acknowledged only after the read had begun.
   const isNewer = absence.writes !== undefined && write !== undefined && write.time > absence.since;
   const since = isNewer ? write.invocation.time : absence.since;
   const faults = injected.filter(
@@ -114,7 +114,10 @@ function hasBegun(fault: FaultWindow, time: number): boolean {
   return startOfInjection(fault) <= time;
 }
 
-/** By the index of its invocation: the answer to each of these operations, or else the invocation. */
+/**
+ * Finds the answer to each of these operations, or its invocation if it has no answer. The map is keyed by the index of
+ * the invocation.
+ */
 function findEvents(history: Iterable<HistoryEvent>, named: ReadonlySet<number>): Map<number, Answer> {
   const events = new Map<number, Answer>();
   const open = new Map<number, OperationEvent>();

@@ -17,7 +17,7 @@ export interface Anomaly {
   readonly key: string;
   /** One sentence a person can read. */
   readonly sentence: string;
-  /** History indices of the invocations of the smallest set of operations that cannot be ordered. */
+  /** The history indexes of the invocations in the smallest set of operations that cannot be ordered. */
   readonly operations: readonly number[];
   readonly minimal: boolean;
 }
@@ -96,7 +96,7 @@ export interface Results {
   readonly verdict: Verdict;
   /** Why, in plain words; one line each. */
   readonly reasons: readonly string[];
-  /** The same, each with its code. Missing in the results of older releases. */
+  /** The same reasons, each with its code. Missing in the results of older releases. */
   readonly causes?: readonly Reason[];
   /** What the runner inferred because the test did not declare it. Missing in the results of older releases. */
   readonly assumptions?: readonly Assumption[];
@@ -106,19 +106,22 @@ export interface Results {
   readonly survival?: readonly Survival[];
   /** The results of the workload's checkers. Missing in the results of older releases. */
   readonly checks?: readonly CheckReport[];
-  /** The results of the rules that hold for every workload. This and the next three are missing for runs of older releases. */
+  /**
+   * The results of the rules that apply to every workload. This field and the next three are missing for runs of older
+   * releases.
+   */
   readonly rules?: readonly CheckReport[];
   /** The rules that the test switched off. */
   readonly waived?: readonly Rule[];
   readonly crashes?: readonly Crash[];
-  /** The exits that violate no rule: those of services that are not nodes, and those that a fault explains. */
+  /** The exits that violate no rule: exits of services that are not nodes, and exits that a fault explains. */
   readonly exits?: readonly Crash[];
   readonly exposure?: Exposure;
   /** Set for an application: its services, and what each needs. */
   readonly application?: Application;
   /**
-   * Set if the runner carried the messages: how many were sent, how many of them were neither from nor to a client, and how many
-   * operations were invoked, including the runner's own reads.
+   * Set if the runner relayed the messages. `all` counts all messages, and `servers` counts the messages that were
+   * neither from nor to a client. `operations` counts the invoked operations, including the runner's own reads.
    */
   readonly messages?: { readonly all: number; readonly servers: number; readonly operations: number };
   /** When the first violation happened, in seconds since the start; missing if no violation has a time. */
@@ -126,7 +129,9 @@ export interface Results {
   /** The ids of the faults that the sentence of the first violation names. */
   readonly faultsBeforeViolation?: readonly string[];
   readonly memory?: MemoryUse;
-  /** The first of `checks` that has a model. Without one, the model is `none`, and there are no operations. */
+  /**
+   * The first of `checks` that has a model. If no check has a model, the model is `none`, and there are no operations.
+   */
   readonly linearizability: {
     readonly verdict: Verdict;
     readonly model: string;
@@ -158,7 +163,7 @@ export interface Results {
   readonly clocks: readonly ClockSample[];
 }
 
-/** The contents of `experiment.json`: everything that is needed to run it again. */
+/** The contents of `experiment.json`: everything that is needed to run the experiment again. */
 export interface ExperimentRecord {
   readonly name: string;
   readonly system: string;
@@ -188,15 +193,15 @@ export interface ExperimentRecord {
   /** The kinds of faults. */
   readonly nemeses: readonly string[];
   /**
-   * Set if each of `nemeses` must take effect. Older releases stored the planned kinds there, requested or
-   * not.
+   * Set if each kind in `nemeses` must take effect. Older releases stored all planned kinds in `nemeses`, whether or
+   * not they were requested.
    */
   readonly demandsEveryKind?: boolean;
   readonly seed: number;
   readonly timeLimitSeconds: number;
   readonly concurrency: number;
   readonly ratePerSecond: number;
-  /** When the run began: ISO 8601 with zone, for people. */
+  /** When the run began, for human readers, in ISO 8601 format with a time zone. */
   readonly startedAt: string;
   readonly version: string;
   /** The timeout of an operation. */

@@ -1,5 +1,6 @@
-// The checkers that need more than one pass over the events: the whole history, or the nodes' logs. The verdict takes their
-// reports like any others. Each also fills the fields that `results.json` has for it.
+// The checkers that need more than a single pass over the events, because they read the whole history or the nodes'
+// logs. Their reports count towards the verdict like any other reports. Each checker also fills its own fields in
+// `results.json`.
 import type { HistoryEvent } from '../history/event.ts';
 import type { FinalState } from '../history/run-notes.ts';
 import { invariantChecks } from './all-checks.ts';
@@ -18,7 +19,7 @@ export interface NodeFindings {
   readonly logs?: LogFindings | undefined;
   /** Whether the nodes must have logged events; otherwise nothing is concluded from their silence. */
   readonly hasRaftLogs?: boolean;
-  /** How the cluster was left, where that is known. */
+  /** The final state of the cluster, if it is known. */
   readonly ending?: FinalState | undefined;
 }
 

@@ -5,10 +5,10 @@ import { faultOf, recordedView } from '../view/view-of.test.support.ts';
 import { describeLocation, locateViolations } from './locate-violations.ts';
 import { describeSurvival } from './survival.ts';
 
-/** A fault by its effect, or a write that the final read lacks. */
+/** A step is either a fault, given by its effect, or a write that is missing from the final read. */
 type Step = Effect | 'lost write';
 
-/** Without a lost write, the one violation names only the final read. */
+/** If the steps include no lost write, the only violation names just the final read. */
 function play(steps: readonly Step[]): { violated: string[]; sentence: string } {
   const { view, at } = recordedView({ reads: ['read'] });
   const perform = (f: string, second: number): number => {

@@ -8,7 +8,7 @@ import type { RunView } from '../view/run-view.ts';
 import type { Location } from './locate-violations.ts';
 import type { CheckReport, Survival } from './results.ts';
 
-/** A fault is in the first class whose effect it has. */
+/** A fault belongs to the first class in this list whose effect it has. */
 const CLASSES: readonly (readonly [Effect, string])[] = [
   ['overlaps-at-random', 'random rounds'],
   ['interrupts-recovery', 'quick sequences'],
@@ -78,7 +78,10 @@ function findCulprit(view: RunView, locations: readonly Location[]): string | un
   return isFirst || cases.every(({ classes }) => classes.includes(name)) ? name : undefined;
 }
 
-/** Lists the classes in the order of their first fault. `locations` are those of the violations that concern data. */
+/**
+ * Lists the classes in the order of their first fault. `locations` are the locations of the violations that concern
+ * data.
+ */
 export function describeSurvival(view: RunView, isSafe: boolean, locations: readonly Location[]): Survival[] {
   const { impacts } = view.faults;
   const installed = view.faults.installed.filter((fault) => !onlyPrepares(view, fault));
@@ -93,7 +96,10 @@ export function describeSurvival(view: RunView, isSafe: boolean, locations: read
   });
 }
 
-/** A system that keeps its data in the memory of its replicas loses it by design when most of them restart. */
+/**
+ * Suggests waiving durability, because a system that keeps its data only in the memory of its replicas loses that data
+ * by design when most replicas restart.
+ */
 export function remarkOnDurability({ run, faults }: RunView, locations: readonly Location[]): string[] {
   const outage = faults.all.findLast(
     (fault) =>

@@ -13,7 +13,7 @@ const elections = (polled: readonly [string, number][], logged: readonly [string
     polled.map(([node, term], at) => ({ node, term, from: at, to: at + 1 })),
   ).elections;
 
-it("counts no election for a deposed leader whose status already has its successor's term", () => {
+it("no election is counted for a deposed leader whose status already has its successor's term", () => {
   expect(
     elections([
       ['n1', 1],
@@ -24,7 +24,7 @@ it("counts no election for a deposed leader whose status already has its success
   expect(elections([['n1', 2]], [['n2', 2]])).toBe(1);
 });
 
-it('counts each leader that the logs show, and each leader of a system without terms', () => {
+it('an election is counted for each leader that the logs show, and for each leader of a system without terms', () => {
   expect(
     elections(
       [],

@@ -16,8 +16,8 @@ export function summarizeFaults({ faults: { all } }: RunView): Results['faults']
 }
 
 /**
- * A run that ends early does not wait for the recovery from its last faults, so those are left out. A system whose
- * workers have stalled has not recovered, even if it takes writes.
+ * Lists the recovery time of each fault. A run that ends early does not wait for the recovery from its last faults, so
+ * these faults are left out. A system whose workers have stalled has not recovered, even if it accepts writes.
  */
 export function listRecoveries({ faults, notes }: RunView, endedEarly: boolean): Results['recoveries'] {
   const healed = faults.all.filter(({ status, to }) => status !== 'skipped' && to !== null);
@@ -50,7 +50,7 @@ export function countElections(
   { leaders, highestTerm }: LogFindings,
   leaderTerms: readonly LeaderTerm[],
 ): { elections: number; terms: number } {
-  // A status may pair a node's former role with its new term, so polls show at most one election in a term.
+  // A status may pair a node's former role with its new term, so at most one polled leader counts for each term.
   const winners = new Map([...leaderTerms, ...leaders].map(({ node, term }) => [term, node]));
   const polled = leaderTerms.filter(
     ({ node, term, isGuess }) => isGuess !== true && (term === 0 || winners.get(term) === node),

@@ -11,7 +11,10 @@ interface Answer {
   readonly value: Json;
 }
 
-/** An answer as text that does not depend on the order of its elements and fields, in which nodes may differ. */
+/**
+ * Converts an answer to a text that does not depend on the order of its elements and fields, since nodes may order them
+ * differently.
+ */
 export function canonical(value: Json): string {
   if (typeof value !== 'object' || value === null) return JSON.stringify(value);
   const parts = Array.isArray(value)
@@ -28,7 +31,7 @@ export class Comparison {
   readonly #reported = new Set<string>();
   readonly #asked = new Set<string>();
   readonly #answered = new Set<string>();
-  /** By node: why it did not answer a last comparison. */
+  /** For each node, why it did not answer in the last comparison of a read. */
   readonly #silent = new Map<string, string>();
   #unknownReason: string | undefined;
 

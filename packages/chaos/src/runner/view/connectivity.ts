@@ -9,11 +9,13 @@ export interface Connectivity {
   readonly connected: readonly string[];
   /** The nodes whose process has ended. */
   readonly stopped: readonly string[];
-  /** Whether the other nodes are down or cut off from that group in both directions, and nothing else is wrong. */
+  /**
+   * Whether every other node is either down or cut off from that group in both directions, and nothing else is wrong.
+   */
   readonly isClean: boolean;
 }
 
-/** The topology shows all that a fault with only these effects does to the service. */
+/** If a fault has only these effects, the topology shows everything that the fault does to the service. */
 const OF_TOPOLOGY: readonly Effect[] = [
   'cuts-links',
   'pauses',
@@ -25,8 +27,8 @@ const OF_TOPOLOGY: readonly Effect[] = [
 ];
 
 /**
- * `topology` is what the runner did through the environment. A fault that declares that it takes its nodes away may have done so
- * by its own means, and older histories have no topology.
+ * `topology` shows only what the runner did through the environment. The faults are needed too, because a fault that
+ * declares that it disables its nodes may have done so by other means, and because older histories have no topology.
  */
 export function connectivityOf(
   runNodes: readonly string[],
@@ -34,7 +36,7 @@ export function connectivityOf(
   topology: Topology | undefined,
 ): Connectivity {
   const { nodes = runNodes, stopped = [], paused = [], cut = [] } = topology ?? {};
-  // A sequence lists all nodes that it may hit.
+  // Ignore sequences, because a sequence lists all nodes that it might hit.
   const removing = faults.filter(
     (fault) => removesNodes(effectsOf(fault)) && !effectsOf(fault).includes('interrupts-recovery'),
   );
@@ -54,7 +56,7 @@ export function connectivityOf(
       [first],
     );
   const connected = present.map(groupOf).sort((a, b) => b.length - a.length)[0] ?? [];
-  // `tolerates` was declared for the cluster's initial size. So if the connected nodes are no majority, the members
+  // `tolerates` was declared for the cluster's initial size. So if the connected nodes are not a majority, the members
   // that were removed count as failed.
   const lacking = 2 * connected.length > nodes.length ? 0 : Math.max(0, runNodes.length - nodes.length);
   return {

@@ -3,7 +3,7 @@ import type { FaultRecord, NemesisEvent, OperationEvent } from '../history/event
 import { hasEffect } from '../history/fault-record.ts';
 import type { RunnerStalls } from '../history/runner-stalls.ts';
 
-/** An operation that ends later than this after a fault no longer counts for it. */
+/** An operation that ends more than this long after a fault no longer counts towards that fault's impact. */
 const LONGEST_OPERATION_NS = 60e9;
 
 /** A fault with its times; `to` is null until it is healed. */
@@ -11,10 +11,10 @@ export type FaultWindow = FaultRecord & { readonly from: number; readonly to: nu
 
 /** How the clients' operations fared from the start of one fault on. */
 interface Impact {
-  /** The operations that met the fault, and how many of them succeeded. */
+  /** The operations that overlapped the fault, and how many of them succeeded. */
   operations: number;
   ok: number;
-  /** From the heal to the end of the first write that was invoked after it, and taken. */
+  /** The time from the heal to the end of the first accepted write that was invoked after the heal. */
   recoveryMs: number | null;
 }
 
@@ -59,7 +59,10 @@ export class FaultWindows {
     return this.all.findLast(reachesMajority);
   }
 
-  /** Whether the system has come back by itself from the stop of all its nodes, before the latest fault of a majority. */
+  /**
+   * Whether the system has recovered by itself from a stop of all its nodes that came before the latest fault on a
+   * majority.
+   */
   get hasSurvivedTotalOutage(): boolean {
     const { from = Infinity } = this.latestOfMajority ?? {};
     return this.installed.some((one) => one.from < from && hasEffect(one, 'stops') && one.reach === 'all');
@@ -87,9 +90,9 @@ export class FaultWindows {
   }
 
   /**
-   * Counts an operation for each fault that it overlapped, even if it began before the fault, since a pause may block
-   * every client in such an operation. `refusingSince` is when the refusals began, if refusals are what shows the
-   * recovery.
+   * Counts an operation for each fault that it overlapped. That includes an operation that began before the fault,
+   * since a pause may block every client in such an operation. If a series of refusals is what shows the recovery,
+   * `refusingSince` is the time at which that series began.
    */
   add(
     invocation: OperationEvent,

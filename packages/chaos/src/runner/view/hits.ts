@@ -1,4 +1,5 @@
-// What the steps of a fault did to each node. A sequence lists all nodes that it may hit, so only the topology tells.
+// Records what the steps of a fault did to each node. A sequence lists all nodes that it might hit, so only the
+// topology shows which nodes it did hit.
 import type { Effect } from '../history/effects.ts';
 import type { Topology } from '../history/event.ts';
 import { connectivityOf } from './connectivity.ts';
@@ -7,7 +8,7 @@ import type { FaultWindow } from './fault-windows.ts';
 type Hit = Omit<FaultWindow, 'to'> & { to: number | null };
 
 export class Hits {
-  /** Each has the id of its fault. */
+  /** Each hit has the id of its fault. */
   readonly all: Hit[] = [];
   readonly #open = new Map<string, Hit>();
 

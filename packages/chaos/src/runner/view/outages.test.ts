@@ -19,7 +19,10 @@ const isolated = (node: string): Topology['cut'] =>
     [other, node] as const,
   ]);
 
-/** Each step lasts its seconds within one fault, and has a write through n1 each second that ends as `outcomes` do in turn. */
+/**
+ * Plays the steps within one fault, each for the given number of seconds. Every second, a write goes through n1. The
+ * writes end with the `outcomes` in rotation.
+ */
 function judge(
   steps: readonly (readonly [seconds: number, topology: Partial<Topology>])[],
   {
@@ -117,7 +120,7 @@ it.each([
     'valid',
     true,
   ],
-] as const)('judges a time without writes inside a sequence in which %s', (_, steps, verdict, isRemarked) => {
+] as const)('the rule availability judges a period without writes inside a sequence in which %s', (_, steps, verdict, isRemarked) => {
   expect(judge(steps)).toEqual({ verdict, isRemarked });
 });
 
@@ -154,13 +157,13 @@ function hang(from: number): ReturnType<typeof recordedView> {
 it.each([
   [2, 'invalid'],
   [11, 'valid'],
-])('counts writes that hang from second %i and then succeed', (from, verdict) => {
+])('writes that hang from second %i onwards count towards an outage, even if they succeed in the end', (from, verdict) => {
   const { view, run, at } = hang(from);
   for (const process of [0, 1, 2]) at(14).complete(process, TAKEN);
   expect(judgeAvailability(view, run)?.verdict).toBe(verdict);
 });
 
-it('judges an outage while it lasts', () => {
+it('an outage is judged while it is still going on', () => {
   const { view, run, at } = hang(2);
   const verdictAt = (second: number): string | undefined => {
     at(second).note({ kind: 'leader', description: '', node: 'n1' });
@@ -169,7 +172,7 @@ it('judges an outage while it lasts', () => {
   expect([verdictAt(11), verdictAt(13)]).toEqual(['valid', 'invalid']);
 });
 
-it('does not remark on a time without writes that an election may take', () => {
+it('a period without writes gets no remark if an election may take that long', () => {
   const isRemarked = (electionTimeoutMs: number): boolean =>
     judge([[6, { cut: isolated('n3') }]], { electionTimeoutMs }).isRemarked;
   expect([isRemarked(1000), isRemarked(2000)]).toEqual([true, false]);

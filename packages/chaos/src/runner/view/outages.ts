@@ -1,12 +1,16 @@
-// An outage is a time in which writes failed or hung and none was taken, although a majority of the nodes could reach each other.
-// It consists of one period for each state of the faults and the topology, since each change may force another failover.
+// An outage is a time in which writes failed or hung and no write was accepted, although a majority of the nodes could
+// reach each other. It is divided into periods, one for each state of the faults and the topology, since each change
+// may force another failover.
 import type { FaultRecord, OperationEvent, Topology } from '../history/event.ts';
 import type { WriteOutcome } from '../history/writes.ts';
 import { connectivityOf, type Connectivity } from './connectivity.ts';
 
 /** This many writes through the connected nodes must fail before the system is said not to serve. */
 export const ENOUGH_FAILURES = 3;
-/** A write that has waited this long counts as failing. A shorter outage that the system ends by itself is not kept. */
+/**
+ * A write that has waited this long counts as failing. An outage that is shorter than this is not recorded if the
+ * system ends it by itself.
+ */
 const HANGING_NS = 1e9;
 /** After this time without a failed write, the clients have stopped trying. */
 const IDLE_NS = 10e9;
@@ -17,11 +21,13 @@ export interface Period {
   /** The ids of the faults in force. */
   readonly faults: readonly string[];
   readonly hasMajority: boolean;
-  /** The writes that failed in it, or hung at its end. */
+  /** The number of writes that failed during the period, or were hanging at its end. */
   readonly failures: number;
   /** See {@link Outages.failedNodes}. */
   readonly failedNodes: number | undefined;
-  /** How many different nodes have failed since the last write was taken. Undefined if something else was wrong too. */
+  /**
+   * How many different nodes have failed since the last write was accepted. Undefined if something else was wrong too.
+   */
   readonly failedSinceWrite: number | undefined;
   /** Whether it lasted until the faults were healed. */
   readonly isUnrecovered: boolean;
@@ -37,7 +43,7 @@ export class Outages {
   #topology: Topology | undefined;
   #connectivity: Connectivity = connectivityOf([], [], undefined);
   #faults: readonly string[] = [];
-  /** The nodes that have been stopped since the last write was taken, and so may still be starting. */
+  /** The nodes that have been stopped since the last write was accepted, and so may still be starting. */
   #restarted = new Set<string>();
   #failedSinceWrite: ReadonlySet<string> | undefined;
   /** The earlier periods of the present outage. */
@@ -46,7 +52,7 @@ export class Outages {
   #failures = 0;
   /** When the first of the outage's failed writes began, and when the last ended. */
   #failed = { from: Infinity, to: -Infinity };
-  /** Set while the system answers with refusals, which a healthy one gives too. */
+  /** Set while the system answers with refusals, which a healthy system gives too. */
   #refusingSince: number | undefined;
 
   /** How many nodes are down, starting or cut off now. Undefined if none is, or if something else is wrong too. */
@@ -56,7 +62,7 @@ export class Outages {
     return isClean && this.#faults.length > 0 && connected.length < nodes.length ? failed : undefined;
   }
 
-  /** All outages, with the one that may still last at `time`. */
+  /** All outages, including an outage that is still going on at `time`. */
   until(time: number): Outage[] {
     return [...this.#ended, ...this.#present(time, false)];
   }
@@ -87,7 +93,7 @@ export class Outages {
     if (this.#failedSinceWrite !== undefined) this.#noteFailed(this.#failedSinceWrite);
   }
 
-  /** Call when the clients begin or stop to write. */
+  /** Call when the clients start or stop writing. */
   restart(time: number, nodes: readonly string[]): void {
     this.#end(time, false);
     this.#writes.clear();
@@ -145,7 +151,7 @@ export class Outages {
     };
   }
 
-  /** The present outage, if there is one, without the times at its start and end in which no write failed. */
+  /** The current outage, if there is one. The times at its start and end in which no write failed are trimmed off. */
   #present(time: number, isUnrecovered: boolean): Outage[] {
     if (!isUnrecovered && this.#periods.length === 0 && time - this.#from < HANGING_NS) return [];
     const hanging = this.#hanging(time);

@@ -1,6 +1,6 @@
-// Distinguishes the writes that the system took from those that it refused. A refusal may need no quorum, so refusals
-// must not hide the writes that fail at the same time. But a shop that is sold out refuses every write, so a node that
-// has given only refusals for a while counts as serving.
+// Distinguishes the writes that the system accepted from the writes that it refused. A refusal may need no quorum, so
+// refusals must not hide the writes that fail at the same time. But a shop that is sold out refuses every write, so a
+// node that has given only refusals for a while counts as serving.
 import type { OperationEvent } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import type { RunStart } from '../history/run-notes.ts';
@@ -15,36 +15,43 @@ const UNDECLARED = { cas: false, acquire: false, dequeue: null };
  */
 const SERVING_SHARE = 1 / 6;
 
-/** The answers of a function to its writes. Answers are JSON text. */
+/** The answers that the writes of one function have received, as JSON text. */
 interface Answers {
   readonly first: string;
   readonly last: string;
-  /** When the first and the latest write began in the current unbroken series of the answer `last`. */
+  /**
+   * The invocation times of the first and the latest write in the current unbroken series of writes that got the answer
+   * `last`.
+   */
   readonly from: number;
   readonly to: number;
-  /** When the last write began that got another answer. */
+  /** The invocation time of the last write that got a different answer. */
   readonly otherAt: number;
 }
 
 export class Refusals {
-  /** When the last write began that was not refused. */
+  /** The invocation time of the last write that was not refused. */
   changedAt = -1;
   /** The latest refusal since then. */
   latest: { readonly f: string; readonly value: Json; readonly isGuess: boolean } | undefined;
-  /** Set if a node has failed a write, and gone on, before any fault. */
+  /** Set if, before any fault, a write failed through a node that afterwards answered again. */
   areFailuresUsual = false;
   readonly #declared: ReadonlyMap<string, Json>;
   readonly #servingNs: number;
-  /** `false` once a function has answered `true`, and `null` once it has answered a call without argument with a value. */
+  /**
+   * The guessed refusal of each function. It is `false` once the function has answered `true`. It is `null` once the
+   * function has returned a value for a call without an argument.
+   */
   readonly #guessed = new Map<string, Json>();
-  /** By node that has answered: when a write first failed through it after that. */
+  /** For each node that has answered a write: when a later write through that node first failed. */
   readonly #failedAt = new Map<string | undefined, number>();
   readonly #since = new Map<string | undefined, number>();
   readonly #answers = new Map<string, Answers>();
 
   constructor(run: RunStart | undefined) {
     this.#declared = new Map(Object.entries(run?.refusals ?? UNDECLARED));
-    // A built-in generator always has writes that a healthy system takes.
+    // With a built-in generator, refusals alone never count as serving, because such a generator always has writes that
+    // a healthy system accepts.
     this.#servingNs = run?.hasOwnGenerator === true ? SERVING_SHARE * run.recoveryMs * 1e6 : Infinity;
   }
 

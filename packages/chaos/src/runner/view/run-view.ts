@@ -55,18 +55,21 @@ export class RunView {
   readonly phases = new Map<Phase, number>();
   /** The index and time of the last event. */
   last = { index: -1, time: 0 };
-  /** The number of events: of all, and of those that belong into `history.jsonl`. */
+  /** The total number of events, and the number of events that belong in `history.jsonl`. */
   readonly events = { all: 0, main: 0 };
   /** The number of operations that were invoked, including the reads that compare the nodes. */
   invocations = 0;
   /** How long the phase `main` lasted, once it is over, and how many operations began in it. */
   mainPhase = { nanoseconds: 0, invocations: 0 };
-  /** The operations that succeeded, less the polls of a watch, which do so even if the system makes no progress. */
+  /**
+   * The number of operations that succeeded. The polls of a watch are not counted, because they succeed even if the
+   * system makes no progress.
+   */
   succeeded = 0;
-  /** How many operations did not succeed while the runner stood still. None of them is the `firstFailure`. */
+  /** How many operations did not succeed while the runner was stalled. None of them counts as the `firstFailure`. */
   stalledFailures = 0;
   firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
-  /** What the history says of its run; missing in that of an older release. */
+  /** The history's description of its run. It is missing in the histories of older releases. */
   run: RunStart | undefined;
   end: RunEnd | undefined;
   /** Missing for a cluster. */
@@ -97,10 +100,11 @@ export class RunView {
     else this.comparison.add(invocation, event, this.run?.options !== undefined);
   }
 
-  /** The last one lasts until the last event. */
+  /** The terms of the leaders. The last term lasts until the last event. */
   get leaderTerms(): LeaderTerm[] {
     const notes = this.notes.filter(({ kind, node }) => kind === 'leader' && node !== undefined);
-    // A guess is noted some time after the messages that led to it began.
+    // A guessed leader is recorded some time after the messages behind the guess began, so its term is dated from these
+    // messages.
     const starts = notes.map(({ time, at = time }, place) => Math.max(at, notes[place - 1]?.time ?? 0));
     return notes.map(({ node = '', term = 0, isGuess }, place) => {
       const [from = 0, to = this.last.time] = starts.slice(place, place + 2);
@@ -109,14 +113,17 @@ export class RunView {
   }
 
   /**
-   * Whether the system may be waiting for an operator after its latest outage. A system that has already recovered from
-   * a stop of all its nodes without help is not.
+   * Whether the system may be waiting for an operator after its latest outage. That is ruled out if the system has
+   * already recovered from a stop of all its nodes without help.
    */
   get mayNeedOperator(): boolean {
     return !this.faults.hasSurvivedTotalOutage && (this.run?.nodes.length ?? 0) > 1;
   }
 
-  /** How the operations of the workload ended, in all and by function. What never ended counts as `info`. */
+  /**
+   * The outcomes of the workload's operations, in total and by function. An operation that never ended counts as
+   * `info`.
+   */
   operations(): Counts & { readonly byFunction: Readonly<Record<string, Counts>> } {
     const all = new Map([...this.#counts].map(([f, counts]) => [f, { ...counts }]));
     for (const { f, comparison } of this.#open.values()) if (comparison === undefined) count(all, f, 'info');
@@ -148,7 +155,7 @@ export class RunView {
     return readers.length > 1 ? this.#remaining(readers) : [];
   }
 
-  /** The nodes that must take writes after a fault. */
+  /** The nodes that must accept writes after a fault. */
   writers(): string[] {
     return this.#remaining(this.service.alike('write'));
   }
@@ -203,7 +210,7 @@ export class RunView {
     if (this.phases.has('main')) this.service.sample(invocation, kind, outcome, this.faults.hasBegun);
     this.service.add(invocation, completion, kind, outcome);
     if (kind === 'write' && !final) this.outages.add(invocation, completion.time, outcome);
-    // A workload that only reads has nothing else to show a recovery by.
+    // In a workload that only reads, successful reads are the only sign of a recovery.
     const hasRecovered = outcome === 'taken' && (kind === 'write' || !this.service.hasWrites);
     this.faults.add(invocation, completion, hasRecovered, this.refusals.since(invocation.node));
   }

@@ -1,7 +1,10 @@
 import type { OperationEvent } from '../history/event.ts';
 import type { WriteOutcome } from '../history/writes.ts';
 
-/** What a node serves is judged by its first operations of a kind: at most `most`, and no fewer than `least`. */
+/**
+ * Whether a node serves reads or writes is judged by its first operations of that kind. The sample has at most `most`
+ * and at least `least` operations.
+ */
 const SAMPLE = { least: 3, most: 10 };
 
 type Kind = 'read' | 'write';
@@ -9,12 +12,15 @@ type Kind = 'read' | 'write';
 /** The latest outcomes of some operations. Times are those of the invocations. */
 export class Streak {
   takenAt = -1;
-  /** Of the attempts since `takenAt`: their number, the first and the last. */
+  /** The number of attempts since `takenAt`. `first` and `last` are the first and the last of these attempts. */
   failures = 0;
   first: OperationEvent | undefined;
   last: OperationEvent | undefined;
   error: string | undefined;
-  /** Of those that the system did not merely refuse: their number, and the time of the last. */
+  /**
+   * The number of these attempts that failed instead of merely being refused. `errorAt` is the time of the last such
+   * failure.
+   */
   errors = 0;
   errorAt = -1;
 
@@ -37,12 +43,12 @@ export class Streak {
 
 /** The operations of one kind through one node. */
 class NodeStreak extends Streak {
-  /** Of its first operations, while nothing was wrong yet. */
+  /** The counts of the node's first operations, from before anything was wrong. */
   readonly sample = { tried: 0, ok: 0 };
   hasAnswered: boolean | undefined;
 }
 
-/** When the system and each of its nodes last took a write or served a read. */
+/** Tracks when the system and each of its nodes last accepted a write or served a read. */
 export class Service {
   readonly writes = new Streak();
   readonly byFunction = new Map<string, Streak>();
@@ -71,7 +77,7 @@ export class Service {
     const isOfWorkload = request === undefined && beside !== true;
     this.hasWrites ||= kind === 'write';
     if (kind === 'write' && outcome === 'taken') this.firstWriteAt ??= time;
-    // The final dequeues of a queue say nothing of whether it takes new elements.
+    // The final dequeues of a queue do not show whether it accepts new elements.
     if (final === true) return;
     if (kind === 'read') {
       if (node !== undefined && isOfWorkload) this.through(node, kind).add(invocation, outcome, error);
@@ -87,7 +93,10 @@ export class Service {
     if (node !== undefined) this.through(node, kind).add(invocation, outcome, error);
   }
 
-  /** Learns which nodes serve their own clients, from the first answer of any node to the first fault. */
+  /**
+   * Learns which nodes serve their own clients. It samples the operations between the first answer of any node and the
+   * first fault.
+   */
   sample({ node }: OperationEvent, kind: Kind, outcome: WriteOutcome, hasFault: boolean): void {
     if (node === undefined) return;
     const [streak, isOk] = [this.through(node, kind), outcome !== 'failed'];
@@ -104,7 +113,10 @@ export class Service {
     return streak;
   }
 
-  /** The nodes through which a write was taken that began after `time`; undefined if no node was asked for one. */
+  /**
+   * The nodes that accepted a write which began after `time`. Undefined if no write was sent to a particular node since
+   * then.
+   */
   writersSince(time: number): string[] | undefined {
     if (this.#routedAt < time || this.writes.takenAt < 0) return undefined;
     return [...this.#byNode.write].filter(([, { takenAt }]) => takenAt >= time).map(([node]) => node);

@@ -4,7 +4,9 @@ import { Recorder } from '../history/recorder.ts';
 import type { RunStart } from '../history/run-notes.ts';
 import { RunView } from './run-view.ts';
 
-/** A history in its main phase whose time, in seconds, the test sets, and its view. */
+/**
+ * Creates a history that is in its main phase, together with its view. The test sets the history's time, in seconds.
+ */
 export function recordedView(given: Partial<RunStart> = {}): {
   view: RunView;
   run: RunStart;

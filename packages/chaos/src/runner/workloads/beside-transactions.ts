@@ -3,7 +3,10 @@ import { checkersOf } from '../checkers/checkers-of.ts';
 import type { Workload } from './workload.ts';
 import { workloads } from './workloads.ts';
 
-/** The transactions that `besides` asks for, if any. They use few keys, so that they conflict at a low rate too. */
+/**
+ * The transaction workload that `besides` asks for, if any. It uses few keys, so that transactions conflict even at a
+ * low rate.
+ */
 export function besideTransactions(besides: readonly string[] = []): Workload | undefined {
   if (!besides.includes('list-append')) return undefined;
   return workloads['list-append']({ isolation: 'strict-serializable', keys: 3 });

@@ -15,7 +15,10 @@ function markOf(workload: Workload): Mark | undefined {
   return Reflect.get(checksOf(workload)[0] as object, MARK) as Mark | undefined;
 }
 
-/** Lets {@link builtInOptions} know the checkers of this workload, also in a copy of it with other fields. */
+/**
+ * Marks the checkers of this workload so that {@link builtInOptions} recognizes them, even in a copy of the workload
+ * with other fields.
+ */
 export function markBuiltIn(workload: Workload): Workload {
   const checks = checksOf(workload);
   const mark: Mark = { ...workload, checks };
@@ -25,8 +28,8 @@ export function markBuiltIn(workload: Workload): Workload {
 }
 
 /**
- * The options from which the workload's checkers can be made again. Undefined unless they are the very objects that the
- * built-in workload of its name made: two checkers may look alike and judge differently.
+ * The options from which the workload's checkers can be recreated. Undefined unless the checkers are the very objects
+ * that the built-in workload of that name created, because two checkers may look alike but judge differently.
  */
 export function builtInOptions(workload: Workload): Workload['options'] {
   const checks = checksOf(workload);

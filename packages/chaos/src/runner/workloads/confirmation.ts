@@ -1,14 +1,14 @@
 /**
- * If one read in five goes to a replica that lacks a write, this many reads in a row all miss that replica once in
- * 70,000 times.
+ * The number of right answers in a row that confirms a read. If one read in five goes to a replica that lacks a write,
+ * the chance that this many reads all miss that replica is 1 in 70,000.
  */
 const ENOUGH = 50;
-/** Slow reads are repeated less often: for this long, and at least this many times. */
+/** Slow reads are repeated fewer times. After `ms`, `enough` right answers suffice. */
 const SLOW = { ms: 15_000, enough: 15 };
 
 /**
- * Counts the right answers in a row that follow a wrong one. An API may spread its reads over replicas, so one right answer does not
- * show that the replica which gave the wrong one has caught up.
+ * Counts the consecutive right answers that follow a wrong answer. An API may spread its reads over replicas, so a
+ * single right answer does not show that the replica which answered wrongly has caught up.
  */
 export class Confirmation {
   #count = 0;

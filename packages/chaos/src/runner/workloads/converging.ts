@@ -12,7 +12,7 @@ interface Converging {
   /** The function of the final operations. */
   readonly f: 'read' | 'dequeue';
   readonly start: (convergenceMs: number) => ConvergenceCheck<unknown>;
-  /** Used as well if the options ask for linearizability. */
+  /** An additional checker, which is used if the options ask for linearizability. */
   readonly linearizable?: Checker;
 }
 
@@ -33,7 +33,7 @@ export function converging(
   };
 }
 
-/** An element is done once a read of its key lists it. `write`: the function that adds one. */
+/** An element is done once a read of its key lists it. `write` is the name of the function that adds an element. */
 export function doneWhenListed(write: string): Done {
   return {
     ask: ({ f, key }) => (f === write ? { f: 'read', key } : undefined),
@@ -46,7 +46,10 @@ function drain(start: () => ConvergenceCheck<unknown>): StatefulGenerator {
   const throughEveryNode: StatefulGenerator = {
     start() {
       const keys = new Set<string>();
-      /** By node, of those that have answered a dequeue: the process that asks it, and its remaining keys. */
+      /**
+       * For each node that has answered a dequeue: the process that sends dequeues to it, and the keys that remain to
+       * be asked.
+       */
       const askers = new Map<string, { readonly process: number; unasked?: string[] }>();
       return {
         next({ process }) {

@@ -16,7 +16,10 @@ interface Streak {
 /** Tracks, by name, the reads that have had a wrong answer, until they have been right many times in a row. */
 export class DoubtedReads {
   readonly #streaks = new Map<string, Streak>();
-  /** The time that went into confirmations since the last relapse. Those that run together count once. */
+  /**
+   * The time that was spent on confirmations since a read last relapsed from a right answer to a wrong answer. Time in
+   * which several confirmations ran counts only once.
+   */
   #spentMs = 0;
   #latestMs = -Infinity;
 

@@ -7,8 +7,9 @@ import { showValue } from '../../util/show-value.ts';
 
 export interface KeyOptions {
   /**
-   * How many keys are in use at a time. Default: the run's option `keys`, or that of the workload. Without either option, and
-   * without `operationsPerKey`, `kv` and `register` add keys on which a lost write stays visible.
+   * How many keys are in use at a time. Default: the run's option `keys`, or else the workload's own default. If this
+   * option, the run's option and `operationsPerKey` are all unset, `kv` and `register` add further keys on which a lost
+   * write stays visible.
    */
   readonly keys?: number;
   /** A key is retired after this many operations, so that reads and histories stay short. */
@@ -22,8 +23,8 @@ export interface ConvergenceOptions extends KeyOptions {
 
 export interface ConsistencyOptions extends ConvergenceOptions {
   /**
-   * With `eventual`, the default, no acknowledged write is lost in the end, and no element appears twice or without
-   * being written.
+   * With `eventual`, which is the default, no acknowledged write may be missing at the end. Also, no element may appear
+   * twice, or appear without having been written.
    */
   readonly consistency?: 'linearizable' | 'eventual';
 }

@@ -27,8 +27,8 @@ export function transactionModelOf({
 }
 
 /**
- * The workload of an experiment as a value; undefined for one of ordered keys, which needs a `TestClient`. Throws
- * `bad_arguments` if the experiment's kind of client cannot perform it.
+ * The workload object of an experiment. Undefined for a workload of ordered keys, which needs a `TestClient`. Throws
+ * `bad_arguments` if the experiment's kind of client cannot perform the workload.
  */
 export function resolveWorkload(experiment: {
   readonly workload: WorkloadName | Workload;

@@ -24,7 +24,10 @@ export function listOfElements(value: Json): number[] {
   return (value as readonly Json[]).map((element) => wholeNumber(element, expected));
 }
 
-/** For a write: the reply of a driver, such as a row count, must not be read as the operation's result. */
+/**
+ * Uses a write's argument as its result. The reply of a driver, such as a row count, must not be mistaken for the
+ * operation's result.
+ */
 export function argument(_value: Json, operation: Operation): Json {
   return operation.value ?? null;
 }

@@ -16,10 +16,16 @@ import { toJson } from '../history/to-json.ts';
 import { startFinal, type FinalSource } from './start-final.ts';
 import type { ClientActivity } from './workload.ts';
 
-/** Timers cannot wait much longer than 24 days; the generator is asked again. */
+/**
+ * Longer waits are capped, because timers cannot wait much longer than 24 days. The generator is simply asked again
+ * afterwards.
+ */
 const MAX_WAIT_MS = 3_600_000;
 
-/** The generators of a workload in one run. If one fails, `onMisuse` gets a `bad_test` error and all of them end. */
+/**
+ * The generators of a workload in one run. If one generator fails, `onMisuse` gets a `bad_test` error and all
+ * generators end.
+ */
 export class RunningWorkload {
   readonly #workload: ClientActivity;
   readonly #setting: GeneratorSetting;
@@ -68,7 +74,7 @@ export class RunningWorkload {
     return this.#isFinalAbandoned ? null : this.#ask(this.#final, process);
   }
 
-  /** Empty if a generator gives them. */
+  /** The list of final operations. It is empty if they come from a generator. */
   listedFinals(): readonly Operation[] {
     return this.#guard(() => this.#final?.list()?.map(recordable)) ?? [];
   }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { Stagger } from './stagger.ts';
 
-/** When each of ten processes begins its operations, of which it has ten a second for 40 s. */
+/** The start times of the operations of ten processes. Each process makes ten operations per second for 40 s. */
 function beginnings(burstsFrom?: number): number[] {
   return Array.from({ length: 10 }, (_, process) => new Stagger(process + 1, 10, 0, burstsFrom)).flatMap(
     (pace) => {
@@ -13,7 +13,7 @@ function beginnings(burstsFrom?: number): number[] {
   );
 }
 
-it('lets the processes begin a fifth of their operations together, at the same rate', () => {
+it('Stagger makes the processes begin a fifth of their operations together, without changing the rate', () => {
   const together = (times: readonly number[]): number =>
     times.filter((time) => times.filter((other) => other === time).length >= 5).length / times.length;
   const [plain, bursting] = [beginnings(), beginnings(0)];

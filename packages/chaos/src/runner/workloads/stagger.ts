@@ -1,8 +1,8 @@
 import { SeededRandom } from '@seaworthy/core';
 
 /**
- * A process whose gaps are shorter than this catches up after delays of up to this length. Otherwise late timers would
- * lower its rate.
+ * If a process's gaps are shorter than this, the process catches up after delays of up to this length. Otherwise late
+ * timers would lower its rate.
  */
 const SLACK_MS = 20;
 
@@ -28,11 +28,14 @@ export class Stagger {
     this.#random = new SeededRandom(seed);
     this.#meanMs = 1000 / operationsPerSecond;
     this.#slackMs = this.#meanMs < SLACK_MS ? SLACK_MS : 0;
-    // The first operations of all processes spread over one gap.
+    // Spread the first operations of all processes over one mean gap.
     this.#due = nowMs + this.#random.fraction() * this.#meanMs;
   }
 
-  /** Milliseconds to wait before the next operation, at `nowMs`; moves on to the one after it, at `factor` times the rate. */
+  /**
+   * Returns how many milliseconds after `nowMs` the next operation is due. It also schedules the operation after that,
+   * at `factor` times the usual rate.
+   */
   next(nowMs: number, factor = 1): number {
     const wait = Math.max(0, this.#due - nowMs);
     const gap = this.#random.fraction() * 2 * this.#meanMs;
@@ -41,7 +44,10 @@ export class Stagger {
     return wait;
   }
 
-  /** Undefined outside the part of the period that has bursts, and at a rate at which processes hardly wait, or seldom act. */
+  /**
+   * The time of the next burst. Undefined outside the part of the period that has bursts. Also undefined if the rate is
+   * so high that processes hardly wait, or so low that they seldom act.
+   */
   #nextBurst(afterMs: number): number | undefined {
     if (this.#burstsFrom === undefined || this.#slackMs > 0 || this.#meanMs > BURSTS.ms / 2) return undefined;
     const sinceMs = afterMs - this.#burstsFrom;

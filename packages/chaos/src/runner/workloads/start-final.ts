@@ -10,7 +10,7 @@ import type { Operation } from '../history/operation.ts';
 import type { FinalOperations } from './workload.ts';
 
 export interface FinalSource extends Required<OperationSource> {
-  /** All of the operations, unless a generator gives them. To be called after the main phase. */
+  /** All final operations, or undefined if they come from a generator. Call this only after the main phase. */
   list(): readonly Operation[] | undefined;
 }
 

@@ -69,14 +69,14 @@ describe.each(Object.entries(ALL))('the final reads of %s', (_, workload) => {
     expect((await run(workload, lags)).verdict).toBe('valid');
   });
 
-  it('are not repeated if they are right at once', async () => {
+  it('are not repeated if their first answers are right', async () => {
     const { events, verdict } = await run(workload, () => false);
     const finals = events.filter(({ type, final }) => type === 'invoke' && final);
     expect(new Set(finals.map(({ key, value }) => JSON.stringify([key, value]))).size).toBe(finals.length);
     expect(verdict).toBe('valid');
   });
 
-  it('pass in a history of an earlier release, which ends with the first right read', async () => {
+  it('pass in the history of an earlier release, which ends at the first right read without confirming it', async () => {
     const { events, reads } = await run(workload, (read) => read === 0);
     const confirmations = 50;
     expect(reads).toBeGreaterThan(confirmations);
@@ -84,7 +84,7 @@ describe.each(Object.entries(ALL))('the final reads of %s', (_, workload) => {
   });
 });
 
-it('ends in time, and valid, if each of many keys is repaired by its first read', async () => {
+it('the final reads finish in time, with a valid verdict, if each of many keys is repaired by its first read', async () => {
   const read = new Set<unknown>();
   const generator = gen.limit(100, ({ unique }) => ({ f: 'add', key: `k${unique()}`, value: 1 }));
   const workload = { ...workloads.set({ convergenceMs: 40_000 }), generator };

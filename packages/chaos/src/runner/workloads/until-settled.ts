@@ -3,7 +3,7 @@ import type { OperationSource, StatefulGenerator } from '../generators/generator
 import type { Operation } from '../history/operation.ts';
 import { DoubtedReads } from './doubted-reads.ts';
 
-/** The pause before a key that still lacks something is read again. */
+/** The pause before a key that still has missing writes is read again. */
 const REREAD_MS = 250;
 
 /** The keys that one process reads. A process keeps its keys, so the same node has to catch up. */
@@ -12,7 +12,7 @@ interface Reader {
   keys: readonly string[];
   isConfirming: boolean;
   mustPause: boolean;
-  /** The keys that have lacked something. The one that was read last comes last. */
+  /** The keys that have had missing writes, ordered from the least to the most recently read. */
   readonly doubted: Set<string>;
 }
 
@@ -29,8 +29,8 @@ export interface SettlingReads extends StatefulGenerator {
 }
 
 /**
- * Like {@link untilSettled}, for keys that are retired during a run, and that a read does not change. `keysPerRecheck`: how many
- * keys one read may have while other clients write.
+ * Like {@link untilSettled}, for workloads whose keys are retired during a run and are not changed by a read.
+ * `keysPerRecheck` is the maximum number of keys in one read while other clients are writing.
  */
 export function untilSettledWithRechecks(
   startCheck: KeyReads['startCheck'],
@@ -73,7 +73,7 @@ function readAll(
   let unread: string[] | undefined;
   return {
     next({ process }) {
-      // The oldest first, so that a run that stops at a violation finds the earliest loss.
+      // Read the oldest keys first, so that a run that stops at a violation finds the earliest loss.
       unread ??= check.keys().toReversed();
       const reader = readers.get(process) ?? {
         keys: [],

@@ -1,7 +1,7 @@
 import type { OrderedKeysWorkloadName, SingleKeyWorkloadName } from './workload.ts';
 import { workloads, type BuiltInWorkloadName } from './workloads.ts';
 
-/** `lock` names the built-in workload with a `client`, and `fenced-lock` with `makeClient`. */
+/** With `client`, the name `lock` refers to the built-in workload. With `makeClient`, it refers to `fenced-lock`. */
 export type WorkloadName = BuiltInWorkloadName | OrderedKeysWorkloadName | 'fenced-lock';
 
 /** The workloads that can run beside the main one. */
@@ -38,7 +38,10 @@ export function consistencyWorkloadNames(): string[] {
   return namesAccepting({ consistency: 'eventual' });
 }
 
-/** Each workload refuses the options that it does not know, so no second list has to name them. */
+/**
+ * Finds the workloads that accept these options by trying each workload. A workload refuses options that it does not
+ * know, so no separate list is needed.
+ */
 function namesAccepting(options: object): string[] {
   return Object.entries(workloads).flatMap(([name, make]) => {
     try {

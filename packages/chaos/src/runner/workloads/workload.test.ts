@@ -60,7 +60,7 @@ describe('kv', () => {
     expect(new Set(written).size).toBe(written.length);
   });
 
-  it('expects in a cas what the process saw last', () => {
+  it('makes a cas expect the value that its process saw last', () => {
     const workload = makeStoreGenerator('kv', { seed: 5, keys: 1 });
     const key = 'k0.0';
     workload.observe(1, { f: 'get', key, value: null }, { type: 'ok', value: 'seen' });

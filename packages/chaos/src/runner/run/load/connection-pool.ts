@@ -18,7 +18,7 @@ export interface ConnectionPoolOptions {
   readonly workloadOf: (process: number) => ClientWorkload;
   /** How long `setup` is retried. */
   readonly readyTimeoutMs: number;
-  /** Receives each `bad_client` error, also one that comes after its deadline. */
+  /** Receives each `bad_client` error, including an error that arrives after the deadline of its call. */
   readonly onMisuse: (error: ChaosError) => void;
 }
 
@@ -33,7 +33,7 @@ export class ConnectionPool {
   readonly #options: ConnectionPoolOptions;
   readonly #connector: Connector;
   readonly #connections = new Map<number, Connection>();
-  /** How many nodes each process has moved on from its own. */
+  /** For each process, how many positions it has moved from its own node. */
   readonly #moves = new Map<number, number>();
   readonly #readers = new Map<number, readonly NodeAddress[]>();
   /** The processes whose last attempt to connect has failed. */
@@ -48,7 +48,7 @@ export class ConnectionPool {
     this.#connector = options.connector;
   }
 
-  /** Includes the client's `setup`. */
+  /** Opens the pool, and runs the client's `setup`. */
   async open(nodes: readonly NodeAddress[], signal: AbortSignal): Promise<void> {
     this.#nodes = nodes;
     if (this.#connector.isClusterAware) await this.#openAll(signal);
@@ -66,7 +66,10 @@ export class ConnectionPool {
     return isChosen ? this.#preferredNodes(process)[0]?.id : undefined;
   }
 
-  /** Whether the process cannot connect while another one is connected to its node, as when the client's pool is exhausted. */
+  /**
+   * Whether the process cannot connect although another process is connected to the same node. This happens when the
+   * client's pool is exhausted.
+   */
   isStarved(process: number): boolean {
     const node = this.nodeOf(process);
     return (
@@ -88,7 +91,8 @@ export class ConnectionPool {
       const outcome = await this.#call(this.#connector.invokeTimeoutMs, signal, (late) =>
         connection.invoke(operation, (deadline = late)),
       );
-      // A connection that gave up at its deadline may still receive the answer, and take it for the next one.
+      // Replace a connection that gave up at its deadline. It may still receive the late answer, and mistake it for the
+      // answer to the next operation.
       if (deadline?.aborted === true) this.#replace(process);
       return outcome;
     } catch (error) {
@@ -109,7 +113,7 @@ export class ConnectionPool {
     this.#moves.clear();
   }
 
-  /** Includes the client's `teardown`. */
+  /** Runs the client's `teardown`, and closes all connections. */
   async close(): Promise<void> {
     try {
       if (this.#hasTeardown && !this.#isMisused) await this.#tearDown();
@@ -153,7 +157,7 @@ export class ConnectionPool {
     this.moveBack();
   }
 
-  /** Tries each node once, since only a primary may accept it. */
+  /** Tries each node once, since only a primary may accept the teardown. */
   async #tearDown(): Promise<void> {
     let retries = this.#connector.isClusterAware ? 0 : this.#nodes.length;
     const tearDown = async (attempt: number): Promise<void> => {
@@ -201,7 +205,10 @@ export class ConnectionPool {
     }
   }
 
-  /** The next operation of the process opens a new connection. A cluster-aware one stays, with its sessions and watches. */
+  /**
+   * Makes the next operation of the process open a new connection. A cluster-aware connection is kept instead, with its
+   * sessions and watches.
+   */
   #replace(process: number): void {
     if (!this.#connector.isClusterAware) this.#discard(process);
   }
@@ -212,7 +219,7 @@ export class ConnectionPool {
     if (connection !== undefined) this.#close(connection);
   }
 
-  /** Closing goes on in the background, since it may hang as long as the node is unreachable. */
+  /** Closes the connection in the background, since closing may hang for as long as the node is unreachable. */
   #close(connection: Connection): void {
     const closed: Promise<unknown> = this.#call(this.#connector.closeTimeoutMs, undefined, () =>
       connection.close?.(),

@@ -21,7 +21,7 @@ export class FaultFollower {
     onChange(this.faults);
   }
 
-  /** Called for a fault that the history will show only once it is in force. */
+  /** Announces that a fault is being injected. The history will show that fault only once it has taken effect. */
   expect(): void {
     this.#change({ isInjecting: true });
   }

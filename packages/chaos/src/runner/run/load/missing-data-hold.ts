@@ -9,7 +9,10 @@ export class MissingDataHold {
   readonly #rechecks: Rechecks;
   readonly #environment: Environment;
   readonly #quietMs: number;
-  /** Set once the system has not served in time. The rule `liveness` judges that, and further waits would only cost time. */
+  /**
+   * Set once the system has failed to serve clients in time. The rule `liveness` judges that failure, and further waits
+   * would only cost time.
+   */
   #isGivenUp = false;
 
   constructor(rechecks: Rechecks, environment: Environment, quietMs: number) {
@@ -24,8 +27,8 @@ export class MissingDataHold {
   }
 
   /**
-   * Whether the next fault must wait. It does not if jobs were not seen to finish even without faults, since nothing
-   * then says how late a write may be.
+   * Whether the next fault must wait. It need not wait if jobs were not seen to finish even without faults, because the
+   * runner then cannot know how late a write may be.
    */
   isDue({ work }: LiveRun): boolean {
     return !this.#isGivenUp && work?.isSeen !== false && this.#rechecks.hasSuspect;

@@ -2,23 +2,34 @@ import type { Lack } from '../../checkers/convergence-check.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { MissingData } from '../../history/event.ts';
 
-/** Stands for the writes of a key whose reads do not tell which of them are missing. */
+/** A placeholder for the missing writes of a key whose reads do not show which particular writes are missing. */
 const ANY_WRITE = -1;
 
-/** A write that no read has returned since some read lacked it. Times are nanoseconds since the start of the run. */
+/**
+ * A write that one read lacked, and that no later read has returned. Times are nanoseconds since the start of the run.
+ */
 export interface Absence {
   /** The key as a violation names it. */
   readonly label: string;
-  /** When the last read began that did not lack the write. */
+  /** The start time of the last read that did not lack the write. */
   readonly since: number;
-  /** When the first read that lacked it ended, and when the latest one began. */
+  /**
+   * `firstAt` is the end time of the first read that lacked the write. `lastAt` is the start time of the latest such
+   * read.
+   */
   readonly firstAt: number;
   lastAt: number;
 }
 
-/** What the reads of a run lack, and since when. A write that any read returns is no longer missing. */
+/**
+ * Tracks which writes are missing from the reads of a run, and since when. A write is no longer missing once any read
+ * returns it.
+ */
 export class MissingWrites {
-  /** By key, and then by the index of the write. The key that has lacked something for longest comes first. */
+  /**
+   * Indexed by key, and then by the index of the write. The key that has had a missing write for the longest time comes
+   * first.
+   */
   readonly #absences = new Map<string, Map<number, Absence>>();
   readonly #lastReadAt = new Map<string, number>();
   /** The longest time for which a write was missing before it appeared. */
@@ -28,7 +39,7 @@ export class MissingWrites {
     return [...this.#absences.keys()];
   }
 
-  /** Takes a successful read of these keys, with all that it lacks. */
+  /** Records a successful read of these keys, together with all the writes that it lacks. */
   add(read: CompletedOperation, keys: readonly string[], lacks: readonly Lack[]): void {
     for (const key of keys) {
       const known = this.#absences.get(key);
@@ -63,7 +74,10 @@ export class MissingWrites {
     );
   }
 
-  /** When each write went missing. In a system that has been late, a write may have been on its way at first, and lost only later. */
+  /**
+   * Describes when each write went missing. If the system has delivered other writes late, the period is extended,
+   * because a write may have been merely delayed at first and lost only later.
+   */
   describe(): MissingData[] {
     return [...this.#absences.values()].flatMap((absences) => {
       const groups = new Map<number, MissingData & { writes?: number[] }>();

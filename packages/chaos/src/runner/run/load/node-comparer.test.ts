@@ -31,21 +31,21 @@ async function compare(answer: (process: number, elapsedMs: number) => number | 
   return { lastReads, seconds: Math.round((performance.now() - begin) / 1000) };
 }
 
-it('waits for an election late in the final reads', async () => {
+it('the comparer waits for an election that happens late in the final reads', async () => {
   expect(await compare((_, ms) => (ms >= 30_000 && ms < 30_600 ? undefined : 1))).toEqual({
     lastReads: 0,
     seconds: 40,
   });
 });
 
-it('waits only once for nodes that never agree', async () => {
+it('the comparer waits only once for nodes that never agree', async () => {
   expect(await compare((process) => process)).toEqual({ lastReads: 80, seconds: 54 });
 });
 
 it.each([
   ['at the same time on all its processes', 4, 2],
   ['on its first process if the others cannot connect', 1, 9],
-])('reads from a node %s', async (_, connections, rounds) => {
+])('the comparer reads from a node %s', async (_, connections, rounds) => {
   const [begin, { signal }] = [performance.now(), new AbortController()];
   const answered: Operation[] = [];
   const comparer = new NodeComparer({
@@ -64,7 +64,10 @@ it.each([
   expect(performance.now() - begin).toBeLessThanOrEqual(1000 * rounds);
 });
 
-/** Compares `keys` reads on two nodes, the second of which may lack something. Returns its answers, and how each was marked. */
+/**
+ * Compares the reads of `keys` keys on two nodes. The second node may lack data. Returns the answers of that node, and
+ * how each answer was marked.
+ */
 async function compareSpread(lacks: (read: number, elapsedMs: number) => boolean, keys = 1) {
   const [begin, { signal }] = [performance.now(), new AbortController()];
   const answers: string[] = [];
@@ -90,22 +93,22 @@ async function compareSpread(lacks: (read: number, elapsedMs: number) => boolean
 }
 
 it.each([2, 20])(
-  'records a difference between nodes that recurs in only one of %i comparisons',
+  'the comparer records a difference between nodes that recurs in only one of %i comparisons',
   async (period) => {
     expect((await compareSpread((read) => read % period === 0)).answers.at(-1)).toBe('last wrong');
   },
 );
 
-it('records no difference if the nodes begin to agree just before the deadline', async () => {
+it('the comparer records no difference if the nodes begin to agree just before the deadline', async () => {
   const { answers } = await compareSpread((read, ms) => read % 2 === 0 && ms < 1990);
   expect(answers).not.toContain('last wrong');
   expect(answers.slice(-50)).not.toContain('early wrong');
 });
 
-it('compares only once if the nodes agree immediately', async () => {
+it('the comparer compares only once if the nodes agree immediately', async () => {
   expect((await compareSpread(() => false)).answers).toEqual(['early right']);
 });
 
-it('demands fewer confirming reads once many differences have proved temporary', async () => {
+it('the comparer demands fewer confirming reads once many differences have proved temporary', async () => {
   expect((await compareSpread((read) => read === 0, 150)).seconds).toBeLessThan(90);
 });

@@ -9,9 +9,9 @@ import { DoubtedReads } from '../../workloads/doubted-reads.ts';
 export interface NodeComparerOptions {
   /** For each node, the client processes that read only from that node. */
   readonly processes: ReadonlyMap<string, readonly number[]>;
-  /** The nodes that must answer; the others may serve no reads, as a standby does. */
+  /** The nodes that must answer. The other nodes are allowed to serve no reads, like a standby. */
   readonly required: readonly string[];
-  /** How long the nodes may differ, from the first comparison of each read on. */
+  /** How long the nodes may disagree on a read, counted from the first comparison of that read. */
   readonly convergenceMs: number;
   readonly read: (
     process: number,
@@ -23,7 +23,7 @@ export interface NodeComparerOptions {
   readonly nowMs?: () => number;
 }
 
-/** A process has one open operation at a time. */
+/** The queue of reads of one process, which can have only one open operation at a time. */
 interface Lane {
   readonly process: number;
   turn: Promise<unknown>;
@@ -32,32 +32,40 @@ interface Lane {
 
 interface Reader {
   /**
-   * Only a failure of the first lane counts against the node. The node or the client's pool may have no room for
-   * further connections, so any other lane that fails is dropped.
+   * Only a failure of the first lane counts against the node. Any other lane that fails is simply dropped, because the
+   * node or the client's pool may not allow further connections.
    */
   readonly lanes: Lane[];
   readonly isRequired: boolean;
-  /** Of its latest reads, how many failed in a row, and since when. */
+  /**
+   * How many of the node's latest reads have failed in a row. `failsSince` is the time at which these failures began.
+   */
   failures: number;
   failsSince: number;
   isGivenUp: boolean;
 }
 
 const PAUSE_MS = 250;
-/** A node that need not answer gets `attempts` tries for a read, and is given up if it has answered none for `milliseconds`. */
+/**
+ * A node that is not required to answer gets `attempts` tries for each read. The comparer gives up on the node if it
+ * has answered no read for `milliseconds`.
+ */
 const PATIENCE = { attempts: 3, milliseconds: 400 };
 
 /**
- * Performs a read on every node until all give the same answer, or the time for convergence is over. Nodes that have differed
- * must agree many times in a row. A final read that follows then holds for every node. The history has these reads, and the rule
- * `convergence` judges them.
+ * Performs a read on every node until all nodes give the same answer, or until the time for convergence is over. Nodes
+ * that have disagreed must then agree many times in a row. The result of a subsequent final read is then valid for
+ * every node. The history records these reads, and the rule `convergence` judges them.
  */
 export class NodeComparer {
   readonly #options: NodeComparerOptions;
   readonly #readers: readonly Reader[];
   readonly #pending = new Map<string, Promise<void>>();
   readonly #doubts = new DoubtedReads();
-  /** Set once the nodes have failed to agree on a read. More patience would not change the verdict. */
+  /**
+   * Set once the nodes have failed to agree on a read. Waiting for later reads to converge would not change the
+   * verdict.
+   */
   #hasDiverged = false;
 
   constructor(options: NodeComparerOptions) {

@@ -1,5 +1,5 @@
-// A run is a list of groups, each with a workload, client processes and a rate. The first group is the main one.
-// `extraWorkloads` adds one for transactions, and the system may supply one of its own.
+// A run consists of groups, each with a workload, client processes and a rate. The first group is the main group.
+// `extraWorkloads` adds a group for transactions, and the system may supply a group of its own.
 import { besideTransactions } from '../../workloads/beside-transactions.ts';
 import { resolveWorkload } from '../../workloads/resolve-workload.ts';
 import type { Workload } from '../../workloads/workload.ts';
@@ -7,7 +7,10 @@ import { workloads } from '../../workloads/workloads.ts';
 import type { Experiment } from '../setup/experiment.ts';
 import type { Group } from './workload-runner.ts';
 
-/** The processes of `list-append` beside another workload, and their share of its rate. */
+/**
+ * When `list-append` runs beside another workload: its number of processes, and its rate as a share of the other
+ * workload's rate.
+ */
 const TRANSACTIONS = { processes: 6, share: 1 / 5 };
 
 export type Groups = readonly [main: Group & { readonly workload: Workload }, ...extra: Group[]];
@@ -24,7 +27,8 @@ export function planGroups(experiment: Experiment, ofSystem: SystemGroup | undef
   const workload = resolveWorkload(experiment);
   const transactions = besideTransactions(experiment.extraWorkloads);
   return [
-    // If only the system's group runs, the history names `kv` as its workload, which no process performs.
+    // If only the system's group runs, the main group is a placeholder. The history names `kv` as the workload, but no
+    // process performs it.
     workload === undefined
       ? { workload: workloads.kv(), processes: 0, ratePerSecond: 0 }
       : { workload, keys, processes: concurrency, ratePerSecond },

@@ -1,7 +1,7 @@
 // Some workloads keep data that only their final reads would look at again, so a loss would become visible long after
 // its cause. Between two faults, the clients therefore read such keys again. These _rechecks_ never decide a verdict,
-// since a read may be stale. They only show when a loss happened that the final reads prove. In a run that stops at the
-// first violation, a write that stays missing also ends the faults, so that the final reads come at once.
+// since a read may be stale. The final reads prove a loss, and the rechecks only show when it happened. In a run that
+// stops at the first violation, a write that stays missing also ends the faults, so that the final reads come at once.
 import { strict as assert } from 'node:assert';
 
 import { pauseFor } from '../../../util/pause-for.ts';
@@ -21,17 +21,21 @@ import { MissingWrites, type Absence } from './missing-writes.ts';
 import { Patience } from './patience.ts';
 
 /**
- * After each fault, the clients read the keys that were used since their last recheck. They also make this many reads of keys that
- * lack something, and of the other keys in turn. So the cost of a fault does not grow with the length of the run.
+ * After each fault, the clients read the keys that were used since their last recheck. They also make `missing` reads
+ * of keys that have missing writes, and `older` reads of the other keys, in rotation. These fixed numbers keep the cost
+ * of a fault from growing with the length of the run.
  */
 const READS = { missing: 16, older: 16 };
-/** How many processes read at a time. The others go on with the workload. */
+/** How many processes make rechecks at a time. The other processes continue with the workload. */
 const READERS = 2;
-/** A read that fails or lacks something is made this often between two faults, so that it reaches other nodes. */
+/**
+ * A read that fails or lacks a write is attempted up to this many times between two faults, so that it reaches other
+ * nodes.
+ */
 const ATTEMPTS = 3;
-/** The pause of each process between two reads while the faults are held. */
+/** The pause of each process between two reads while the next fault is being delayed for a missing write. */
 const HELD_PAUSE_MS = 250;
-/** After the faults were held, the clients work for this long, so that the next fault finds writes under way. */
+/** After such a delay, the clients work for this long, so that writes are in flight when the next fault begins. */
 const RESUME_MS = 1000;
 
 export interface RecheckParts {
@@ -43,8 +47,8 @@ export interface RecheckParts {
 
 export class Rechecks {
   /**
-   * Set once a write has stayed missing while the faults were held. It becomes a reason for UNKNOWN if the final reads
-   * prove no loss.
+   * Set once a write has stayed missing although the next fault was delayed for it. It becomes a reason for UNKNOWN if
+   * the final reads prove no loss.
    */
   suspicion: string | undefined;
   readonly #parts: RecheckParts;
@@ -52,17 +56,17 @@ export class Rechecks {
   readonly #convergenceMs: number;
   readonly #check: ConvergenceCheck<unknown>;
   readonly #missing = new MissingWrites();
-  /** Every key. The one whose last recheck is oldest comes first. */
+  /** All keys, beginning with the key whose last recheck is the oldest. */
   readonly #keys = new Set<string>();
   readonly #used = new Set<string>();
   /** The keys that are yet to be read, each with the number of its attempts. */
   #due = new Map<string, number>();
   /** By process: the keys that it is reading, each with the number of its earlier attempts. */
   readonly #reading = new Map<number, readonly (readonly [string, number])[]>();
-  /** The processes that let another one make the next read. */
+  /** The processes that leave the next read to another process. */
   readonly #resting = new Set<number>();
   #endedFaults = 0;
-  /** While the faults are held: the key that all processes read. */
+  /** The key that all processes read while the next fault is being delayed. */
   #held: string | undefined;
 
   private constructor(reads: KeyReads, convergenceMs: number, parts: RecheckParts) {
@@ -72,7 +76,10 @@ export class Rechecks {
     this.#check = reads.startCheck();
   }
 
-  /** Undefined unless the workload keeps such data. A test with a generator of its own decides which operations its system gets. */
+  /**
+   * Returns undefined unless the workload keeps data that needs rechecks. A test with its own generator gets no
+   * rechecks, because that test decides which operations its system receives.
+   */
   static of(workload: Workload, parts: RecheckParts): Rechecks | undefined {
     const { final, convergenceMs = CONVERGENCE_MS } = workload;
     const isBuiltIn =
@@ -102,7 +109,7 @@ export class Rechecks {
     return keys.length === 0 ? undefined : this.#begin(process, keys);
   }
 
-  /** Takes each operation of the main phase, the rechecks included. */
+  /** Receives each operation of the main phase, including the rechecks. */
   observe(operation: CompletedOperation): void {
     const { process, type } = operation;
     const attempts = this.#reading.get(process);
@@ -120,8 +127,9 @@ export class Rechecks {
   }
 
   /**
-   * Lets all clients read a suspect key, and do nothing else, until it lacks nothing. If it still does after `convergenceMs` and
-   * `extraMs` without progress, this sets {@link suspicion}. The system must have recovered, and no fault may be in force.
+   * Makes all clients read a suspect key, and do nothing else, until none of its writes is missing. If a write is still
+   * missing after `convergenceMs` plus `extraMs` without progress, this sets {@link suspicion}. The system must have
+   * recovered, and no fault may be active.
    */
   async hold(extraMs: number): Promise<void> {
     const { recorder, view, nowMs, signal } = this.#parts;

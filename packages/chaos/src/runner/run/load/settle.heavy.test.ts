@@ -23,7 +23,10 @@ function allAreCharged(all: readonly CompletedOperation[]): string[] {
   ];
 }
 
-/** A shop that charges each order after `delayOf` milliseconds. `drain` and `export` forget what they return. */
+/**
+ * A shop that charges each order after `delayOf` milliseconds. The operations `drain` and `export` remove the orders
+ * that they return.
+ */
 async function runShop(
   delayOf: Delay,
   f = 'read',
@@ -67,7 +70,7 @@ async function reasonsOf(...shop: Parameters<typeof runShop>): Promise<readonly 
 
 const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
 
-it.each(['read', 'audit', 'drain'])('waits for the last jobs if the final operation is %s', async (f) => {
+it.each(['read', 'audit', 'drain'])('the runner waits for the last jobs if the final operation is %s', async (f) => {
   expect(await reasonsOf(() => 10_000, f)).toEqual([]);
   const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
   expect(results.reasons).toEqual([]);
@@ -85,7 +88,7 @@ it.each<[string, string, Partial<Workload>]>([
   ['`done`', 'valid', { done }],
   ['that it has no background work', 'invalid', { done: 'acknowledged' }],
 ])(
-  'judges a late system whose strict test declares %s as %s, also when it is stored',
+  'a slow system whose strict test declares %s is judged %s, both live and from the stored run',
   async (_, verdict, fields) => {
     const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
       strict: true,
@@ -98,7 +101,7 @@ it.each<[string, string, Partial<Workload>]>([
 );
 
 it.each([2, 4, 5])(
-  'does not accept reads of which one in %i goes to a replica that lacks a write',
+  'the runner does not accept the final reads if one in %i goes to a replica that lacks a write',
   async (every) => {
     let reads = 0;
     const fields = { done: { ...done, ask: () => undefined }, reads: ['read'] };
@@ -108,13 +111,13 @@ it.each([2, 4, 5])(
   },
 );
 
-it('does not accept final operations that sometimes lack a write, even if they are not declared as reads', async () => {
+it('the runner does not accept final operations that sometimes lack a write, even if they are not declared as reads', async () => {
   let reads = 0;
   const { results } = await runShop(() => 0, 'audit', undefined, {}, { isStale: () => ++reads % 3 > 0 });
   expect(results.reasons).toEqual(['orders: 7 is not charged.']);
 });
 
-it('accepts reads once the replica that lacked a write has caught up', async () => {
+it('the runner accepts the final reads once the replica that lacked a write has caught up', async () => {
   let [reads, caughtUpAt] = [0, Infinity];
   const isStale = (): boolean => {
     caughtUpAt = Math.min(caughtUpAt, performance.now() + 10_000);
@@ -126,7 +129,7 @@ it('accepts reads once the replica that lacked a write has caught up', async () 
 it.each([
   ['more than the first', [1, 3]],
   ['something after an empty first one', [0, 3]],
-])('joins the results of a drain whose second round gives %s', async (_, sizes) => {
+])('the runner joins the results of a drain whose second round gives %s', async (_, sizes) => {
   const orders: Json[] = [];
   const { results } = await runInMemory({
     workload: {
@@ -145,20 +148,20 @@ it.each([
   expect(results.reasons).toEqual([]);
 });
 
-it('needs convergenceMs for a drain whose results cannot be joined', async () => {
+it('a drain whose results cannot be joined needs convergenceMs', async () => {
   const late: Delay = (order) => (order > 30 ? 10_000 : 0);
   const { results } = await runShop(late, 'export');
   expect([results.verdict, results.causes?.[0]?.code]).toEqual(['unknown', 'unsettled']);
   expect(await reasonsOf(late, 'export', undefined, { convergenceMs: 15_000 })).toEqual([]);
 });
 
-it.each(['read', 'audit', 'drain'])('calls a checker once if a further %s shows nothing new', async (f) => {
+it.each(['read', 'audit', 'drain'])('the runner calls a checker only once if a further %s shows nothing new', async (f) => {
   const checker = vi.fn(allAreCharged);
   expect((await runShop(losesSeven, f, checker)).results.verdict).toBe('invalid');
   expect(checker).toHaveBeenCalledOnce();
 });
 
-it('is inconclusive if the reads change and the checker gives different answers for one history', async () => {
+it('a run is inconclusive if the reads change and the checker gives different answers for the same history', async () => {
   const answers = [['1 was charged twice.'], ['2 is not charged.']];
   const { results, history } = await runShop(() => 5000, 'read', [() => answers.shift() ?? []]);
   expect([results.verdict, results.reasons]).toEqual([
@@ -169,7 +172,7 @@ it('is inconclusive if the reads change and the checker gives different answers 
   expect(finals.map(({ value }) => value)).toEqual([[]]);
 });
 
-it('keeps a lasting violation of one checker although another gives different answers for one history', async () => {
+it('a lasting violation from one checker counts even if another checker gives different answers for the same history', async () => {
   let calls = 0;
   const erratic = (): string[] => (calls++ === 0 ? [] : ['this was seen before.']);
   const late: Delay = (order) => (order === 7 ? Infinity : 5000);
@@ -177,19 +180,19 @@ it('keeps a lasting violation of one checker although another gives different an
   expect([results.verdict, results.reasons]).toEqual(['invalid', ['allAreCharged: 7 is not charged.']]);
 });
 
-it("keeps the reads that confirm a late answer to the test's rate", async () => {
+it("the reads that confirm a late answer do not exceed the test's rate", async () => {
   const { history } = await runShop(() => 5000, 'read', undefined, {}, { isCompared: false });
   const times = history.flatMap(({ f, type, time }) => (f === 'read' && type === 'invoke' ? time / 1e6 : []));
   expect(times.length).toBeGreaterThan(50);
   expect(Math.min(...times.slice(1).map((time, at) => time - (times[at] ?? 0)))).toBeGreaterThan(49);
 });
 
-it('waits longer while a backlog shrinks', async () => {
+it('the runner waits longer while a backlog is shrinking', async () => {
   expect(await reasonsOf((order) => 1000 * order)).toEqual([]);
 });
 
 it.each(['read', 'audit', 'drain', 'export'])(
-  'reports a job that never ends, and no other, after %s',
+  'only the job that never ends is reported if the final operation is %s',
   async (f) => {
     expect(await reasonsOf((order) => (order === 7 ? Infinity : 500), f)).toEqual([
       'orders: 7 is not charged.',
@@ -198,7 +201,7 @@ it.each(['read', 'audit', 'drain', 'export'])(
 );
 
 it.each(['read', 'audit', 'drain', 'export'])(
-  'does not wait for a system that has settled before %s',
+  'the runner does not wait for a system that has settled before the final %s',
   async (f) => {
     const { results, history } = await runShop(() => 0, f);
     expect(results.reasons).toEqual([]);
@@ -206,7 +209,7 @@ it.each(['read', 'audit', 'drain', 'export'])(
   },
 );
 
-it.each(['read', 'drain'])('calls a checker once if it accepts the first %s', async (f) => {
+it.each(['read', 'drain'])('the runner calls a checker only once if the checker accepts the first %s', async (f) => {
   const calls: string[] = [];
   const judge = (): string[] => (calls.push('function'), []);
   const finish = () => (calls.push('finish'), { verdict: 'valid' as const });
@@ -215,7 +218,7 @@ it.each(['read', 'drain'])('calls a checker once if it accepts the first %s', as
   expect(calls).toEqual(['start', 'function', 'finish']);
 });
 
-it('keeps the first report of a checker with state', async () => {
+it('the runner keeps the first report of a stateful checker', async () => {
   const reported = new Set<string>();
   const forgets: Checkers = [
     (all) => allAreCharged(all).filter((one) => !reported.has(one) && reported.add(one)),

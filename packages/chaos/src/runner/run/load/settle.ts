@@ -22,7 +22,7 @@ import { Patience } from './patience.ts';
 import type { ComparedNodes, WorkloadRunner } from './workload-runner.ts';
 
 const PAUSE_MS = 500;
-/** The share by which a wait that may be needless is allowed to prolong a run. */
+/** A wait that may be unnecessary is allowed to prolong a run by at most this share. */
 const WAIT_SHARE = 0.25;
 /**
  * A checker's answer may change while its number of violations stays the same, for example if one sentence gives a
@@ -51,7 +51,7 @@ interface SettleParts {
   readonly signal: AbortSignal;
 }
 
-/** Performs the final operations, again if the system needs time to settle. */
+/** Performs the final operations, and repeats them if the system needs time to settle. */
 export async function settleAndRead(parts: SettleParts): Promise<void> {
   const unread = await readWhenSettled(parts);
   if (unread > 0 && !parts.signal.aborted)
@@ -61,7 +61,7 @@ export async function settleAndRead(parts: SettleParts): Promise<void> {
     );
 }
 
-/** Returns how many of the last final operations did not succeed. */
+/** Returns how many operations did not succeed in the last round of final operations. */
 async function readWhenSettled(parts: SettleParts): Promise<number> {
   const { workload, clients, recorder, check, work } = parts;
   const { convergenceMs = CONVERGENCE_MS } = workload;
@@ -74,7 +74,7 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   const mayWait =
     expectsWork ||
     convergenceMs <= (WAIT_SHARE * recorder.now()) / 1e6 ||
-    // A model would refuse the joined answers of a drain.
+    // A checker with a model would reject the joined answers of several drains.
     checkersOf(workload).some(({ model }) => model !== undefined);
   // Only a history that is in memory can be checked again.
   if (!recorder.isComplete || (finals === 'writes' && mayWait)) {
@@ -84,7 +84,8 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   const before = [...recorder.events];
   let unread = 0;
   await recorder.revise(async (held) => {
-    // `done` may cover only a part of what a cluster does late, such as copying its data.
+    // A cluster always gets the wait, because `done` may cover only part of its background work. For example, it may
+    // not cover the copying of data.
     const isCaughtUp =
       work?.isSeen === true && check.view.application !== undefined && check.view.faults.all.length > 0;
     if (!isCaughtUp) await wait(parts, expectsWork ? convergenceMs : 2 * PAUSE_MS);
@@ -101,7 +102,10 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   return unread;
 }
 
-/** Work that is late looks like work that is lost, and a violation may expire. Only the test can say which it was. */
+/**
+ * Records that the checker accepted only a later round. Late work looks like lost work at first, but a real violation
+ * may also disappear with time. Only the test can say which of the two happened.
+ */
 function noteLateWork({ workload, remark, assume }: SettleParts, objection: string): void {
   const said = `The checker had rejected an earlier round of final operations: ${objection}`;
   if (workload.done !== undefined || workload.convergenceMs !== undefined)
@@ -143,7 +147,7 @@ class Rounds {
     return this.answer?.count === 0;
   }
 
-  /** Performs and judges a round. One that does not succeed is repeated for `retryMs`. */
+  /** Performs and judges the first round. If the round does not succeed, it is repeated for up to `retryMs`. */
   async performFirst(retryMs: number): Promise<Events> {
     const { check, clients, signal, print } = this.#parts;
     const end = clients.nowMs() + retryMs;
@@ -163,7 +167,10 @@ class Rounds {
     return round;
   }
 
-  /** Undefined if the round does not succeed. One that only confirms another is not compared on the nodes, and keeps to the test's rate. */
+  /**
+   * Performs a further round, and returns undefined if it does not succeed. A round that only confirms an accepted
+   * round is not compared across the nodes, and is limited to the test's rate.
+   */
   async perform(): Promise<Events | undefined> {
     const from = this.#held.length;
     const parts = this.#parts;
@@ -249,8 +256,8 @@ async function repeatReads(
 }
 
 /**
- * For final operations that are not known to be reads, and so may take away what they return, as a drain does. An immediate
- * repetition shows whether they do, and a last one follows after `patienceMs`.
+ * Repeats final operations that are not known to be reads. Such operations may remove what they return, as a drain
+ * does. An immediate repetition shows whether they do so, and a last repetition follows after `patienceMs`.
  */
 async function repeatWrites(
   parts: SettleParts,
@@ -264,7 +271,8 @@ async function repeatWrites(
   const last = await rounds.perform();
   if (second === undefined || last === undefined || resultsOf(last) === resultsOf(first)) return;
   let counted = chooseRounds(first, second, last);
-  // Jobs that ended between the first two rounds may have hidden a drain, which now has nothing left.
+  // The operation may be a drain after all. Jobs that ended between the first two rounds would have hidden that, but
+  // the drain would be empty by now.
   if (counted === 'none' && (await isDrained(rounds, [...first, ...second, ...last]))) counted = 'joined';
   if (counted === 'first') return;
   await rounds.judge(last, counted === 'joined' ? [...first, ...second].filter(isAnswer) : []);
@@ -321,7 +329,7 @@ function isAnswer(event: HistoryEvent): event is OperationEvent {
   return event.type === 'ok' && event.final === true && !isCheckedApart(event);
 }
 
-/** The results of a round, whichever process got each. */
+/** The results of a round, regardless of which process received each result. */
 function resultsOf(round: Events): string {
   const results = round.filter(isAnswer).map(({ f, key, value }) => JSON.stringify([f, key, value]));
   return results.sort().join();
@@ -329,7 +337,7 @@ function resultsOf(round: Events): string {
 
 /**
  * Given three rounds of final operations, decides which results equal what a single round would have returned at the
- * time of the last.
+ * time of the last round.
  */
 function chooseRounds(...rounds: Events[]): 'first' | 'last' | 'joined' | 'none' {
   const answers = rounds.map((round) => round.filter(isAnswer).map(({ value }) => value));
@@ -346,11 +354,11 @@ function chooseRounds(...rounds: Events[]): 'first' | 'last' | 'joined' | 'none'
     if (before.every((element) => remaining.has(element))) return 'last';
     if (after.length < before.length && !before.some((element) => remaining.has(element))) return 'joined';
   }
-  // The first round has taken everything, and nothing has come since.
+  // The first round has drained everything, and nothing new has arrived since.
   return second === last && second.length < first.length ? 'first' : 'none';
 }
 
-/** The answer of a drain, preceded by what earlier calls of it have `taken`. */
+/** The answer of a drain, preceded by the items that its earlier calls have removed (`taken`). */
 function withTaken(event: HistoryEvent, taken: readonly OperationEvent[]): HistoryEvent {
   if (!isAnswer(event)) return event;
   const earlier = taken.filter(({ f, key }) => f === event.f && key === event.key);

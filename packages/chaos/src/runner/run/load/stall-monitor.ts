@@ -3,16 +3,17 @@ import type { Recorder } from '../../history/recorder.ts';
 import { RunnerStalls } from '../../history/runner-stalls.ts';
 
 const TICK_MS = 250;
-/** A shorter time without a tick is usual on a busy machine. */
+/** The shortest gap between two ticks that counts as a stall. Shorter gaps are normal on a busy machine. */
 const LEAST_GAP_NS = 1e9;
 /** This much of each gap counts as running. Otherwise no wait would end if a client blocks the event loop in every call. */
 const RUNNING_NS = 0.5e9;
 
 /**
- * Records in the history when the runner itself has stalled, and gives the waits of a run a clock without those times.
+ * Records in the history when the runner itself has stalled. It also provides a clock that excludes these stalls, which
+ * the waits of a run use.
  */
 export class StallMonitor {
-  /** The view has them too, except while the recorder holds events back. */
+  /** The run's view also has these stalls, but it lags behind while the recorder holds events back. */
   readonly stalls: RunnerStalls = new RunnerStalls();
   readonly #recorder: Recorder;
   #timer: NodeJS.Timeout | undefined;
@@ -38,7 +39,10 @@ export class StallMonitor {
     this.#timer = undefined;
   }
 
-  /** After a stall, overdue timers fire in any order. So whatever judges by the time calls this first. */
+  /**
+   * Detects a stall. Any code that makes a decision based on the time must call this first, because overdue timers fire
+   * in any order after a stall.
+   */
   tick(): void {
     if (this.#timer === undefined) return;
     const [last, now] = [this.#lastTick, this.#recorder.now()];

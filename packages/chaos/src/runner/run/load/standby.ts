@@ -3,7 +3,10 @@ import { pauseFor } from '../../../util/pause-for.ts';
 interface NodeClients {
   /** The processes that wait for an answer, the earliest first. */
   readonly pending: number[];
-  /** Those of them whose operation a later one has overtaken. The node then still serves something. */
+  /**
+   * The pending processes whose operations were overtaken by a later operation. This shows that the node still serves
+   * some requests.
+   */
   readonly overtaken: Set<number>;
   /** Ends the hold of the node's last process. */
   hold?: AbortController;
@@ -27,7 +30,10 @@ export class Standby {
     this.#clientsOf(node).pending.push(process);
   }
 
-  /** A write that succeeds shows that some node leads, so that every node is worth asking. */
+  /**
+   * A successful write shows that some node is the leader. All held processes are then released, because every node is
+   * worth asking again.
+   */
   complete(process: number, node: string, hasWritten: boolean): void {
     const { pending, overtaken } = this.#clientsOf(node);
     const at = pending.indexOf(process);

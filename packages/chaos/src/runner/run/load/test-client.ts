@@ -25,7 +25,7 @@ const METHODS = ['open', 'setup', 'invoke', 'teardown'] as const;
 /** Half of the processes follow the leader; the others talk to single nodes. */
 const ROUTINGS: readonly Routing[] = ['follow', 'stay', 'follow', 'roam'];
 
-/** Gives each process a {@link TestClient} of its own. `timeoutMs` is that of an operation. */
+/** Gives each process a {@link TestClient} of its own. `timeoutMs` is the timeout of an operation. */
 export function testClientConnector(makeClient: MakeClient, timeoutMs: number): Connector {
   return {
     connect: (process) => connect(makeClient, process, timeoutMs),
@@ -57,7 +57,10 @@ async function connect(makeClient: MakeClient, of: ClientProcess, timeoutMs: num
   };
 }
 
-/** Besides single keys and transactions, `resolveWorkload` allows a `TestClient` only the workloads of ordered keys. */
+/**
+ * A `TestClient` supports only three kinds of workload, as `resolveWorkload` ensures: single keys, transactions and
+ * ordered keys. So any workload that is not one of the first two uses ordered keys.
+ */
 function usesOrderedKeys(workload: ClientWorkload): boolean {
   return workload.storeModel === undefined && transactionModelOf(workload) === undefined;
 }

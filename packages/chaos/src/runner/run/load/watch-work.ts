@@ -42,8 +42,8 @@ interface WatchParts {
 }
 
 /**
- * Called while the clients work, before the first fault. Notes what the services of an application need. Returns the waits for the
- * jobs of an application, or of any system whose workload declares `done`.
+ * Called while the clients work, before the first fault. Records the dependencies between the services of an
+ * application. Returns the waits for the jobs of an application, or of any system whose workload declares `done`.
  */
 export async function watchWork(parts: WatchParts): Promise<AcceptedWork | undefined> {
   const { environment, workload, recorder, check, progress, signal, nemesis } = parts;
@@ -56,7 +56,8 @@ export async function watchWork(parts: WatchParts): Promise<AcceptedWork | undef
   if (work === undefined ? isApplication && isUndeclared : !work.isSeen) noteUnseen(parts, NO_DONE);
   if (hasFaults) await Promise.all([work?.calibrate(), isApplication && pauseFor(WARM_UP_MS, signal)]);
   let application = await findApplication(environment);
-  // A worker may call a service only late in a job, and the runner has not waited for any job that it cannot see.
+  // Keep watching the traffic if the runner cannot see the jobs. It has then not waited for any job to finish, and a
+  // worker may call a service only late in a job.
   const end =
     performance.now() +
     (hasFaults && work?.isSeen === false ? (workload.convergenceMs ?? CONVERGENCE_MS) : 0);
@@ -83,7 +84,8 @@ function isAllConnected(application: Application): boolean {
 function followWork(parts: WatchParts): AcceptedWork {
   const { workload, clients, recorder, check, progress, signal } = parts;
   const { waived = [], recoveryMs = 0 } = check.view.run ?? {};
-  // A run with a time limit has no time for the backlog, and lost work is never done.
+  // Do not wait for the backlog if the run has a time limit. Do not wait if durability is waived either, because lost
+  // work would never finish.
   const awaitsBacklog = parts.policy.extendsTime && !waived.includes('durability');
   const remedy =
     "If the jobs only take longer, raise the workload's `convergenceMs`. Otherwise correct `done`.";

@@ -1,4 +1,5 @@
-// The ways to see whether the jobs that a system has accepted are done: as the workload's `done` says, or by the growth of a counter.
+// Probes that find out whether the jobs that a system has accepted are done. They use either the workload's `done` or
+// the growth of a counter.
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { isOperation } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
@@ -18,7 +19,7 @@ export interface Undone {
   readonly example?: string | undefined;
 }
 
-/** Reads the state of the `open` jobs. The result tells how many of some of them are not done. */
+/** Reads the state of the `open` jobs. Resolves to a function that counts the unfinished jobs in any subset of them. */
 export type WorkProbe = (open: readonly Job[], read: Read) => Promise<(jobs: readonly Job[]) => Undone>;
 
 /** False if a write is known to be done when it is acknowledged, because the test says so, or a built-in workload demands it. */
@@ -29,16 +30,17 @@ export function hasJobs(workload: Workload): boolean {
   return options === undefined || (convergenceMs !== undefined && options['consistency'] !== 'linearizable');
 }
 
-/** Undefined if no read is known to show a job. */
+/** Returns undefined if the runner knows no read that shows whether a job is done. */
 export function probeOf(workload: Workload): WorkProbe | undefined {
   if (typeof workload.done === 'object') return byDone(workload.done, workload.name);
   return workload.name === 'counter' && builtInOptions(workload) !== undefined ? byCounter() : undefined;
 }
 
 /**
- * A counter does not show which adds it includes. So an add counts as done once the counter has grown, since the last
- * read before that add, by the number of adds that were accepted from that read up to and including this add. If the
- * counter is short by more than this explains, the oldest adds count as not done.
+ * A counter does not show which adds it includes, so the probe infers that from its growth. For each add, take the last
+ * read before that add, and count the adds that were accepted from that read up to and including this add. The add is
+ * done once the counter has grown by this count since that read. If the counter falls short by more than this rule
+ * explains, the oldest adds count as not done.
  */
 function byCounter(): WorkProbe {
   const counters = new Map<string, { accepted: number; lastRead: number }>();

@@ -38,7 +38,7 @@ describe('the connections of a client', () => {
     expect(runner.isLimitedByGenerator).toBe(true);
   });
 
-  it('are replaced after a throw or a timeout; only a write that was sent is in doubt', async () => {
+  it('are replaced after a throw or a timeout, and only a write that was already sent gets an unknown outcome', async () => {
     const invokes = [refuse, () => new Promise<never>(() => undefined), refuse, undefined, ok];
     const client: Client = () => ({ invoke: invokes.shift() ?? refuse() });
     const generator = ['write', 'write', 'peek', 'write', 'write', 'write'].map((f) => ({ f }));
@@ -72,7 +72,7 @@ describe('the connections of a client', () => {
       () => ({ invoke: () => Promise.reject(new ChaosError('bad_client', 'garbage')) }),
       failure('bad_client', /garbage/),
     ],
-  ])('end the run with a typed error: %#', async (client, error) => {
+  ])('end the run with a typed error if the client is faulty: %#', async (client, error) => {
     await expect(runWorkload(OWN, client, 5, { readyTimeoutMs: 0 })).rejects.toMatchObject(error);
   });
 });
@@ -104,7 +104,7 @@ describe('a custom workload', () => {
     );
   });
 
-  it('is judged by functions over its operations, but not without its final reads', async () => {
+  it('is judged by checker functions over its operations, but only if its final reads were made', async () => {
     const workload = defineWorkload({
       name: 'own',
       generator: ({ unique }) => ({ f: 'add', key: 'k', value: unique() }),

@@ -67,25 +67,28 @@ import type { Read } from './work-probes.ts';
 export interface Group {
   readonly workload: ClientActivity;
   readonly processes: number;
-  /** Operations per second, all its processes together. */
+  /** Operations per second, for all of the group's processes together. */
   readonly ratePerSecond: number;
   /** How many keys the workload uses at a time. */
   readonly keys?: number | undefined;
-  /** Marks its events as `beside`, so that they reach other checkers than those of the main group. */
+  /** Marks the group's events as `beside`, so that they go to different checkers than the events of the main group. */
   readonly isBeside?: boolean;
 }
 
 export interface WorkloadRunnerOptions {
-  /** Processes are numbered in this order. The first group is the main one: the nodes are compared by its final reads. */
+  /**
+   * Processes are numbered in the order of the groups. The first group is the main group, whose final reads are used to
+   * compare the nodes.
+   */
   readonly groups: readonly [Group, ...Group[]];
   readonly connector: Connector;
   readonly recorder: Recorder;
   /** How long the set-up, an initial or a final operation is retried. Default 30,000. */
   readonly readyTimeoutMs?: number | undefined;
   readonly seed: number;
-  /** Without it, the waits do not allow for stalls of the runner. */
+  /** Without a stall monitor, the waits make no allowance for stalls of the runner. */
   readonly stallMonitor?: StallMonitor;
-  /** If it elects its leader, the clients react to elections. */
+  /** If the system elects its leader, the clients react to elections. */
   readonly system?: Pick<SystemUnderTest, 'leadership' | 'electionTimeoutMs'>;
 }
 
@@ -107,7 +110,7 @@ interface RunningGroup extends Omit<Group, 'processes'> {
 /** The nodes that final reads are compared on. */
 export interface ComparedNodes {
   readonly nodes: readonly NodeAddress[];
-  /** Those that must answer. */
+  /** The nodes that must answer. */
   readonly required: readonly string[];
 }
 
@@ -151,8 +154,9 @@ export class WorkloadRunner implements ClientControl {
   #hasSucceeded = false;
   #hasReadFinals = false;
   /**
-   * How much longer a final operation is retried. If the runner cannot see an application's work, no restart follows the faults of
-   * its dependencies. Its pools may then be full of dead connections, and an attempt uses up only one.
+   * How much longer than usual a final operation is retried. If the runner cannot see an application's work, it does
+   * not restart the services after the faults of their dependencies. The services' connection pools may then be full of
+   * dead connections, and each attempt clears only one of them.
    */
   #extraFinalMs = 0;
 
@@ -197,14 +201,17 @@ export class WorkloadRunner implements ClientControl {
   }
 
   /**
-   * Aborted once a client has returned what cannot be recorded (`bad_client`) or a generator has failed (`bad_test`),
-   * with that error as its reason. The run must stop then.
+   * Aborted once a client has returned a result that cannot be recorded (`bad_client`), or a generator has failed
+   * (`bad_test`). The error is the abort reason. The run must then stop.
    */
   get misuse(): AbortSignal {
     return this.#misuse.signal;
   }
 
-  /** False if the history may not have what the system answered, because a client has mixed answers up or never returned a value. */
+  /**
+   * False if the history may not reflect the system's answers, because a client has mixed up its answers or has never
+   * returned a value.
+   */
   get isHistoryFaithful(): boolean {
     return !this.#clients.hasMixedUp && this.#groups.every(({ validator }) => validator.hasValues);
   }
@@ -244,8 +251,9 @@ export class WorkloadRunner implements ClientControl {
   }
 
   /**
-   * Performs the final operations, spread over all processes; returns the number of those that did not succeed. Each of
-   * them that only reads is first compared on the nodes of `compared`. A further call repeats those that are listed.
+   * Performs the final operations, spread over all processes, and returns how many of them did not succeed. Each
+   * read-only operation is first compared across the nodes in `compared`. If the workload gives its final operations as
+   * a list, a further call repeats them.
    */
   async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
     const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
@@ -263,11 +271,13 @@ export class WorkloadRunner implements ClientControl {
         if (running === this.#main.running && !isWait(next) && this.#onlyReads(next)) await comparer?.(next);
         if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), signal);
         else if ((await this.#retry(process, next, { final: true }, patienceMs, signal)).type !== 'ok') {
-          // The generator might give the same operation for ever, and the run is inconclusive already.
+          // Give up on the final operations. The generator might return the same operation forever, and the run is
+          // already inconclusive.
           unread++;
           running.abandonFinal();
         }
-        // A client that answers at once would keep timers and signals from being handled.
+        // Yield to the event loop. A client that answers immediately would otherwise prevent timers and signals from
+        // being handled.
         await new Promise(setImmediate);
       }
     };
@@ -281,7 +291,8 @@ export class WorkloadRunner implements ClientControl {
   }
 
   /**
-   * What kind of final operations the workload lists. `none` also for a generator, which decides itself when to stop.
+   * The kind of final operations that the workload lists. It is also `none` if they come from a generator, since a
+   * generator decides for itself when to stop.
    */
   get listedFinals(): 'none' | 'reads' | 'writes' {
     const all = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
@@ -308,7 +319,9 @@ export class WorkloadRunner implements ClientControl {
     return this.#clients.close();
   }
 
-  /** Tells the generator of a fault that the history will show only once it is in force. */
+  /**
+   * Tells the generator that a fault is being injected. The history will show that fault only once it has taken effect.
+   */
   expectFault(): void {
     this.#follower.expect();
   }
@@ -324,7 +337,10 @@ export class WorkloadRunner implements ClientControl {
     await step().finally(() => (this.#rateFactor = 1));
   }
 
-  /** Holds the clients while `step` runs, which begins once their operations have ended. Its reads are not recorded. */
+  /**
+   * Holds the clients while `step` runs. The step begins once their open operations have ended, and its reads are not
+   * recorded.
+   */
   async readAlone<Result>(step: (read: Read) => Promise<Result>, signal: AbortSignal): Promise<Result> {
     const read: Read = async (operation) => {
       const returned = await this.#clients
@@ -336,7 +352,7 @@ export class WorkloadRunner implements ClientControl {
       if (type !== 'ok') throw new Error(error);
       return value;
     };
-    // The node of the first process may serve no reads, as a standby does.
+    // Try the next node after a failure, because the node of the first process may be a standby that serves no reads.
     const readAnywhere: Read = (operation) =>
       read(operation).catch((error: unknown) => {
         this.#clients.moveOn(0);
@@ -348,7 +364,11 @@ export class WorkloadRunner implements ClientControl {
     });
   }
 
-  /** By default, these workloads may have more processes than the client's pool has connections. Any process can do their final reads. */
+  /**
+   * The processes that make the final reads. By default, the built-in workloads for transactions and single keys may
+   * have more processes than the client's pool has connections. Any process can make their final reads, so the
+   * processes that get no connection are skipped.
+   */
   #finalProcesses({ workload, processes }: RunningGroup): readonly number[] {
     const isShared =
       (workload.isolation ?? workload.storeModel) !== undefined && workload.options !== undefined;
@@ -405,7 +425,7 @@ export class WorkloadRunner implements ClientControl {
     while (!stopGenerating.aborted) {
       const pauseMs =
         waitMs ?? pace.next(performance.now(), running === this.#main.running ? this.#rateFactor : 1);
-      // A timer takes a millisecond, which a process that is behind does not have.
+      // A timer takes at least a millisecond, so a process that is behind schedule uses `setImmediate` instead.
       await (waitMs === undefined && pauseMs === 0
         ? new Promise(setImmediate)
         : pauseFor(pauseMs, stopGenerating));
@@ -437,7 +457,10 @@ export class WorkloadRunner implements ClientControl {
     await this.#standby.hold(node, length, signal);
   }
 
-  /** Repeats an operation until it succeeds: on every node, and for at least `patienceMs`. */
+  /**
+   * Repeats an operation until it succeeds. Before giving up, it tries every node, and keeps trying for at least
+   * `patienceMs`.
+   */
   async #retry(
     process: number,
     operation: Operation,
@@ -451,7 +474,7 @@ export class WorkloadRunner implements ClientControl {
       const outcome = await this.#perform(process, operation, phase, signal);
       if (outcome.type === 'ok' || (attempt > this.#nodes && this.nowMs() > end)) return outcome;
       this.#clients.moveOn(process);
-      // An attempt that has timed out has waited already.
+      // An attempt that has timed out has already waited, so only the minimum pause follows it.
       await pauseFor(Math.max(RETRY_MS, nextAt - performance.now()), signal);
       if (signal.aborted || this.misuse.aborted) return outcome;
     }

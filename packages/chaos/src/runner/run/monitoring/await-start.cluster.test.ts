@@ -40,7 +40,7 @@ it.each([
     /^n2 did not come up: .* exit code 2; .*n2\.log ends with:\n {2}unknown flag$/,
   ],
   ['true', /^n2 did not come up: .* exit code 0; see .*n2\.log$/],
-])('a node that runs `%s` ends the run without a wait for the others', async (script, message) => {
+])('a node that runs `%s` ends the run without waiting for the other nodes', async (script, message) => {
   expect(await run(script, 3_600_000)).toMatchObject({
     code: 'environment_failed',
     message: expect.stringMatching(message) as unknown,

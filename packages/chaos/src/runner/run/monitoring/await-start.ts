@@ -12,7 +12,8 @@ const POLL_MS = 100;
 
 /**
  * Waits until all nodes of a system that declares `ports` are up. A node that exits or stays silent before any fault
- * shows a mistake in the description, so this throws `environment_failed` with the error in its log. Any of `signals` ends the wait.
+ * indicates a mistake in the system's description. In that case, this function throws `environment_failed` with the
+ * error from the node's log. Aborting any of `signals` ends the wait.
  */
 export async function awaitStart(
   environment: Environment,
@@ -22,7 +23,7 @@ export async function awaitStart(
   const isAborted = (): boolean => signals.some(({ aborted }) => aborted);
   if (environment.system.ports === undefined || isAborted()) return;
   const done = new AbortController();
-  // Each node's wait listens to it.
+  // The wait for each node adds a listener to this signal.
   setMaxListeners(0, done.signal);
   for (const signal of signals) signal.addEventListener('abort', () => done.abort(), { signal: done.signal });
   const [absent] = await Promise.race([
@@ -34,7 +35,7 @@ export async function awaitStart(
   throw new ChaosError('environment_failed', `${absent.node} did not come up: ${absent.why}; ${output}`);
 }
 
-/** The end of a message about a node that did not start. */
+/** Quotes the node's log, for the end of a message about a node that did not start. */
 export async function quoteLog(environment: Environment, node: string): Promise<string> {
   const log = environment.logFile(node);
   // Some environments write the file only when they stop.
@@ -46,7 +47,7 @@ async function awaitEnded(environment: Environment, signal: AbortSignal): Promis
   let before: readonly string[] = [];
   const confirm = async (): Promise<AbsentNode[] | undefined> => {
     const ended = await findEnded(environment);
-    // One listing of the processes may miss a daemon while it forks.
+    // Require two consecutive observations, because one listing of the processes may miss a daemon while it forks.
     const confirmed = ended.filter(({ node }) => before.includes(node));
     before = ended.map(({ node }) => node);
     return confirmed.length > 0 ? confirmed : undefined;

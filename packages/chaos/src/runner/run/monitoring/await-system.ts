@@ -15,7 +15,10 @@ interface StartParts {
   readonly misuse: AbortSignal;
 }
 
-/** Waits until the nodes of a run answer and have a leader. Returns those that never came up, and undefined if it was interrupted. */
+/**
+ * Waits until the nodes of a run answer and have a leader. Returns the nodes that never came up, or undefined if the
+ * wait was interrupted.
+ */
 export async function awaitSystem(
   environment: Environment,
   parts: StartParts,

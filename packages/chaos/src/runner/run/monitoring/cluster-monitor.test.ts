@@ -42,7 +42,7 @@ function addressOf(id: string) {
 }
 
 describe('ClusterMonitor', () => {
-  it('notes every new leader once, and never an earlier one again', async () => {
+  it('records every new leader once, and never records an earlier leader again', async () => {
     const roles = new Map([
       ['n1', { role: 'leader', term: 1 }],
       ['n2', { role: 'follower', term: 1 }],
@@ -67,7 +67,7 @@ describe('ClusterMonitor', () => {
     expect(new Set(watcher.clocks.map(({ node }) => node))).toEqual(new Set(['n1']));
   });
 
-  it('notes the leader of an older term only once it has taken a write', async () => {
+  it('records a leader of an older term as stale only once it has accepted a write', async () => {
     let [writtenAt, polls] = [-1, 0];
     const { watcher, recorder } = setUp(
       async (node) => (polls++, { node, role: 'leader', term: node === 'n1' ? 1 : 2 }),
@@ -144,7 +144,7 @@ describe('ClusterMonitor', () => {
     await watcher.stop();
   });
 
-  it('gives up waiting for a leader in time, or when interrupted', async () => {
+  it('stops waiting for a leader after the timeout, or when interrupted', async () => {
     const { watcher } = setUp((node) => Promise.resolve({ node, role: 'follower', term: 0 }));
     watcher.start();
     await expect(watcher.waitForLeader(20, never)).rejects.toMatchObject({

@@ -15,7 +15,7 @@ import type { ClockSample } from '../../verdict/results.ts';
 export interface ClusterMonitorOptions {
   readonly environment: Pick<Environment, 'system' | 'nodes' | 'readClock' | 'listens' | 'relay'>;
   readonly recorder: Recorder;
-  /** When the latest write that this node has taken was invoked. */
+  /** The invocation time of the latest write that this node has accepted. */
   readonly writtenAt?: (node: string) => number;
   /** Between two status polls of a node. Default 200. */
   readonly intervalMs?: number;
@@ -34,7 +34,7 @@ export class ClusterMonitor {
   readonly #end = new AbortController();
   #leader: Leader | undefined;
   #leaderSince = Infinity;
-  /** By node: the older term in which it was last seen to take a write. */
+  /** For each node, the outdated term in which it was last seen to accept a write. */
   readonly #staleTerms = new Map<string, number>();
   #loops: Promise<unknown> = Promise.resolve();
 
@@ -68,7 +68,10 @@ export class ClusterMonitor {
     await this.#loops;
   }
 
-  /** Waits until some node leads. Rejects with `no_leader` after `timeoutMs`, and with the reason of `signal`. */
+  /**
+   * Waits until some node leads. Rejects with `no_leader` after `timeoutMs`, or with the abort reason if `signal` is
+   * aborted.
+   */
   async waitForLeader(timeoutMs: number, signal: AbortSignal): Promise<Leader> {
     // Stopping the monitor ends the wait.
     await poll(() => this.leader ?? this.#end.signal.aborted, {
@@ -86,7 +89,7 @@ export class ClusterMonitor {
   async #watch(node: NodeAddress): Promise<void> {
     const { environment, intervalMs = 200, clockIntervalMs = 1000 } = this.#options;
     const isThere = (): boolean => environment.nodes.some(({ id }) => id === node.id);
-    // Without `status` or a guess, roles never change.
+    // Poll less often if the node has no `status` and the leader is not guessed, because its role then never changes.
     const statusMs =
       hasStatus(environment.system, node) || guessesLeader(environment) ? intervalMs : 10 * intervalMs;
     await Promise.all([
@@ -96,8 +99,8 @@ export class ClusterMonitor {
   }
 
   /**
-   * Also detects stale leaders. A leader that is cut off may keep its role for a while, but it must not take a write
-   * that was invoked after a later term began.
+   * Polls one node, and also detects stale leaders. A leader that is cut off may keep its role for a while, but it must
+   * not accept a write that was invoked after a later term began.
    */
   async #poll(address: NodeAddress): Promise<void> {
     const { recorder, writtenAt } = this.#options;

@@ -35,7 +35,7 @@ describe('an exit that the environment reports', () => {
       stop: async () => void exits('n1'),
     }) as unknown as Environment;
     const monitor = monitored(environment, new Recorder(null, () => seconds * 1_000_000_000n));
-    /** Whether an exit after some time is recorded. */
+    /** Advances the time, reports an exit, and returns whether that exit was recorded as a crash. */
     const exits = (node: string, more: Partial<NodeExit> = {}, afterSeconds = 10n): boolean => {
       const before = monitor.crashes.length;
       seconds += afterSeconds;
@@ -96,7 +96,7 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1')).toBe(true);
   });
 
-  it("is not a crash if a program of a test's own fault has killed the node", async () => {
+  it('is not a crash if a custom fault has run a program that killed the node', async () => {
     const { exits, environment } = setUp();
     await environment.actions?.('n1').run(['kill', '1']);
     expect(exits('n1', { signal: 'SIGKILL' }, 0n)).toBe(false);
@@ -104,7 +104,7 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1', { signal: 'SIGKILL' })).toBe(true);
   });
 
-  it('is not a crash while a fault that ran a program on the node lasts, since the node may drain', async () => {
+  it('is not a crash while a fault that ran a program on the node is still active, since the node may be draining', async () => {
     const { exits, environment, recorder } = setUp();
     const fault = { id: 'f1', kind: 'deploy', nodes: ['n1'], description: '', status: 'installed' } as const;
     await environment.actions?.('n1').run(['kill', '1']);

@@ -4,7 +4,10 @@ import type { Recorder } from '../../history/recorder.ts';
 import { ExitPoller } from './exit-poller.ts';
 import { ExpectedExits } from './expected-exits.ts';
 
-/** For each node and phase, so that a crash loop at the start cannot use up the notes of the main phase. */
+/**
+ * The maximum number of notes. It applies to each node and phase separately, so that a crash loop at the start cannot
+ * use up the notes of the main phase.
+ */
 const MAX_NOTES = 10;
 
 export interface CrashMonitorOptions {
@@ -12,11 +15,14 @@ export interface CrashMonitorOptions {
   readonly recorder: Recorder;
 }
 
-/** Records a note of the kind `crash` for each exit of a node that the runner did not cause, and an `exit` for the others. */
+/**
+ * Records a note of the kind `crash` for each exit of a node that the runner did not cause, and a note of the kind
+ * `exit` for other exits.
+ */
 export class CrashMonitor {
   /**
-   * The run must act through this environment, since the monitor learns from the calls what the runner caused. The
-   * monitor works from its `start` to its `stop`.
+   * The run must act through this environment, because the monitor learns from its calls which exits the runner caused.
+   * The monitor is active from the environment's `start` until its `stop`.
    */
   readonly environment: Environment;
   readonly #recorder: Recorder;
@@ -47,7 +53,10 @@ export class CrashMonitor {
     });
   }
 
-  /** The nodes end one after the other, and the last may exit because the first are gone. */
+  /**
+   * Ignores the exits during the final stop. The nodes stop one after another, and the last nodes may exit by
+   * themselves because the first nodes are gone.
+   */
   async #stop(call: () => unknown): Promise<void> {
     this.#stoppedAt = Math.min(this.#stoppedAt, this.#recorder.now());
     try {

@@ -12,16 +12,19 @@ const RESPONSE_TIMEOUT_MS = 1000;
 
 /** One start of a node, until it is seen to end or the runner ends it. */
 interface Start {
-  /** When its command was first seen to have exited with 0, as that of a daemon does. */
+  /** When the node's command was first seen to have exited with 0, as a command that starts a daemon does. */
   leftAtMs?: number;
 }
 
-/** Finds the exits in an environment without `watchExits`, by polling its `fate`. It misses what restarts between two polls. */
+/**
+ * Finds the exits in an environment without `watchExits`, by polling its `fate`. It misses a node that exits and
+ * restarts between two polls.
+ */
 export class ExitPoller {
   readonly #environment: Environment;
   readonly #report: (exit: NodeExit) => void;
   readonly #starts = new Map<string, Start>();
-  /** The nodes that were seen to end; something else than the runner may start them again. */
+  /** The nodes that were seen to exit. Something other than the runner may start them again. */
   readonly #crashed = new Set<string>();
   readonly #logs = new Map<string, LogTail>();
   readonly #over = new AbortController();
@@ -74,7 +77,7 @@ export class ExitPoller {
       await Promise.all([...this.#starts.keys()].map((node) => this.#check(node, false)));
   }
 
-  /** `isLast`: the runner is about to end or start the node. */
+  /** `isLast` is set if the runner is about to stop or start the node, so that this is the last chance to check it. */
   async #check(node: string, isLast: boolean): Promise<void> {
     const start = this.#starts.get(node);
     if (start === undefined) return;

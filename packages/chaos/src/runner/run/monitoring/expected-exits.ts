@@ -8,23 +8,27 @@ import { REJECTION_CODES } from '../../nemesis/faults/members/member-admin.ts';
 
 /** A node takes a moment to exit, and a poll may notice it a second later. */
 const GRACE_NS = 2e9;
-/** What `kill` and a request to shut down lead to. Containers report a signal as 128 plus its number. */
+/**
+ * The exit codes and signals that result from `kill` or from a request to shut down. Containers report a signal as 128
+ * plus its number.
+ */
 const ENDS_ON_REQUEST: readonly unknown[] = [undefined, 0, 'SIGKILL', 'SIGTERM', 'SIGINT', 137, 143, 130];
 
-/** A time in which exits of a node are expected, in nanoseconds of the recorder. */
+/** A period in which exits of a node are expected. Times are nanoseconds on the recorder's clock. */
 interface Period {
   readonly node: string;
   readonly cause: 'disk' | 'damage' | 'removal' | 'action';
   readonly from: number;
   to: number;
-  /** Its cause is undone, and it ends with the fault that is in force on the node. */
+  /** Set once the cause has been undone. The period then ends when the fault that is active on the node ends. */
   endsWithFault?: boolean;
 }
 
 /**
- * The times in which a node may exit because of what the runner did to it: while its disk is full, stalled or
- * damaged, after its removal from the cluster, and during a test's own fault that has run a program on it. An exit
- * is also expected if its restart policy repeats a start that has failed for lack of a node that the runner took down.
+ * Tracks the periods in which a node may exit because of what the runner did to it. An exit is expected while the
+ * node's disk is full, stalled or damaged, after the node's removal from the cluster, and during a custom fault that
+ * has run a program on the node. An exit is also expected if the node's restart policy keeps retrying a start that
+ * fails because the runner took down another node.
  */
 export class ExpectedExits {
   readonly #now: () => number;
@@ -64,7 +68,7 @@ export class ExpectedExits {
     this.#closeUndone();
   }
 
-  /** They note what the calls of the environment do to a node. */
+  /** These interceptors record what the calls to the environment do to a node. */
   readonly interceptors: Interceptors = {
     'environment.disks.fill': (call, node) => this.#impairDisk(node, call),
     'environment.disks.freeze': (call, node) => this.#impairDisk(node, call),
@@ -115,7 +119,10 @@ export class ExpectedExits {
     );
   }
 
-  /** A node may still be shutting down when its disk works again; the fault waits for that. */
+  /**
+   * Exits stay expected until the fault ends. A node may still be shutting down when its disk works again, and the
+   * fault waits for that shutdown.
+   */
   async #repairDisk(node: string, call: () => Promise<void>): Promise<void> {
     try {
       await call();
@@ -144,7 +151,10 @@ export class ExpectedExits {
     return { ...damaged, repair };
   }
 
-  /** A node without data is neither damaged nor the member that it was. */
+  /**
+   * Wiping a node ends its periods of damage and removal. A node without data is no longer damaged, and is no longer
+   * the same member.
+   */
   #wipe<Result>(node: string, call: () => Result): Result {
     for (const period of this.#ongoing(node, 'damage', 'removal')) period.to = this.#now();
     for (const [id, name] of this.#members) if (name === node) this.#members.set(id, undefined);
@@ -157,7 +167,10 @@ export class ExpectedExits {
     return members;
   }
 
-  /** A request that fails without a rejection may still have removed the member. */
+  /**
+   * Exits stay expected unless the cluster explicitly rejects the removal, because a request that fails in another way
+   * may still have removed the member.
+   */
   async #remove(node: string | undefined, call: () => Promise<void>): Promise<void> {
     const period = node === undefined ? undefined : this.#open(node, 'removal');
     try {

@@ -3,7 +3,10 @@ import { TopologyWatch } from '../../environment/topology-watch.ts';
 import type { Topology } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 
-/** Notes each change of who can reach whom, also within a fault, until the returned function is called. */
+/**
+ * Records each change in which nodes can reach each other, including changes within a fault, until the returned
+ * function is called.
+ */
 export function recordTopology(environment: Environment, recorder: Recorder): () => void {
   let last = describe({ nodes: [], stopped: [], paused: [], cut: [] });
   const watch = new TopologyWatch(environment, () => {

@@ -5,7 +5,7 @@ import type { ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
 
 /** A set-up that takes longer than this has probably built or installed something, which a restart does not repeat. */
 const LONGEST_START_MS = 10_000;
-/** The set-up counts as much as this many slow faults. */
+/** In the estimate, the measured duration of the set-up has the same weight as this many slow faults. */
 const SET_UP_WEIGHT = 3;
 
 /** How much a fault delays a plan, relative to a start of all nodes. */
@@ -16,7 +16,10 @@ function weightOf({ action }: ScheduledFault): number {
   return effects.includes('stops') || effects.includes('shuts-down') ? 0.4 : 0.1;
 }
 
-/** How much longer than planned the faults from position `at` on will take, if those before have taken `delayMs` longer. */
+/**
+ * Estimates how much longer than planned the faults from position `at` onwards will take, given that the earlier faults
+ * have taken `delayMs` longer than planned.
+ */
 export function expectedDelayMs(
   plan: readonly ScheduledFault[],
   at: number,

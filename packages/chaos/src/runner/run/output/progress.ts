@@ -10,10 +10,13 @@ import type { RunView } from '../../view/run-view.ts';
 import { expectedDelayMs } from './expected-delay.ts';
 import { formatMegabytes } from './memory-monitor.ts';
 
-/** From this time limit on, a run shows the runner's memory. */
+/** A run whose time limit is at least this long shows the runner's memory usage. */
 export const LONG_RUN_SECONDS = 600;
 
-/** Without a terminal, a plan gets a line for each fault, and a further one after this long. */
+/**
+ * Without a terminal, a run with a plan prints one line for each fault, and an additional line after this long without
+ * output.
+ */
 const SILENCE_MS = 15_000;
 
 export type { Output };
@@ -25,13 +28,16 @@ export interface ProgressOptions {
   /** Missing for a system without a leader. */
   readonly leader?: (() => Leader | undefined) | undefined;
   readonly timeLimitSeconds: number;
-  /** Between two lines. Default: 500 on a terminal; elsewhere 2000, or more if that would give over 300 lines. During a plan, see {@link SILENCE_MS}. */
+  /**
+   * The time between two status lines. The default is 500 on a terminal. Elsewhere it is 2000, or more if that would
+   * produce over 300 lines. For the interval during a plan, see {@link SILENCE_MS}.
+   */
   readonly intervalMs?: number;
 }
 
 /** A periodic status line of the run. */
 export class Progress {
-  /** The plan of an open-ended run may raise it. */
+  /** The time limit. The plan of an open-ended run may raise it. */
   timeLimitSeconds: number;
   /** The faults of the run, if its nemesis has a plan. */
   plan: readonly ScheduledFault[] = [];
@@ -45,9 +51,11 @@ export class Progress {
   #drawn = false;
   #awaited: string | undefined;
   #heldFor: string | undefined;
-  /** The latest fault of the plan that has begun: its position, and when that was. */
+  /** The position and start time of the plan's most recently started fault. */
   #position: { readonly at: number; readonly time: number } | undefined;
-  /** How many faults have followed the plan, for its unmet goals or for lack of operations. */
+  /**
+   * How many extra faults were injected after the plan, because goals were unmet or too few operations had succeeded.
+   */
   #further = 0;
   #printedAt = -Infinity;
 
@@ -80,7 +88,7 @@ export class Progress {
     this.#phase = `waiting for ${what}`;
   }
 
-  /** Shows what the next fault waits for, until it is called with undefined. */
+  /** Shows what the next fault is waiting for. Call it with undefined when the wait is over. */
   holdsFaultsFor(what: string | undefined): void {
     this.#heldFor = what;
   }

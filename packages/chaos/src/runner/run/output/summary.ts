@@ -19,7 +19,9 @@ import { LONG_RUN_SECONDS } from './progress.ts';
 
 type Windows = Results['faults']['windows'];
 
-/** Longer lists are cut, or summed up, so that the summary fits a screen. The report has all of them. */
+/**
+ * Longer lists are truncated or summarized, so that the summary fits on a screen. The report has the complete lists.
+ */
 const MAX_ITEMS = 3;
 const LABEL_WIDTH = 12;
 
@@ -85,7 +87,10 @@ function mayBeDueToAids(results: Results): boolean {
   return last === undefined || !(hasEffect(last, 'loses-unsynced-data') || hasEffect(last, 'moves-clocks'));
 }
 
-/** A run that a program has started does not know its test file. */
+/**
+ * The command that shrinks this run. A run that was started by a program does not know its test file, so the command
+ * then has a placeholder for it.
+ */
 function shrinkCommand(
   { command }: ExperimentRecord,
   { verdict, faults }: Results,
@@ -110,7 +115,10 @@ function reasons(results: Results): string[] {
   ]);
 }
 
-/** The levels that hold, and the anomalies that are allowed: one as an example, unless there are violations to show. */
+/**
+ * Lists the isolation levels that hold and the anomalies that are allowed. One allowed anomaly is shown as an example,
+ * unless there are violations to show.
+ */
 function isolation(check: CheckReport, { verdict }: Results): string[] {
   const { allowed = [] } = check;
   const [example] = verdict === 'invalid' ? [] : allowed;
@@ -129,7 +137,7 @@ function isolation(check: CheckReport, { verdict }: Results): string[] {
   ];
 }
 
-/** The first reasons of each check, so that one with many violations does not hide the others. */
+/** Picks the first reasons of each check, so that a check with many violations does not hide the other checks. */
 function fewReasons({ verdict, reasons: all }: Results): string[] {
   if (verdict !== 'invalid') return firstFew(all, 2 * MAX_ITEMS);
   const checkOf = (reason: string): string => reason.split(':', 1)[0] as string;
@@ -195,7 +203,7 @@ function firstViolation(
   { firstViolationSeconds }: Results,
 ): string[] {
   if (firstViolationSeconds === undefined) return [];
-  // A lost write may show long after it was made.
+  // A lost write may become visible long after it was made.
   const when = (seconds: number): string =>
     seconds - firstViolationSeconds < 10 ? 'soon afterwards' : `at ${formatDuration(seconds * 1000)}`;
   const stopped = stoppedAtSeconds === undefined ? '' : `; the run was stopped ${when(stoppedAtSeconds)}`;
@@ -308,8 +316,8 @@ function withoutEffect(windows: Windows): string[] {
 }
 
 /**
- * How soon after each fault a write was taken. A fault without evidence of an effect gets no recovery time, since the
- * system may have had nothing to recover from.
+ * How soon after each fault the system accepted a write. A fault without evidence of an effect gets no recovery time,
+ * since the system may have had nothing to recover from.
  */
 function recoveries(results: Results): string[] {
   const isFelt = (faultId: string): boolean =>
@@ -321,7 +329,7 @@ function recoveries(results: Results): string[] {
   const timeOf = ({ milliseconds }: (typeof all)[number]): string =>
     milliseconds === null ? 'never' : formatDuration(milliseconds);
   const describe = (one: (typeof all)[number]): string => `after ${one.kind}: ${timeOf(one)}`;
-  // A worker or a single node may be stuck while writes are taken.
+  // Accepted writes do not prove a full recovery, because a worker or a single node may still be stuck.
   const meaning =
     results.verdict === 'valid' || all.every(({ milliseconds }) => milliseconds === null)
       ? ''

@@ -4,7 +4,10 @@ import { ChaosError } from '../../../errors.ts';
 import { awaitWithin, GRACE_MS, MAX_TIMER_MS } from '../../../util/deadline.ts';
 import { formatDuration } from '../../../util/temporal.ts';
 
-/** Shorter than the grace of a `withDeadline` around the call, so that the guard's error, which names the call, comes first. */
+/**
+ * This is shorter than the grace period of a `withDeadline` around the call. The guard's error, which names the call,
+ * therefore comes first.
+ */
 const CALL_GRACE_MS = GRACE_MS / 2;
 
 export interface CallLimits {
@@ -36,13 +39,16 @@ export class CallGuard {
     return this.#misuse.signal;
   }
 
-  /** Awaits `act`, which may throw at once or never settle. Rejects with `no_answer`, which names the call, when the time is up. */
+  /**
+   * Awaits `act`, which may throw synchronously or never settle. If the time runs out, it rejects with a `no_answer`
+   * error that names the call.
+   */
   call<Result>(name: string, limits: CallLimits, act: () => Result | Promise<Result>): Promise<Result> {
     const { signal, isQuery = false } = limits;
     const timeoutMs = Math.min(limits.timeoutMs, MAX_TIMER_MS);
     const ended = (): ChaosError => new ChaosError('interrupted', `${name}: the run has ended`);
     if (this.#isClosed) return Promise.reject(ended());
-    // One signal may serve a call to every node.
+    // The same signal may be passed to a call for every node, and so get many listeners.
     if (signal !== undefined) setMaxListeners(0, signal);
     let onClose: () => void;
     const work = new Promise<Result>((resolve, reject) => {

@@ -41,11 +41,11 @@ const KNOWN: Record<keyof Experiment, true> = {
   windUp: true,
 };
 
-/** Fails with `bad_arguments` where an experiment cannot be carried out as it is, before anything is started. */
+/** Fails with `bad_arguments` if an experiment cannot be run as it is. It is called before anything is started. */
 export function checkExperiment(experiment: Experiment): void {
   warnOfUnknownOptions('runExperiment', experiment, KNOWN);
   const { nemesis, name, nodes, workload, timeLimitSeconds, concurrency, ratePerSecond, keys } = experiment;
-  // Experiments also come from JavaScript.
+  // Experiments may also come from untyped JavaScript.
   const names: readonly string[] = WORKLOAD_NAMES;
   if (typeof workload !== 'object' && !names.includes(workload))
     throw wrong('workload', `one of ${names.join(', ')}, or a workload`, workload);

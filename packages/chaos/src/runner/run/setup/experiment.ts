@@ -18,7 +18,7 @@ interface OlderExperimentFields {
 
 /** Everything about a run. */
 export interface Experiment extends OlderExperimentFields {
-  /** Names the folder of its runs: letters, digits, dots, dashes. */
+  /** The name of the folder for the experiment's runs. It may contain letters, digits, dots and dashes. */
   readonly name: string;
   /** The ids of the nodes, such as `n1`. */
   readonly nodes: readonly string[];
@@ -30,20 +30,23 @@ export interface Experiment extends OlderExperimentFields {
   readonly makeClient?: MakeClient;
   readonly workload: WorkloadName | Workload;
   /**
-   * Workloads that a few extra processes run. The client needs `call` for those of ordered keys, and `transact` for
-   * `list-append`, which is checked as strict serializable. Default: none.
+   * Workloads that a few extra processes run. The client needs the method `call` for the workloads of ordered keys, and
+   * `transact` for `list-append`, which is checked as strict serializable. Default: none.
    */
   readonly extraWorkloads?: readonly ExtraWorkloadName[];
-  /** Default: none; then the run proves that the system works, not that it survives. */
+  /** Default: none. A run without a nemesis shows only that the system works, and not that it survives faults. */
   readonly nemesis?: Nemesis;
   readonly seed: number;
-  /** How long faults are injected; set-up and final reads come on top. */
+  /** How long faults are injected. The set-up and the final reads take additional time. */
   readonly timeLimitSeconds: number;
-  /** @internal Set if the run goes on beyond `timeLimitSeconds` until its goals are met. */
+  /** @internal Set if the run continues beyond `timeLimitSeconds` until its goals are met. */
   readonly isOpenEnded?: boolean;
-  /** How many nodes may be down or cut off while the system still takes writes. Default: it promises nothing. */
+  /**
+   * How many nodes may be down or cut off while the system still accepts writes. By default, the system makes no such
+   * promise.
+   */
   readonly tolerates?: number;
-  /** The share of the operations that must succeed, from 0 to 1. Default: it promises nothing. */
+  /** The share of the operations that must succeed, from 0 to 1. By default, the system makes no such promise. */
   readonly availability?: number;
   /** @internal */
   readonly stricterThan?: RunStart['stricterThan'];
@@ -53,21 +56,22 @@ export interface Experiment extends OlderExperimentFields {
   readonly ratePerSecond: number;
   /** The timeout of an operation. Default 2000. */
   readonly operationTimeoutMs?: number;
-  /** With fewer successful operations the verdict is `unknown`. Default: a quarter of those planned. */
+  /** With fewer successful operations, the verdict is `unknown`. Default: a quarter of the planned operations. */
   readonly minOperations?: number;
   /** The rules that the system does not promise to keep. The verdict names them. Default: none. */
   readonly waive?: readonly Rule[];
-  /** Makes a run inconclusive if the runner had to assume what the test does not declare. Default false. */
+  /** Makes a run inconclusive if the runner had to assume something that the test does not declare. Default false. */
   readonly strict?: boolean;
   /** How many keys are in use at a time. Default 8. */
   readonly keys?: number;
   /** Whether the nodes log Raft events; if so, a run without any is inconclusive. Default true. */
   readonly hasRaftLogs?: boolean;
-  /** How long the workload continues without faults after the last heal, at the least. Default 3000. */
+  /** The minimum time for which the workload continues without faults after the last heal. Default 3000. */
   readonly quietMs?: number;
   /**
-   * The time within which a leader must be elected and every node must answer: at the start, and after the
-   * last heal, when the system must also take writes again. A client's `setup` and the initial and final operations are retried as long. Default 30,000.
+   * The time within which a leader must be elected and every node must answer. It applies at the start, and again after
+   * the last heal, when the system must also accept writes again. A client's `setup` and the initial and final
+   * operations are retried for the same length of time. Default 30,000.
    */
   readonly startTimeoutMs?: number;
   /**
@@ -76,7 +80,8 @@ export interface Experiment extends OlderExperimentFields {
    */
   readonly callTimeoutMs?: number;
   /**
-   * Called after the nodes have stopped. Returns further problems as sentences; a run with any is not valid.
+   * Called after the nodes have stopped. Returns further problems as sentences. If it returns any, the run is not
+   * valid.
    */
   readonly finalCheck?: () => Promise<readonly string[]>;
 }

@@ -6,8 +6,9 @@ import type { NodeStatus } from '../../environment/system.ts';
 import type { CallGuard } from './call-guard.ts';
 
 /**
- * A `change` that hangs makes the run inconclusive. A `query` may time out now and then, as may any other method that returns
- * a promise. `form` has the deadline of the start, and `shutDown` that of its fault, since a grace period may be long.
+ * The kind of each method. A `change` that hangs makes the run inconclusive. A `query` may time out now and then, as
+ * may any other method that returns a promise. `form` is limited by the deadline of the start instead. `shutDown` is
+ * limited by the deadline of its fault, since a grace period may be long.
  */
 const METHODS: Readonly<Record<string, string>> = {
   'environment.start': 'change',
@@ -56,14 +57,18 @@ const METHODS: Readonly<Record<string, string>> = {
   'system.form': 'unguarded',
 } satisfies Partial<Record<MethodName, 'change' | 'query' | 'unguarded'>>;
 
-/** The same environment, in which every asynchronous method, also of its system and its pool, has a deadline. */
+/**
+ * Wraps the environment so that every asynchronous method has a deadline, including the methods of its system and its
+ * pool.
+ */
 export function guardEnvironment(
   environment: Environment,
   guard: CallGuard,
   timeoutMs: number,
   { facilities = [], startTimeoutMs = 0 }: Pick<EnvironmentOptions, 'facilities' | 'startTimeoutMs'> = {},
 ): Environment {
-  // To set clocks, the start waits until the nodes listen with libfaketime.
+  // If the run sets clocks, the start needs more time, because it waits until the nodes are listening with libfaketime
+  // loaded.
   const startMs =
     environment.startTimeoutMs ?? (facilities.includes('clock') ? startTimeoutMs + timeoutMs : 0);
   const wrapper = EnvironmentWrapper.of(environment);
@@ -81,7 +86,10 @@ export function guardEnvironment(
   return wrapper.environment;
 }
 
-/** Checks what the `status` of a system returned. A missing term is 0; one that JSON carries as a string is a number. */
+/**
+ * Validates the result of a system's `status`. A missing term becomes 0, and a term that is given as a string is
+ * converted to a number.
+ */
 function readStatus(found: unknown, guard: CallGuard): NodeStatus {
   const { role, term } = (found ?? {}) as Partial<Record<keyof NodeStatus, unknown>>;
   const number = Number(term ?? 0);

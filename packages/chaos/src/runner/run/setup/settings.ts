@@ -24,7 +24,7 @@ function seconds(least: number): z.ZodType<number> {
   });
 }
 
-/** A list, or a text with commas. */
+/** A list, or a comma-separated string. */
 export const list: z.ZodType<string[]> = z
   .union([z.string(), z.array(z.string())])
   .transform((given) =>
@@ -44,7 +44,7 @@ export const runName = z
 
 const MAX_NODES = 9;
 
-/** The name of a node is also that of its log file. */
+/** A node's name must be a valid file name, because it is also the name of the node's log file. */
 function areNodeNames(names: readonly string[], most: number): boolean {
   const areDistinct = new Set(names).size === names.length;
   return areDistinct && names.length <= most && names.every((name) => /^\w[\w.-]*$/.test(name));

@@ -1,9 +1,12 @@
 import { poll } from '../../../util/retry.ts';
 
-/** A sequence acts on the first write of a leader, before many more follow. */
+/** The interval is short so that a sequence can react to a leader's first write before many more writes follow. */
 const POLL_MS = 5;
 
-/** The one wait for a condition on the view of a run. False after `timeoutMs` on the clock `nowMs`, or when `signal` is aborted. */
+/**
+ * Waits for a condition on the view of a run. All such waits use this function. Resolves to false after `timeoutMs` on
+ * the clock `nowMs`, or when `signal` is aborted.
+ */
 export async function untilView(
   condition: () => boolean,
   timeoutMs: number,

@@ -14,11 +14,11 @@ export interface Candidate {
 
 /** A plan of this many faults is short enough to understand at a glance. */
 export const FEW_FAULTS = 3;
-/** The start and the end of a run take about this long, so shorter faults are repeated. */
+/** Starting and ending a run takes about this long, so a shorter plan is repeated to fill a similar time. */
 const FILL_MS = 8000;
-/** How many of the likeliest faults the first plans have. */
+/** The sizes of the first plans that are tried. Each plan contains this many of the likeliest faults. */
 const WINDOWS = [1, 3, 8, Infinity];
-/** A plan without faults lasts at most this many times as long. */
+/** A plan without faults lasts at most this multiple of `FILL_MS`. */
 const MOST_TIMES_WITHOUT_FAULTS = 4;
 
 export function candidateOf(faults: readonly PlayedFault[], leastTimes = 1): Candidate {
@@ -37,7 +37,10 @@ export function windowsAround({ suspects, seconds = Infinity }: Failure): Candid
   return [...sizes].map((size) => candidateOf(suspects.slice(0, size)));
 }
 
-/** The candidates with fewer faults or steps. Those that are most likely to fail, and that remove most, come first. */
+/**
+ * The candidates with fewer faults or steps. Candidates come first if they are the most likely to fail and remove the
+ * most.
+ */
 export function simplerThan({ faults, times }: Candidate): Candidate[] {
   const half = Math.ceil(faults.length / 2);
   const groups = faults.length > FEW_FAULTS ? [faults.slice(0, half), faults.slice(half)] : [];
@@ -58,7 +61,10 @@ export function simplerThan({ faults, times }: Candidate): Candidate[] {
     .map((list) => candidateOf(list, list.length === 0 ? 1 : times));
 }
 
-/** A single sequence repeats its own rounds, and so only lasts longer. */
+/**
+ * Turns a candidate into a plan. A single sequence is prolonged instead of being repeated, because it repeats its own
+ * rounds.
+ */
 export function planOf({ faults: played, times }: Candidate, original: FaultPlan): FaultPlan {
   const faults = played.map(({ lastedMs: _, goal: __, isFiller: ___, ...fault }) => fault);
   const [first] = faults;
@@ -66,7 +72,8 @@ export function planOf({ faults: played, times }: Candidate, original: FaultPlan
     return { ...original, faults, leftOut: [], timeLimitSeconds: (times * FILL_MS) / 1000 };
   if (times === 1 || faults.length > 1 || optionalStepsOf(first) === undefined)
     return keepFaults(original, faults, times);
-  // A sequence finishes its least number of rounds, which may take far longer than was planned.
+  // Use the time that the sequence really lasted. It always finishes its minimum number of rounds, which may take far
+  // longer than was planned.
   const { lastedMs } = played[0] as PlayedFault;
   const longer = { ...first, stopMs: first.startMs + Math.round(times * lastedMs) };
   return keepFaults(

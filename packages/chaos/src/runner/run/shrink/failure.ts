@@ -15,7 +15,9 @@ import type { RunFolder } from '../storing/run-folder.ts';
 const report = z.object({ verdict: z.string() });
 const named = report.extend({ name: z.string() });
 
-/** Results of older releases lack some of these, and a caller of `shrinkFaults` may pass on only the verdict. */
+/**
+ * The results of older releases lack some of these fields, and a caller of `shrinkFaults` may pass on only the verdict.
+ */
 const resultsSchema = report.extend({
   checks: z.array(named).default([]),
   rules: z.array(named).default([]),
@@ -51,13 +53,19 @@ export interface PlayedFault extends ScheduledFault {
 export interface Failure {
   /** The names of the checks that found a violation. */
   readonly kinds: readonly string[];
-  /** The errors of its crashes, and their places in the program, without the numbers that differ from run to run. */
+  /**
+   * The errors of the run's crashes and their locations in the program, without the numbers that differ from run to
+   * run.
+   */
   readonly errors: readonly string[];
   /** In seconds since the start of the run. */
   readonly seconds: number | undefined;
-  /** The faults that were injected, the likeliest cause first. A repeated fault is there once, under the id of its first time. */
+  /**
+   * The faults that were injected, with the likeliest cause first. A repeated fault is listed once, under the id of its
+   * first injection.
+   */
   readonly suspects: readonly PlayedFault[];
-  /** How often the run had begun its repeated faults. */
+  /** How many repetitions of the plan's faults the run had begun. */
   readonly times: number;
 }
 
@@ -87,7 +95,7 @@ export async function readFailedRun(
   return { plan, failure: toFailure(results, plan.faults) };
 }
 
-/** `faults`: those of the plan that the run had, each once. */
+/** `faults` lists the faults of the run's plan, each only once. */
 export function toFailure(given: object, faults: FaultPlan['faults']): Failure {
   const results = resultsSchema.parse(given);
   const { checks, rules, keys, invariants, firstViolationSeconds: seconds } = results;
@@ -116,7 +124,10 @@ function errorsOf(log: readonly string[]): string[] {
   return lines.map((line) => line.replaceAll(/(\.[a-z]+:\d+|line \d+)|0x[\da-f]+|\d+/gi, '$1'));
 }
 
-/** A crash with another error is another bug. If nothing is known of a failure, any counts. */
+/**
+ * Whether two failures are of the same kind. A crash with a different error is a different bug. If the kind of either
+ * failure is unknown, they count as the same.
+ */
 export function isSameKind(found: Failure, wanted: Failure): boolean {
   const isSameError =
     wanted.errors.length === 0 || found.errors.some((error) => wanted.errors.includes(error));
@@ -135,8 +146,9 @@ function originOf(id: string, faults: FaultPlan['faults']): ScheduledFault | und
 }
 
 /**
- * A fault that was in force at the violation comes first. Then come those that the verdict names, such as all between a write and
- * the read that lacks it, and then the others by their distance from these.
+ * Sorts faults by how likely they are to be the cause. Faults that were active at the violation come first. Next come
+ * faults that the verdict names, such as the faults between a write and the read that lacks it. The other faults follow
+ * in order of their distance from these.
  */
 function byLikelihood(windows: readonly Window[], results: Results): Window[] {
   const time = (results.firstViolationSeconds ?? Infinity) * 1e9;
@@ -145,7 +157,7 @@ function byLikelihood(windows: readonly Window[], results: Results): Window[] {
   const inForce = begun.filter(({ to }) => time < Infinity && (to ?? Infinity) >= time);
   const last = windows.indexOf(named.at(-1) ?? begun.at(-1) ?? (windows[0] as Window));
   const ends = [...named.slice(-1), ...named.slice(0, 1)];
-  // What came after the violation showed is seldom its cause.
+  // A fault that came after the violation became visible is seldom its cause, so its distance counts double.
   const distance = (window: Window): number => {
     const after = windows.indexOf(window) - last;
     return after > 0 ? 2 * after : -after;

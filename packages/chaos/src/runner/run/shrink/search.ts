@@ -1,10 +1,14 @@
-// Shrinking has three phases: it makes the violation happen again, removes faults and steps, and measures how often the rest
-// fails. A run takes seconds and may pass by chance, so each phase gives its candidates turns, and stops at the first failure.
+// Shrinking has three phases. It reproduces the violation, removes faults and steps, and measures how often the
+// remaining plan fails. A run takes seconds and may pass by chance, so each phase runs its candidates in rotation, and
+// stops at the first failure.
 import { candidateOf, FEW_FAULTS, simplerThan, windowsAround, type Candidate } from './candidates.ts';
 import type { Failure } from './failure.ts';
 import { noRuns, type Hit, type Tally, type Trials } from './trials.ts';
 
-/** A candidate is given up once a plan that fails as often as the current one would have failed with this probability. */
+/**
+ * A candidate is given up after a number of passing runs. That number is chosen so that a plan with the failure rate of
+ * the current plan would have failed with this probability by then.
+ */
 const CONFIDENCE = 0.9;
 const MOST_PASSES = 8;
 const START_AND_END_SECONDS = 8;
@@ -16,13 +20,16 @@ const MEASURING_SHARE = 0.45;
 const TOO_MANY_PASSES = 3;
 
 export interface Limits {
-  /** The fewest passes after which a candidate is given up. */
+  /** The minimum number of passing runs before a candidate is given up. */
   readonly leastPasses: number;
   /** The time, summed over all runs, after which a plan of few faults is accepted as it is. */
   readonly aimMs: number;
 }
 
-/** The nearest faults get most of the time. Those that have passed twice are played twice as often, up to four times. */
+/**
+ * Tries to reproduce the violation. The faults nearest to it get most of the time. After every two passing runs, a
+ * small candidate is repeated twice as often, up to a factor of four.
+ */
 export async function reproduce(trials: Trials, failure: Failure): Promise<Hit | undefined> {
   const secondsOf = (candidate: Candidate): number =>
     START_AND_END_SECONDS + trials.planOf(candidate).timeLimitSeconds;
@@ -42,7 +49,7 @@ export async function reproduce(trials: Trials, failure: Failure): Promise<Hit |
   return undefined;
 }
 
-/** Calls `onHit` for each simpler plan that fails. Returns whether all candidates have had their passes. */
+/** Calls `onHit` for each simpler plan that fails. Returns whether every candidate has had its full number of runs. */
 export async function reduce(
   trials: Trials,
   first: Hit,
@@ -50,7 +57,8 @@ export async function reduce(
   onHit: (hit: Hit) => Promise<void>,
 ): Promise<boolean> {
   const keptRuns = Math.min(MEASURED_RUNS.full, Math.floor(trials.runsLeft / 3));
-  // A violation that was slow to come back is rare, even if the plan that brought it back failed at once.
+  // If the violation took many runs to reproduce, it is rare. That holds even if the plan that finally reproduced it
+  // failed on its first run.
   const leastPasses = passesFor(trials.total, limits.leastPasses);
   for (let hit = first; ;) {
     const current = reachedIn(hit);
@@ -73,14 +81,15 @@ export interface Measured {
 }
 
 /**
- * Finds a plan that fails at least every second time: the last of `hits`, a longer one, or the one before. Only new runs count, since a plan
- * that was chosen because it failed has a rate that is too high.
+ * Finds a plan that fails in at least half of its runs. It tries the last plan in `hits`, longer versions of that plan,
+ * and the plan before it. Only new runs count, because the earlier failure rate of a plan that was chosen for failing
+ * is biased upwards.
  */
 export async function measure(trials: Trials, hits: readonly Hit[], { aimMs }: Limits): Promise<Measured> {
   const last = hits.at(-1) as Hit;
   const simplest = reachedIn(last);
   const once = last.failure.times === 1 && simplest.faults.length > 1 ? [{ ...simplest, times: 1 }] : [];
-  // A plan that fails once in four runs must be three times as long to fail in most.
+  // A plan that fails once in four runs must be three times as long in order to fail in most runs.
   const longer = [3, 6].map((factor) => ({ ...simplest, times: factor * simplest.times }));
   const earlier = hits.slice(-2, -1).map(reachedIn);
   function* ladder(): Iterable<Candidate> {
@@ -92,7 +101,7 @@ export async function measure(trials: Trials, hits: readonly Hit[], { aimMs }: L
   for (const candidate of ladder()) {
     const tally = noRuns();
     let hit = hits.find((one) => trials.tallyOf(one.candidate) === trials.tallyOf(candidate));
-    // A run that fails ends early, so one that passes may take twice the mean.
+    // A failing run ends early, so a passing run may take twice the mean time.
     const isLate = (): boolean => trials.total.milliseconds + 2 * meanMs(tally) > aimMs;
     while (trials.runsLeft > 0 && tally.runs < MEASURED_RUNS[isLate() ? 'few' : 'full']) {
       hit = (await trials.run(candidate, tally)) ?? hit;
@@ -105,7 +114,7 @@ export async function measure(trials: Trials, hits: readonly Hit[], { aimMs }: L
   return best;
 }
 
-/** How many runs of a plan show its violation with this probability. */
+/** How many runs of a plan are needed to show its violation with this probability. */
 export function runsFor(probability: number, tally: Pick<Tally, 'runs' | 'failures'>): number {
   return Math.ceil(Math.log(1 - probability) / Math.log(1 - rateOf(tally)));
 }
@@ -118,7 +127,10 @@ function reachedIn({ candidate, failure }: Hit): Candidate {
   return faults.length === candidate.faults.length ? { ...candidate, faults } : candidateOf(faults);
 }
 
-/** Laplace's rule of succession, since one failure in one run does not make a failure certain. */
+/**
+ * Estimates the failure rate by Laplace's rule of succession, since one failure in one run does not mean that every run
+ * fails.
+ */
 function rateOf({ runs, failures }: Pick<Tally, 'runs' | 'failures'>): number {
   return (failures + 1) / (runs + 2);
 }

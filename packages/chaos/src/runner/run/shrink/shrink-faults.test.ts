@@ -87,7 +87,7 @@ describe('shrinking a failed run', () => {
     expect(text).toContain('to: kill, twice.\nHit rate:   fails in 10 of 10 runs of about 12 s each');
   });
 
-  it('starts from the faults that the verdict names, however long after the lost write', async () => {
+  it('starts from the faults that the verdict names, even if they came long after the lost write', async () => {
     const again = system(needing('f7'));
     await shrinkFaults(
       await storedRun({ firstViolationSeconds: 1, faultsBeforeViolation: ['f6', 'f7'] }),
@@ -114,7 +114,7 @@ describe('shrinking a failed run', () => {
     expect(kindsOfIds((await shrinkFaults(await storedRun(), again, { maxRuns: 60 })).plan)).toEqual(['f9']);
   });
 
-  it('repeats a fault that seldom shows the bug until most runs fail, in eight of ten searches', async () => {
+  it('repeats a fault that seldom shows the bug until most runs fail, and succeeds in eight of ten searches', async () => {
     const chancesOf = (plan: FaultPlan): string[] => idsOf(plan).filter((id) => id.startsWith('f10'));
     let successes = 0;
     for (let seed = 1; seed <= 20; seed++) {
@@ -209,7 +209,7 @@ describe('shrinking a failed run', () => {
     expect(kindsOfIds((await shrinkFaults(await storedRun(), again, { attempts: 1 })).plan)).toEqual(['f9']);
   });
 
-  it('keeps the plan if no other fails, and ends when its runs are used up or it is aborted', async () => {
+  it('keeps the original plan if no other plan fails, and ends when its runs are used up or it is aborted', async () => {
     const folder = await storedRun();
     const never = system(needing('f13'));
     expect(await shrinkFaults(folder, never, { maxRuns: 5 })).toMatchObject({
@@ -231,7 +231,7 @@ describe('shrinking a failed run', () => {
     await expect(readFaultPlan(join(folder.path, 'none'))).rejects.toMatchObject({ code: 'unreadable_file' });
   });
 
-  it('keeps faults together that overlapped', () => {
+  it('keeps overlapping faults together', () => {
     const inner = { id: 'inner', startMs: 13_000, stopMs: 14_000, action: { kind: 'pause' } };
     const plan = { ...PLAN, faults: [...PLAN.faults, inner] };
     const kept = plan.faults.filter(({ id }) => ['f3', 'inner'].includes(id));
@@ -239,7 +239,7 @@ describe('shrinking a failed run', () => {
   });
 });
 
-it('names a fault of which only a repetition is left', () => {
+it('describePlan names a fault even if only its repetition is left', () => {
   const faults = [{ id: 'f1#2', startMs: 0, stopMs: 1, action: { kind: 'kill' } }];
   expect(describePlan({ ...PLAN, faults })).toBe('kill');
 });

@@ -16,9 +16,15 @@ import { Trials, type Hit, type RunAgain, type Tally } from './trials.ts';
 export type { RunAgain };
 
 export interface ShrinkFaultsOptions {
-  /** The fewest passes after which a set of faults counts as harmless; a rare violation gets more. Default 3. */
+  /**
+   * The minimum number of passing runs after which a set of faults counts as harmless. More runs are made if the
+   * violation is rare. Default 3.
+   */
   readonly attempts?: number | undefined;
-  /** The most runs to spend. Default: 40, and fewer if a plan of three faults is found and measured within five minutes. */
+  /**
+   * The maximum number of runs. The default is 40, but fewer are used if a plan of three faults is found and measured
+   * within five minutes.
+   */
   readonly maxRuns?: number | undefined;
   /** When aborted, no further run begins, and the shortest plan so far is stored. */
   readonly signal?: AbortSignal | undefined;
@@ -27,16 +33,19 @@ export interface ShrinkFaultsOptions {
 }
 
 export interface ShrunkFaults {
-  /** A short plan that was seen to fail: the original one if no other did. */
+  /** A short plan that was seen to fail. It is the original plan if no other plan failed. */
   readonly plan: FaultPlan;
   /** Where `plan` is stored. */
   readonly file: string;
   /** A run in which `plan` failed. */
   readonly folder: RunFolder;
   readonly runs: number;
-  /** Whether leaving out each fault and step of `plan` was tried, before the runs or the time were used up. */
+  /**
+   * Whether shrinking has tried to leave out each fault and each step of `plan` before the runs or the time were used
+   * up.
+   */
   readonly complete: boolean;
-  /** The runs that measured how often `plan` fails, and their time together. Missing if there were none. */
+  /** The runs that measured how often `plan` fails, and their total time. Missing if there were no such runs. */
   readonly measured?: Readonly<Tally>;
 }
 

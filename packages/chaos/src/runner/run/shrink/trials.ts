@@ -62,7 +62,7 @@ export class Trials {
     return tally;
   }
 
-  /** `measured` counts the run too. */
+  /** Runs a candidate once. The run is also added to the tally `measured`. */
   async run(candidate: Candidate, measured = noRuns()): Promise<Hit | undefined> {
     const { runAgain, signal, print, failure: wanted } = this.#options;
     const plan = this.planOf(candidate);

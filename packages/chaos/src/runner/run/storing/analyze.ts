@@ -21,7 +21,7 @@ export interface AnalyzeOptions {
   readonly timeLimitMs?: number | undefined;
   /** The workload of the run, if the test defined it. Its checkers may have changed since. */
   readonly workload?: Workload | undefined;
-  /** Judges a run of `list-append`, `rw-register` or `bank` by this level in place of its own. */
+  /** Judges a run of `list-append`, `rw-register` or `bank` at this isolation level instead of the run's own level. */
   readonly isolation?: IsolationLevelName | undefined;
 }
 
@@ -86,7 +86,7 @@ export async function analyzeFolder(
   const { records, results: found } = await checkFolder(folder, options, checks);
   if (records.check.view.run === undefined && options.workload === undefined)
     await refuseOtherCheckers(folder, found);
-  // The stored results may be all that is left of the missing events.
+  // Do not overwrite the stored results of a truncated history. They may be all that is left of the missing events.
   const isStored = !hasReason(found.causes, 'truncated');
   if (isStored) await keepOtherResults(folder, found.verdict);
   const changes = await remarkOnOtherResults(folder, found.verdict);
@@ -103,8 +103,8 @@ export async function checkFolder(
 ): Promise<{ records: RunRecords; results: Results }> {
   const json = await folder.readText('experiment');
   const experiment = parse(folder, 'experiment', experimentRecord, json) as ExperimentRecord;
-  // The clocks file is written after the run's problems (`troubles`), without which a verdict could be a
-  // false `valid`.
+  // The clocks file marks a finished run, because it is written after the run's problems (`troubles`). Without these
+  // problems, the verdict could wrongly be `valid`.
   if (!existsSync(folder.file('clocks'))) {
     const hasModel = experiment.workload === experiment.model || experiment.workloadOptions === undefined;
     const advice = `; \`seaworthy-chaos check ${folder.file('history')} --model ${experiment.model}\` checks only its history`;
@@ -137,8 +137,8 @@ export async function checkFolder(
 const storedChecks = z.object({ checks: z.array(z.object({ name: text, verdict: text })) });
 
 /**
- * Older releases recorded a test's own checker as the built-in one if the two looked alike. That shows only when a
- * checker finds nothing where one of its name had found a violation.
+ * Older releases recorded a test's own checker as the built-in checker if the two looked alike. This can be detected
+ * only when a checker finds nothing although the stored results have a violation from a checker of the same name.
  */
 async function refuseOtherCheckers(folder: RunFolder, { checks = [] }: Results): Promise<void> {
   const stored = await readFile(folder.file('results'), 'utf8')

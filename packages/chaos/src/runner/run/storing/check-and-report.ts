@@ -22,9 +22,9 @@ import type { RunFolder } from './run-folder.ts';
 export interface RunRecords {
   readonly experiment: ExperimentRecord;
   readonly workload: Workload | undefined;
-  /** It has observed the whole history. */
+  /** The check, which has already observed the whole history. */
   readonly check: HistoryCheck;
-  /** It is iterated several times. */
+  /** The history, which is iterated several times. */
   readonly history: Iterable<HistoryEvent>;
   readonly clocks: readonly ClockSample[];
 }
@@ -102,7 +102,8 @@ export async function concludeAndStore(
     await folder.writeJson('experiment', records.experiment);
     await folder.writeClocks(records.clocks);
   };
-  // Even if a checker fails or is killed, `analyze` can then check the run. A failure to write shows again below.
+  // Complete the folder first, so that `analyze` can check the run even if a checker fails or is killed. A write error
+  // is ignored here, because it will recur below.
   if (errors.length === 0) await complete().catch(() => undefined);
   const results = await finishCheck(folder, records, checks).catch((error: unknown) => {
     throw errors.at(-1) ?? error;
@@ -138,8 +139,8 @@ export async function storeResults(folder: RunFolder, records: RunRecords, resul
 }
 
 /**
- * The fault kinds that must have taken effect. Older records do not say which were requested: there, only the
- * injected kinds count, or all of them if none was injected.
+ * The kinds of faults that must have taken effect. Older records do not say which kinds were requested. For such a
+ * record, only the injected kinds are required, or all kinds if none was injected.
  */
 function requiredKinds(experiment: ExperimentRecord, { faults }: RunView): readonly string[] {
   const { nemeses, demandsEveryKind = false } = experiment;

@@ -15,7 +15,7 @@ function judging(verdict: Verdict): Workload {
   return { name: 'tickets', generator: { f: 'take' }, checker: () => ({ verdict }) };
 }
 
-it('keeps the results and the report that another verdict replaces, and says so each time', async () => {
+it('analyze keeps the earlier results and report when the verdict changes, and remarks on the change each time', async () => {
   const { folder } = await runInMemory({
     workload: judging('invalid'),
     client: clientOf(() => ({ type: 'ok' })),

@@ -13,7 +13,7 @@ import type { RunFolder } from './run-folder.ts';
 
 const storedVerdict = z.object({ verdict: z.enum(['valid', 'invalid', 'unknown']) });
 
-/** Copies the stored results and their report, unless they have this verdict. */
+/** Makes copies of the stored results and their report, unless the stored verdict equals `verdict`. */
 export async function keepOtherResults(folder: RunFolder, verdict: Verdict): Promise<void> {
   if (((await readVerdict(folder.file('results'))) ?? verdict) === verdict) return;
   const number = numbersOfKept(folder).length + 1;
@@ -26,7 +26,10 @@ export async function keepOtherResults(folder: RunFolder, verdict: Verdict): Pro
   }
 }
 
-/** A sentence for each other verdict that the run has had, which names the first files with that verdict. */
+/**
+ * Returns a sentence for each different verdict that the run has had. The sentence names the first files with that
+ * verdict.
+ */
 export async function remarkOnOtherResults(folder: RunFolder, verdict: Verdict): Promise<string[]> {
   const remarks = new Map<Verdict, string>();
   for (const number of [...numbersOfKept(folder), undefined]) {
@@ -48,7 +51,7 @@ function numbersOfKept(folder: RunFolder): number[] {
   return numbers;
 }
 
-/** Without a number, the current file. */
+/** The path of a kept copy, or of the current file if `number` is undefined. */
 function keptFile(folder: RunFolder, name: 'results' | 'report', number: number | undefined): string {
   return number === undefined ? folder.file(name) : folder.file(name).replace(/\.\w+$/, `-${number}$&`);
 }

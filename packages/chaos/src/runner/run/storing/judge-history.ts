@@ -11,14 +11,14 @@ import { invariantsChecker } from '../../verdict/store-checkers.ts';
 import { builtInWorkload } from '../../workloads/resolve-workload.ts';
 
 export interface JudgeOverrides extends CheckLimits {
-  /** Options of the workload that replace those of the run, such as `consistency` or `isolation`. */
+  /** Options of the workload, such as `consistency` or `isolation`, that override the options of the run. */
   readonly options?: Readonly<Record<string, Json>>;
 }
 
 /**
- * The verdict of a run from its history alone, whose first note must describe it. Only the nodes' logs and the events
- * of `keys.jsonl` go unchecked. `history` is iterated several times. Throws `bad_arguments` if
- * the run had checkers of its own.
+ * Derives the verdict of a run from its history alone. The first note of the history must describe the run. Only the
+ * nodes' logs and the events of `keys.jsonl` are left unchecked. `history` is iterated several times. Throws
+ * `bad_arguments` if the run had custom checkers.
  */
 export async function judgeHistory(
   history: Iterable<HistoryEvent>,

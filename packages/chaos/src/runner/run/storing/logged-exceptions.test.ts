@@ -16,7 +16,7 @@ const STOPPED = {
   firstViolationSeconds: 31,
 } as const;
 
-/** The nodes n1 and n2 log `text` at 30 s, and another thread goes on. */
+/** The nodes n1 and n2 log `text` at 30 s, and another thread keeps logging afterwards. */
 function remarksOn(text: string, outcome: Parameters<typeof remarkOnExceptions>[2]): string[] {
   const path = mkdtempSync(join(tmpdir(), 'seaworthy-exceptions-'));
   onTestFinished(() => rmSync(path, { recursive: true }));
@@ -31,13 +31,13 @@ function remarksOn(text: string, outcome: Parameters<typeof remarkOnExceptions>[
 it.each([
   [PYTHON, `File "/src/p.py", line 4, in get | KeyError: 'n1'`],
   [JAVA, 'Exception in thread "apply" java.lang.IllegalStateException: gap | at J.apply(J.java:5)'],
-])('quotes the exception of a thread whose process kept running (%#)', (text, quote) => {
+])('a remark quotes the exception of a thread whose process kept running (%#)', (text, quote) => {
   const remarks = [`n1 logged an exception without exiting (as did n2): ${quote}`];
   expect(remarksOn(text, STOPPED)).toEqual(remarks);
   expect(remarksOn(text, { operations: { ok: 0 } })).toEqual(remarks);
 });
 
-it('quotes no exception that the service has survived, and no error without a trace', () => {
+it('no remark quotes an exception that the service has survived, or an error without a stack trace', () => {
   expect(remarksOn(PYTHON, { operations: { ok: 9 } })).toEqual([]);
   expect(remarksOn(PYTHON, { ...STOPPED, firstViolationSeconds: 60 })).toEqual([]);
   expect(remarksOn('Error: refused\n', STOPPED)).toEqual([]);

@@ -12,7 +12,10 @@ type Outcome = Pick<Results, 'rules' | 'crashes' | 'firstViolationSeconds'> & {
   readonly operations: Pick<Results['operations'], 'ok'>;
 };
 
-/** Quotes one node's exception if the system stopped serving, or never served. A crash has a quote of its own. */
+/**
+ * Quotes one node's exception if the system stopped serving, or never served. Nodes that crashed are skipped, because a
+ * crash is quoted separately.
+ */
 export function remarkOnExceptions(folder: RunFolder, nodes: readonly string[], outcome: Outcome): string[] {
   const { rules = [], crashes = [], firstViolationSeconds = 0, operations } = outcome;
   const hasStopped = rules.some(({ name, verdict }) => name === 'liveness' && verdict === 'invalid');

@@ -32,7 +32,8 @@ export function atIsolation(workload: Workload, isolation: IsolationLevel, sourc
     );
   const options = { ...known, isolation };
   const { checker, rules = [], final } = builtInWorkload(name, options) as Workload;
-  // The final reads are repeated for as long as the check of durability at this level asks.
+  // Replace the built-in final reads too, because how long they are repeated depends on the durability check at this
+  // level.
   const hasOwnFinal = workload.final !== builtInFinal(workload);
   return {
     ...workload,

@@ -35,7 +35,7 @@ describe('RunFolder', () => {
   const second = parseInstant('2026-03-01T11:31:00Z');
 
   it('names the store in its error if the store exists but no run can be created in it', async () => {
-    // Permissions do not stop root; the limit of 4096 bytes on a path does.
+    // Use a path that exceeds the limit of 4096 bytes, because missing permissions would not stop root.
     const store = root.padEnd(4085, `/${'x'.repeat(99)}`);
     await expect(RunFolder.create(store, 'a', first)).rejects.toMatchObject({ code: 'bad_arguments' });
   });

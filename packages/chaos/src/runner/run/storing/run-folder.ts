@@ -64,7 +64,9 @@ export class RunFolder {
     }
   }
 
-  /** Points `latest` at this run, among those of its name and among all. */
+  /**
+   * Points two `latest` links at this run: the link among the runs of the same name, and the link for the whole store.
+   */
   async becomeLatest(): Promise<void> {
     const parent = dirname(this.path);
     await pointAt(join(parent, 'latest'), basename(this.path));
@@ -122,7 +124,9 @@ export class RunFolder {
     }
   }
 
-  /** Copies a node's log to where runs keep it, unless it was written there. A node that logged nothing has none. */
+  /**
+   * Copies a node's log into the run's folder, unless it was written there. A node that logged nothing has no log file.
+   */
   async collectLog(node: string, from: string): Promise<void> {
     if (resolve(from) === resolve(this.logFile(node))) return;
     try {
@@ -133,7 +137,7 @@ export class RunFolder {
   }
 }
 
-/** The runs of a store: its own folders and no others, newest first. */
+/** Lists the runs in a store, newest first. Folders that are not runs are ignored. */
 export async function listRuns(store: string): Promise<{ name: string; run: string }[]> {
   const runs: { name: string; run: string }[] = [];
   for (const name of await folders(store)) {
@@ -160,26 +164,32 @@ async function writeWhole(path: string, text: string): Promise<void> {
   await rename(`${path}.tmp`, path);
 }
 
-/** A run does not need the link, and some file systems have none. */
+/**
+ * Updates a link. A failure causes only a warning, because a run does not need the link and some file systems do not
+ * support links.
+ */
 async function pointAt(link: string, target: string): Promise<void> {
   try {
     if (process.platform === 'win32') await replaceJunction(link, target);
     else await replaceSymlink(link, target);
   } catch (error) {
-    // A link that stayed would pass an earlier run off as this one.
+    // Remove the old link, which would otherwise make an earlier run look like this run.
     await unlink(link).catch(() => undefined);
     process.emitWarning(`${link} cannot point at this run: ${messageOf(error)}`);
   }
 }
 
 async function replaceSymlink(link: string, target: string): Promise<void> {
-  // Several runs may share a store.
+  // Use a unique temporary name, because several runs may share a store.
   const draft = `${link}.${randomUUID()}.tmp`;
   await symlink(target, draft);
   await rename(draft, link).finally(() => rm(draft, { force: true }));
 }
 
-/** An ordinary account of Windows may create junctions, but no symbolic links. A rename cannot replace one. */
+/**
+ * An ordinary Windows account may create junctions, but not symbolic links. A rename cannot replace a junction, so the
+ * old junction is removed first.
+ */
 async function replaceJunction(link: string, target: string): Promise<void> {
   await unlink(link).catch(() => undefined);
   await symlink(resolve(dirname(link), target), link, 'junction');

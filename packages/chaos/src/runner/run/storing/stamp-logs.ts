@@ -9,14 +9,17 @@ import type { RunFolder } from './run-folder.ts';
 
 /** Until a log file exists there is nothing to stamp. */
 const POLL_MS = { usual: 10, withoutLogs: 250 };
-/** However many events the history has, sizes are read only after this time for each node, which bounds the cost. */
+/**
+ * The minimum pause between two readings of the log sizes, per node. It bounds the cost, however many events the
+ * history has.
+ */
 const PAUSE_NS = 500_000;
 /** The log of the client programs. */
 const CLIENT = 'client';
 
 /**
- * Stamps the logs with the history's clock as they grow, until the returned function is called. Nodes write straight to their
- * files: a pipe through the runner would block them whenever the runner is busy.
+ * Records timestamps from the history's clock for the logs as they grow, until the returned function is called. Nodes
+ * write directly to their files, because a pipe through the runner would block them whenever the runner is busy.
  */
 export function stampLogs(
   environment: Pick<Environment, 'nodes' | 'pool' | 'logFile' | 'stampLogs'>,
@@ -28,7 +31,7 @@ export function stampLogs(
   let dueAt = 0;
   let hasWarned = false;
   let pollMs = POLL_MS.withoutLogs;
-  // The verdict does not depend on the stamps.
+  // An error causes only a warning, because the verdict does not depend on the timestamps.
   const attempt = (step: () => void): void => {
     try {
       step();

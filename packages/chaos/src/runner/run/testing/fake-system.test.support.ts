@@ -8,7 +8,7 @@ import type { Environment, NodeAddress } from '../../environment/environment.ts'
 import type { SystemUnderTest } from '../../environment/system.ts';
 import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
 
-/** A cluster that exists in memory alone: one store, and nodes that take turns in leading it. */
+/** A cluster that exists only in memory. It has one store, and its nodes take turns as leader. */
 export class FakeCluster implements Environment {
   readonly name = 'local';
   readonly description = 'a cluster in memory';
@@ -102,7 +102,7 @@ export class FakeCluster implements Environment {
   }
 }
 
-/** A client of the store in memory. `stale` reads answer what the store held some writes ago. */
+/** A client of the in-memory store. With `stale`, reads return the value that the store held a few writes ago. */
 export class FakeClient implements TestClient {
   readonly #cluster: FakeCluster;
   readonly #stale: boolean;

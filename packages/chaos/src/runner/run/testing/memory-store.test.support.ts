@@ -35,7 +35,10 @@ export class MemoryStore {
     return { type: 'ok', value: this.#result(f, key, value) };
   }
 
-  /** Loses everything, as a server without persistence does in a restart. The bank begins anew. */
+  /**
+   * Loses all data, as a server without persistence does in a restart. The bank's accounts return to their initial
+   * balances.
+   */
   forget(): void {
     this.lists.clear();
     this.cells.clear();
@@ -74,7 +77,7 @@ export class MemoryStore {
   }
 }
 
-/** A client that answers by a function of its node and the operation. */
+/** A client whose answers come from a function of its node and the operation. */
 export function clientOf(answer: (node: string, operation: Operation) => Outcome): Client {
   return ({ id }) => ({ invoke: (operation) => answer(id, operation) });
 }

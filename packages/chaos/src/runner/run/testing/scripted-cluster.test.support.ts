@@ -5,7 +5,7 @@ import type { RunOutcome } from '../run-experiment.ts';
 import type { Experiment } from '../setup/experiment.ts';
 import { clientOf, MemoryStore, runInMemory } from './memory-store.test.support.ts';
 
-/** Three nodes on one store. The first that is connected leads. */
+/** Three nodes that share one store. The first connected node is the leader. */
 export class Cluster extends ScriptedEnvironment {
   override nodes = ['n1', 'n2', 'n3'].map(addressOf);
   override bypasses = (): Promise<[]> => Promise.resolve([]);

@@ -24,7 +24,8 @@ export function casesOf(place: Place): Case[] {
     faults: [name],
     run: (sensors) => (isRefused(name) ? expectRefused : expectFelt)(sensors, name),
   }));
-  // These differ from their twins only in the clocks.
+  // A `-native` environment differs from its counterpart only in how it controls clocks, so only the clock faults are
+  // tested.
   if (place.endsWith('-native')) return singles.filter(({ title }) => title.includes('clock'));
   const pairs = PAIRS.flatMap(([a, b, both]) =>
     (a === b

@@ -6,7 +6,10 @@ import process from 'node:process';
 import vm from 'node:vm';
 import { Worker } from 'node:worker_threads';
 
-/** Milliseconds since 1970, by the name of the clock. Its source also runs in other realms. */
+/**
+ * Returns milliseconds since 1970, keyed by the name of the clock. The source code of this function is also run in
+ * other realms.
+ */
 function read() {
   const { Now } = globalThis.Temporal ?? {};
   const format = new Intl.DateTimeFormat('en-US', {

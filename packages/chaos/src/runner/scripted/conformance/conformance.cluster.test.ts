@@ -1,4 +1,4 @@
-// The part of the conformance test that every change gets. `nx run chaos:conformance` runs all of it.
+// The part of the conformance test that runs for every change. `nx run chaos:conformance` runs the whole test.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 
 import { temporaryFolder, type TemporaryFolder } from '../../environment/process/cleanup/temporary-folder.ts';

@@ -96,7 +96,7 @@ async function placementOf(
   return { system: { ...system, container }, env: 'docker' };
 }
 
-/** Each service is in two networks, and has another name in each. */
+/** Each service is in two networks, and has a different name in each network. */
 async function writeComposeFile(directory: string, image: string): Promise<string> {
   const by = (keys: readonly string[], make: (key: string) => unknown): object =>
     Object.fromEntries(keys.map((key) => [key, make(key)]));
@@ -116,7 +116,7 @@ async function writeComposeFile(directory: string, image: string): Promise<strin
   return path;
 }
 
-/** `startSystem` takes no program for Maelstrom. */
+/** Starts the sensors as programs for Maelstrom, which `startSystem` does not accept. */
 async function startOnStdio(directory: string): Promise<RunningSystem> {
   const environment = await createStdioEnvironment({
     name: 'sensor',

@@ -1,11 +1,12 @@
-// What a sensor can feel. A busy machine also delays and silences, so a sense must be absent before the fault and after it.
+// The effects that a sensor can detect, called senses. A busy machine can also cause delays and silence, so each effect
+// must be absent both before and after the fault.
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 
 import { NODES, SILENCE_MS, type Arrival, type Sensors } from './sensors.test.support.ts';
 
-/** Throws unless it holds. It is repeated up to a deadline. */
+/** Throws if its condition does not hold. It is retried until a deadline. */
 export type Check = () => Promise<void>;
 
 export interface Checks {
@@ -22,7 +23,10 @@ export const BITS_PER_SECOND = 128_000;
 export const JUMP_MS = 3 * 86_400_000 + 3_600_000;
 const FILE_BYTES = 200_000;
 
-/** A reading that `isFelt` during the fault, and `isUsual` before and after it. */
+/**
+ * A sense that is based on a reading. The reading must satisfy `isFelt` during the fault, and `isUsual` before and
+ * after the fault.
+ */
 function state<Value>(
   read: (sensors: Sensors) => Promise<Value>,
   isFelt: (value: Value) => boolean,
@@ -37,7 +41,10 @@ function state<Value>(
   };
 }
 
-/** Of the messages from n1 to n2, in every network. Usually all arrive once, and quickly. */
+/**
+ * A sense that is based on the messages from n1 to n2, in every network. Without a fault, all messages arrive once and
+ * quickly.
+ */
 function messages(
   options: { count: number } & Parameters<Sensors['send']>[1],
   isFelt: (arrivals: Arrival[]) => boolean,
@@ -58,7 +65,7 @@ export const delay = (delayMs: number): Sense =>
     (all) => all.length === 10 && all.every(({ ms }) => isAbout(ms, delayMs)),
   );
 
-/** Of ten messages, netem lets up to three pass at once. */
+/** Sends ten messages. The expected delay allows for netem letting up to three of them pass immediately. */
 export const throttling = (delayMs = 0): Sense =>
   messages(
     { count: 10, bytes: 1000 },
@@ -86,7 +93,7 @@ export const someDelay: Sense = state(
   (all) => all.some(({ ms }) => ms > DELAY_MS),
 );
 
-/** `expected`: how many links, or a pattern for their list. */
+/** `expected` is the number of cut links, or a pattern that the list of cut links must match. */
 export const cuts = (expected: number | RegExp): Sense =>
   state(
     (sensors) => sensors.cutLinks(),
@@ -137,7 +144,7 @@ export const slowness = (type: string, leastMs: number, more: object = {}): Sens
     (ms) => ms < leastMs / 2,
   );
 
-/** How many nodes have a new process afterwards, and whether their old one got SIGTERM. */
+/** Checks how many nodes have a new process afterwards, and whether their old process received SIGTERM. */
 export const restarts =
   (count: number | 'some', isGraceful = false): Sense =>
   async (sensors) => {
@@ -157,7 +164,7 @@ export const restarts =
   };
 
 export const starvation: Sense = state(
-  // The quota of an idle node may be too small for an answer in time.
+  // A timeout counts as a share of 0, because the quota of an idle node may be too small for it to answer in time.
   (sensors) => sensors.ask<number>('n2', 'compute', {}, 5000).catch(() => 0),
   (share) => share < 0.04,
   (share) => share > 0.1,
@@ -210,7 +217,9 @@ export const lostWrites =
     return { after: async () => assert.deepEqual([await lost(synced), await lost(unsynced)], [0, count]) };
   };
 
-/** Of the file `victim`: how many bytes it has lost, and how many of the others differ. */
+/**
+ * Checks the damage to the file `victim`: how many bytes it has lost, and how many of the remaining bytes have changed.
+ */
 export const damage =
   (isFelt: (lost: number, changed: number) => boolean): Sense =>
   async (sensors) => {

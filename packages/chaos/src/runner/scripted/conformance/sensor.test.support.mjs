@@ -1,5 +1,6 @@
-// A node that reports what it feels. Its argument is JSON: { dataDir, http, listen, peers }, with addresses as `host:port`, and
-// for each peer one in each network. Without an argument it is a program for Maelstrom.
+// A sensor is a node that reports the effects that it observes. Its argument is the JSON object { dataDir, http,
+// listen, peers }. Addresses have the form `host:port`, and each peer has one address in each network. Without an
+// argument, it runs as a program for Maelstrom.
 import { randomUUID } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { lookup } from 'node:dns/promises';
@@ -22,7 +23,7 @@ const print = (dest, body) => process.stdout.write(`${JSON.stringify({ src: id, 
 const resolve = async (address) => (await lookup(portAndHost(address)[1], 4)).address;
 let id;
 
-/** Each opens a way to an address, and returns the function that sends a text. */
+/** Each transport prepares to send to an address, and returns a function that sends a text there. */
 const transports = {
   async udp(address) {
     const host = await resolve(address);
@@ -58,7 +59,7 @@ const operations = {
       ({ code }) => code,
     ),
   read: ({ name }) => readFile(`${dataDir}/${name}`, 'latin1').catch(() => ''),
-  /** The share of a processor that it gets while it computes for 30 ms. */
+  /** The share of a processor that this process gets while it computes for 30 ms. */
   compute() {
     const [beginMs, before] = [Date.now(), process.cpuUsage()];
     const usedMs = ({ user, system }) => (user + system) / 1000;

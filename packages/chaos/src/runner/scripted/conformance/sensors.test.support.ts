@@ -13,7 +13,7 @@ export type Transport = 'udp' | 'tcp' | 'stdio';
 export interface Arrival {
   readonly network: number;
   readonly number: number;
-  /** Since it was sent. */
+  /** The time since the message was sent. */
   readonly ms: number;
 }
 
@@ -24,7 +24,7 @@ export async function askOverHttp<Value>(url: string, body: object, signal: Abor
   return ((await response.json()) as { value: Value }).value;
 }
 
-/** Asks the nodes of a system of sensors what they feel. */
+/** Asks the sensor nodes of a system what they observe. */
 export class Sensors {
   readonly system: RunningSystem;
   readonly #transport: Transport;
@@ -46,14 +46,17 @@ export class Sensors {
     return (await openChannel().request(body, signal))['value'] as Value;
   }
 
-  /** What identifies the process of each node; undefined for one that does not answer. */
+  /** An identifier for the current process of each node, or undefined for a node that does not answer. */
   boots(withinMs: number = ANSWER_MS): Promise<(string | undefined)[]> {
     return Promise.all(
       NODES.map((node) => this.ask<string>(node, 'boot', {}, withinMs).catch(() => undefined)),
     );
   }
 
-  /** Sends `count` messages in each network, and returns by network those that have arrived, once `awaited` have or the time is over. */
+  /**
+   * Sends `count` messages in each network. Once `awaited` messages have arrived or the time is up, it returns the
+   * messages that arrived in each network.
+   */
   async send(
     link: string,
     {
@@ -77,7 +80,7 @@ export class Sensors {
     return Array.from({ length }, (_, at) => arrivals.filter(({ network }) => network === at));
   }
 
-  /** The links, such as `n1>n2`, that deliver in no network. */
+  /** The links, such as `n1>n2`, that deliver no messages in any network. */
   async cutLinks(): Promise<string[]> {
     const links = NODES.flatMap((from) => NODES.filter((to) => to !== from).map((to) => `${from}>${to}`));
     const arrivals = await Promise.all(links.map((link) => this.send(link, { withinMs: SILENCE_MS })));

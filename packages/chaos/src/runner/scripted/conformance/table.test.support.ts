@@ -1,4 +1,4 @@
-// For each built-in fault: what the nodes must feel, and which environments must refuse it.
+// For each built-in fault: what the nodes must observe, and which environments must refuse the fault.
 import type { ClockSetting } from '../../environment/environment.ts';
 import { clockDrift } from '../../nemesis/faults/clock/clock-drift.ts';
 import { clockJump } from '../../nemesis/faults/clock/clock-jump.ts';
@@ -33,7 +33,7 @@ const NODE = { target: 'n2' };
 const SHAPE = { ...NODE, refusedIn: ['proxies'] } as const;
 const NO_STDIO = { refusedIn: ['stdio'] } as const;
 const CLOCK = { refusedIn: ['compose', 'stdio'] } as const;
-/** The sensors are no cluster, so they have no members to change. */
+/** The sensors do not form a cluster, so they have no members to change. */
 const MEMBERS = { ...NODE, felt: [], refusedIn: PLACES };
 const N2_ALONE = feel.cuts(/^n1>n2 n2>n1 n2>n3 n3>n2$/);
 const VICTIM = { files: /victim$/, nodes: 'all' } as const;
@@ -68,7 +68,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   'connection-reset': { ...NODE, ...NO_STDIO, felt: [feel.calls('ECONNRESET')] },
   'dns-failure': { ...NODE, refusedIn: only('compose'), felt: [feel.unknownNames] },
   'new-address': { ...NODE, refusedIn: only('compose'), felt: [feel.newAddresses, feel.restarts(1)] },
-  // Copies, since `inject` replaces these two faults of a run with plain ones.
+  // These are copies of the two faults, because `inject` would replace the originals with plain network faults.
   'client-partition': {
     ...NODE,
     ...NO_STDIO,
@@ -155,7 +155,10 @@ export const ROWS: Readonly<Record<string, Row>> = {
   },
 };
 
-/** Two rows, and what is felt under both. Once either is healed, the other is felt as if it were alone. */
+/**
+ * Each entry names two rows, and what is observed while both faults are active. Once either fault is healed, the other
+ * must be observed as if it were alone.
+ */
 export const PAIRS: readonly (readonly [string, string, feel.Sense])[] = [
   ['latency', 'latency', feel.delay(2 * feel.DELAY_MS)],
   ['latency', 'narrow', feel.throttling(feel.DELAY_MS)],

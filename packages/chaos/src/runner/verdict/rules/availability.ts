@@ -39,9 +39,9 @@ export function judgeAvailability(view: RunView, run: RunStart): CheckerResult |
 }
 
 /**
- * A synchronous client blocks the runner for as long as the system does not answer, so a stall may be the effect of an
- * outage and not its cause. Returns the reason for UNKNOWN if the verdict depends on which it was. A single stall
- * within an outage is assumed to be a coincidence.
+ * A synchronous client blocks the runner for as long as the system does not answer, so a stall of the runner may be the
+ * effect of an outage and not its cause. Returns a reason for UNKNOWN if the verdict depends on whether the stall was
+ * cause or effect. A single stall within an outage is assumed to be a coincidence.
  */
 function findDoubtOfStalls(view: RunView, share: number): string | undefined {
   if (view.stalls.total === 0) return undefined;
@@ -80,7 +80,7 @@ export function remarkOnOutages(view: RunView): string[] {
   ];
 }
 
-/** A long stall explains timeouts, and a gap in the report. */
+/** Remarks on a long stall, because it explains timeouts and a gap in the report. */
 export function remarkOnRunnerStalls({ stalls }: RunView): string[] {
   const totalMs = stalls.total / 1e6;
   if (totalMs < NOTABLE_MS) return [];

@@ -9,7 +9,10 @@ import { countFailovers } from '../timeline.ts';
 
 const NAMED_KINDS = 3;
 
-/** Faults that come before the first write, or after the last operation, can destroy nothing that the run would miss. */
+/**
+ * Checks that some fault could have destroyed data. A fault before the first write or after the last operation cannot
+ * destroy anything whose loss the run would notice.
+ */
 export function judgeExposure({
   service: { firstWriteAt },
   faults: { installed },
@@ -81,7 +84,10 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
   return exposure;
 }
 
-/** The faults that were skipped, unless a later attempt made up for that, and the kinds that were never seen to take effect. */
+/**
+ * Lists the faults that were skipped and never injected in a later attempt, and the kinds that were never seen to take
+ * effect.
+ */
 function describeMissedFaults({ faults: { all, installed } }: RunView): string[] {
   // A later attempt has the id of the planned fault, a dot and a number.
   const plannedId = (id: string): string => id.replace(/\.\d+$/, '');

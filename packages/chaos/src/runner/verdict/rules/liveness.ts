@@ -1,4 +1,4 @@
-// The rule `liveness`. After the last fault, the system must take writes again. That is judged for the system as a
+// The rule `liveness`. After the last fault, the system must accept writes again. That is judged for the system as a
 // whole, for each function, and for each node. Each node must also serve reads again.
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
@@ -16,7 +16,7 @@ export function hasRecovered(view: RunView): boolean {
     ...service.byFunction.values(),
     ...service.subjects(view.writers(), view.silentReaders()).values(),
   ];
-  // A write under way may yet fail, and so put its node in doubt.
+  // A pending write may still fail, and so cast doubt on the recovery of its node.
   const pending = view.pendingWrites();
   const awaited = view.writers().filter((writer) => pending.some(({ node }) => node === writer));
   const isUnproved = [...service.subjects(awaited, []).values()].some((one) => lacksQuietSuccess(view, one));
@@ -44,7 +44,7 @@ export function judgeLiveness(view: RunView, isRejected: boolean): CheckerResult
     };
   if (stall !== undefined) return { verdict: 'invalid', violations: [{ sentence: `${stall.description}.` }] };
   if (!phases.has('final reads')) return undefined;
-  // If no write was ever taken, either the workload has no writes, or the run is already inconclusive.
+  // If no write was ever accepted, either the workload has no writes, or the run is already inconclusive.
   if (service.writes.takenAt < 0) return { verdict: 'valid', violations: [] };
   const writers: (readonly [subject: string, Streak])[] = isStuck(view, service.writes)
     ? [['the system took no write', service.writes]]
@@ -87,14 +87,15 @@ function findUnknownReason(view: RunView, writers: readonly Streak[]): string | 
   return streak && `no ${f} succeeded ${describe(view, streak)}; if that is to be expected, waive liveness`;
 }
 
-/** Set if the system has given refusals since the last fault, and has taken no write. */
+/** The latest refusal, if the system has only refused writes since the last fault and has accepted none. */
 function onlyRefusal({ refusals, faults }: RunView): RunView['refusals']['latest'] {
   return refusals.changedAt < faults.healedAt ? refusals.latest : undefined;
 }
 
 /**
- * Turns a violation into `unknown` if it rests on a guess. In a system where some writes fail even without a fault, the
- * other writes may only have been mistaken for refusals, and there would then be no outage.
+ * Turns a violation into `unknown` if it rests on a guess. Suppose that some writes fail even without a fault, and that
+ * the runner has only guessed that the other answers are refusals. If that guess is wrong, those writes succeeded, and
+ * there was no outage.
  */
 export function unlessGuessed(view: RunView, result: CheckerResult | undefined): CheckerResult | undefined {
   const { refusals, service, faults } = view;
@@ -112,7 +113,10 @@ export function unlessGuessed(view: RunView, result: CheckerResult | undefined):
     : result;
 }
 
-/** Without `refusals`, a shop that is sold out looks like one that is broken. */
+/**
+ * Records an assumption if the workload does not declare its `refusals`. The runner then cannot tell a shop that is
+ * sold out from a shop that is broken.
+ */
 export function assumptionOfRefusals(view: RunView): Assumption[] {
   const { refusals, faults, run, phases } = view;
   const guessed = onlyRefusal(view);
@@ -142,9 +146,9 @@ function isStuck(view: RunView, streak: Streak): boolean {
 }
 
 /**
- * The generator may end before a write is taken in the quiet phase. If a write was taken after the last fault, that
- * recovery still counts, provided that only refusals followed, which a healthy system gives too. One error before the
- * quiet phase is also tolerated.
+ * The generator may end before any write is accepted in the quiet phase. If a write was accepted after the last fault,
+ * that recovery still counts, provided that only refusals followed it, since a healthy system refuses writes too. One
+ * error before the quiet phase is also tolerated.
  */
 function isInDoubt(view: RunView, streak: Streak): boolean {
   const { takenAt, errors, errorAt } = streak;

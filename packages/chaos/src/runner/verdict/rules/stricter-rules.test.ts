@@ -24,7 +24,7 @@ it('the remark on a stricter rule always names the waiver, but advises it only i
   expect(remarksOn(invalid('crashes'))).toBe('');
 });
 
-it('says which anomalies Maelstrom may miss', () => {
+it('the remark on stricter rules says which anomalies Maelstrom may miss', () => {
   expect(remarksOn(invalid('rw-register', { type: 'G0' }))).toMatch(
     /^Maelstrom may miss .* cannot be waived\.$/,
   );

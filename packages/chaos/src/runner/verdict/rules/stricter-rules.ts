@@ -46,7 +46,10 @@ function describeRules({ run }: RunView, tool: string, names: readonly string[],
   return `${subject} stricter than ${tool}${how}. ${advice}`;
 }
 
-/** Elle orders the writes of a register only by reads, and its two weakest levels allow a transaction to miss its own write. */
+/**
+ * Remarks on anomalies that Maelstrom's checker, Elle, may miss. Elle orders the writes of a register only by reads,
+ * and its two weakest levels allow a transaction to miss its own write.
+ */
 function remarkOnAnomalies(
   { run }: RunView,
   tool: string,

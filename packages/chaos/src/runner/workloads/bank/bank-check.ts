@@ -8,12 +8,17 @@ export type Balances = Readonly<Record<string, number>>;
 /** The kinds of anomalies that the isolation level allows. */
 type Allowed = Readonly<Record<string, boolean>>;
 
-/** Transfers move money and make none: every read finds the same accounts with the same total. */
+/**
+ * Transfers move money but never create or destroy it, so every read must find the same accounts with the same total.
+ */
 export class BankCheck extends OperationCheck {
   readonly #initial: Balances;
   readonly #allowsOverdraft: boolean;
   readonly #allowed: Allowed;
-  /** The processes that have read all accounts. The others may read a replica that the accounts have yet to reach. */
+  /**
+   * The processes that have read all accounts. Other processes may be reading from a replica that has not received the
+   * accounts yet.
+   */
   readonly #informed = new Set<number>();
   #hasChanged = false;
   #hasFinalRead = false;

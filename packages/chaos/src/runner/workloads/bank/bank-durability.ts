@@ -6,9 +6,12 @@ import { Unreached } from '../../checkers/unreached.ts';
 
 type Transfer = Readonly<Record<'from' | 'to' | 'amount', number>>;
 
-/** The generator confines transfers whose outcome may stay unknown to the first this many accounts. */
+/** The generator confines transfers whose outcome may stay unknown to this many accounts, starting with account 0. */
 export const PROBE_ACCOUNTS = 2;
-/** The count of the transfers of unknown outcome that touch the other accounts, or of all if there are no others. */
+/**
+ * The name of the count of transfers that have an unknown outcome and touch any of the other accounts. If there are no
+ * other accounts, all transfers of unknown outcome are counted.
+ */
 const UNKNOWN_TRANSFERS = 'possible excuses';
 /** If there are more such transfers than this per account, they could hide a small loss. */
 const EXCUSES_PER_ACCOUNT = 4;
@@ -94,7 +97,7 @@ function moved(balances: readonly number[], { from, to, amount }: Transfer): num
 
 /** Whether some of the transfers change the balances by `change`. */
 function isSumOfSome(change: readonly number[], transfers: readonly Transfer[]): boolean {
-  // What the transfers that are still to be tried can add to each account, and take from it.
+  // How much the remaining transfers can add to each account, and how much they can take from it.
   const [gains, costs] = [change.map(() => 0), change.map(() => 0)];
   const reach = ({ from, to, amount }: Transfer, sign: number): void => {
     gains[to] = (gains[to] ?? 0) + sign * amount;
@@ -104,7 +107,7 @@ function isSumOfSome(change: readonly number[], transfers: readonly Transfer[]):
     rest.every((amount, at) => amount <= (gains[at] ?? 0) && -amount <= (costs[at] ?? 0));
   for (const transfer of transfers) reach(transfer, 1);
   let rests = [change].filter(isInReach);
-  // In this order, one account after another is settled, which keeps the sums few.
+  // This order finishes one account after another, which keeps the number of possible sums small.
   for (const transfer of transfers.toSorted((a, b) => lastAccount(b) - lastAccount(a))) {
     if (rests.length > MAX_SUMS || rests.some((rest) => rest.every((amount) => amount === 0))) return true;
     reach(transfer, -1);

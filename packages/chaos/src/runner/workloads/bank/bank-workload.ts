@@ -29,7 +29,10 @@ export interface BankOptions extends Pick<ConvergenceOptions, 'convergenceMs'> {
    * are allowed.
    */
   readonly isolation?: IsolationLevelName;
-  /** Whether the client transfers by atomic increments, which keep the total from `read-atomic` up. Default false. */
+  /**
+   * Whether the client transfers by atomic increments, which preserve the total at `read-atomic` and all stronger
+   * levels. Default false.
+   */
   readonly increments?: boolean;
 }
 

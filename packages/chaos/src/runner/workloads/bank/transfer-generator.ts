@@ -14,9 +14,11 @@ const OVERDUE_FACTOR = 4;
  */
 export class TransferGenerator implements OperationSource {
   readonly #accounts: number;
-  /** The processes that were answered since the last error, and since a fault last began or ended. */
+  /** The processes that have received an answer since the last error, and since a fault last began or ended. */
   readonly #answered = new Set<number>();
-  /** By process: when it began its pending transfer, if that may be between any accounts. */
+  /**
+   * For each process, when it began its pending transfer. Only transfers that may use any of the accounts are listed.
+   */
   readonly #pendingSinceMs = new Map<number, number>();
   #faultChanges = 0;
   #latencyMs = 0;
@@ -34,7 +36,7 @@ export class TransferGenerator implements OperationSource {
       this.#pendingSinceMs.delete(other);
       this.#answered.clear();
     }
-    // Outside a run, nothing tells the generator of answers.
+    // Outside a run, the generator is never told about answers, so it does not restrict the accounts.
     const isDoubtful = faults !== undefined && (faults.hasSteps === true || !this.#answered.has(process));
     if (!isDoubtful) this.#pendingSinceMs.set(process, timeMs);
     const accounts = isDoubtful ? PROBE_ACCOUNTS : this.#accounts;

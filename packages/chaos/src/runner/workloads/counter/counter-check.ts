@@ -12,7 +12,10 @@ interface Counter {
   observed?: { readonly value: number; readonly index: number };
 }
 
-/** A grow-only counter: no read exceeds the adds so far, and the final one includes all that were acknowledged or read. */
+/**
+ * Checks a grow-only counter. No read may exceed the adds so far, and the final read must include all adds that were
+ * acknowledged or seen by a read.
+ */
 export class CounterCheck extends ConvergenceCheck<Counter> {
   protected override readonly namesWrites = false;
 

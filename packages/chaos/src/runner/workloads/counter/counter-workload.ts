@@ -15,7 +15,7 @@ import { CONSISTENCY_OPTIONS, parseOptions, type ConsistencyOptions } from '../o
 import { argument, wholeNumber } from '../results.ts';
 import type { Workload } from '../workload.ts';
 
-/** This share of the operations reads one of the last counters that were retired. */
+/** `share` of the operations read one of the `keys` most recently retired counters. */
 const RETIRED = { share: 0.1, keys: 20 };
 
 /** `add` of 1 to a counter that begins at 0, and `read`. Equal amounts keep the search for a linearization short. */
@@ -49,7 +49,10 @@ function isUnknownAdd({ f, type }: CompletedOperation): boolean {
   return f === 'add' && type === 'info';
 }
 
-/** Only a read can show that an add of unknown outcome took effect, and so must not be lost. */
+/**
+ * Adds reads of retired counters. Only a read can show that an add of unknown outcome took effect, and that the add
+ * therefore must not be lost.
+ */
 function readingRetired(generator: OperationGenerator): StatefulGenerator {
   return {
     start(setting) {

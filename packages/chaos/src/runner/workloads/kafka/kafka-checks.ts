@@ -1,5 +1,6 @@
-// The checker of `kafka` finds the anomalies that Jepsen names for logs without transactions. A cycle of dependencies through
-// a poll is then always a poll of a message before its send. The rules add what Jepsen leaves unchecked.
+// The checker of `kafka` finds the anomalies that Jepsen names for logs without transactions. Without transactions, a
+// dependency cycle through a poll always means that a message was polled before it was sent. The rules add the checks
+// that Jepsen omits.
 import type { CheckerResult, CheckerViolation } from '../../checkers/checker.ts';
 import { Findings } from '../../checkers/findings.ts';
 import { findUnreadNode, onNode, type WholeHistory } from '../../checkers/whole-history.ts';
@@ -9,7 +10,7 @@ import { highest, recordsOf, type Offset } from './offsets.ts';
 
 type Logs = ReadonlyMap<string, KnownLog>;
 
-/** Where a poll went from one place of a log to its next record. */
+/** One step of a poll, from a position in a log to the next record that the poll returned. */
 interface PollStep {
   readonly poll: CompletedOperation;
   readonly key: string;
@@ -49,7 +50,10 @@ export function judgeLogs(history: WholeHistory): CheckerResult {
   return findings.result(isPolledToEnd || run === undefined ? undefined : 'the final polls did not succeed');
 }
 
-/** `durability`: a message that was polled earlier is in some final poll. `convergence`: it is in those of every process. */
+/**
+ * The rule `durability` demands that a message which was polled earlier appears in some final poll. The rule
+ * `convergence` demands that it appears in the final polls of every process.
+ */
 export function judgeFinalPolls(history: WholeHistory, rule: 'durability' | 'convergence'): CheckerResult {
   const findings = rule === 'durability' ? new Findings('lost') : new Findings();
   if (!hasPolledEverything(history)) return findings.result();
@@ -81,7 +85,10 @@ export function judgeStarts({ operations }: WholeHistory): CheckerResult {
   const findings = new Findings();
   const logs = knownLogs(operations, new Findings());
   for (const step of stepsOf(operations)) if (step.isStart) judgeStep(step, logs, findings);
-  /** By key: the offset after the last one that may be committed; null after a poll whose records are not known. */
+  /**
+   * For each key, the offset after the last offset that may have been committed. It is null after a poll whose records
+   * are not known.
+   */
   const ends = new Map<string, bigint | null>();
   const placeOf = ({ f, index, endIndex }: CompletedOperation): number => (f === 'poll' ? index : endIndex);
   const counted = operations.filter(({ f, type }) => f === 'poll' || (f === 'assign' && type === 'ok'));
@@ -101,7 +108,10 @@ export function judgeStarts({ operations }: WholeHistory): CheckerResult {
   return findings.result();
 }
 
-/** Some systems store the last offset that was processed and some the next one, so only a message before it is skipped for sure. */
+/**
+ * Some systems commit the last offset that was processed, and others commit the next offset. So only a message below
+ * the committed offset has certainly been skipped.
+ */
 function judgeCommitted(
   assign: CompletedOperation,
   ends: ReadonlyMap<string, bigint | null>,
@@ -164,7 +174,8 @@ function* stepsOf(operations: readonly CompletedOperation[]): Generator<PollStep
     if (poll.f !== 'poll') continue;
     const positions = consumers.get(consumer) ?? new Map<string, bigint>();
     consumers.set(consumer, positions);
-    // Another tool does not record the offsets that it asks for, and may have moved on in a poll that failed.
+    // A history from another tool does not record the offsets that a poll asked for. Its consumer may also have
+    // advanced during a poll that failed.
     const asked = new Map(Object.entries((poll.value ?? {}) as Record<string, Offset>));
     if (poll.type !== 'ok' && poll.value === null) positions.clear();
     for (const [key, records] of recordsOf(poll))

@@ -77,7 +77,10 @@ function produceAndConsume(shape: TransactionShape): OperationSource {
 }
 
 interface FinalReader {
-  /** The keys that it has not read to their end, with the offset to poll next. Those just polled go to the back. */
+  /**
+   * The keys that the reader has not yet read to their end, each with the offset to poll next. A key that was just
+   * polled moves to the back.
+   */
   readonly positions: Map<string, Offset>;
   /** How many keys in a row gave nothing new, and since when. */
   idleKeys: number;
@@ -85,7 +88,7 @@ interface FinalReader {
   pausedAtKeys: number;
 }
 
-/** Each process polls every key from its beginning, until it has reached the last message that is known. */
+/** Each process polls every key from its beginning, until it has reached the last known message. */
 function pollEverything(patienceMs: number): OperationSource {
   const ends = new Map<string, Offset>();
   const readers = new Map<number, FinalReader>();

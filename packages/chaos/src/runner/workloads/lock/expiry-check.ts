@@ -20,10 +20,10 @@ interface Taken {
 export class ExpiryCheck extends OperationCheck {
   readonly #maxLeaseMs: number;
   readonly #taken = new Map<string, Taken>();
-  /** By process: the key of its pending `acquire`, which may hold the lock already. */
+  /** For each process, the key of its pending `acquire`, which may already have taken the lock. */
   readonly #pending = new Map<number, string>();
   readonly #faults = new Set<unknown>();
-  /** Undefined from a disturbance to the next answer. */
+  /** The start of the current undisturbed period. It is undefined between a disturbance and the next answer. */
   #undisturbedSince: number | undefined;
 
   constructor(maxLeaseMs: number) {

@@ -10,13 +10,19 @@ interface Holder {
   readonly releaseMs: number;
 }
 
-/** Each of them gives one chance to meet the moment at which a lease ends. */
+/** Each of these locks gives one chance to test the moment at which a lease ends. */
 const ABANDONED = Array.from({ length: 6 }, (_, at) => `abandoned_${at}`);
-/** This lock changes its owner all the time, so the timer of a former owner would end the hold of a later one. */
+/**
+ * This lock changes its owner all the time. If a server keeps the timer of a former owner, that timer ends the hold of
+ * a later owner.
+ */
 const REUSED = 'reused';
 const POLL_MS = 5;
 const HOLD_MS = 400;
-/** How long the clients continue after the last lease has ended, and after it should have ended. */
+/**
+ * How long the clients continue after the last lease has ended (`ended`), and at most after it should have ended
+ * (`due`).
+ */
 const MARGIN_MS = { ended: 2000, due: 4000 };
 
 /**
@@ -53,7 +59,7 @@ export class ExpiryGenerator implements OperationSource {
       this.#rested.add(process);
       return { waitMs: POLL_MS };
     }
-    // A lock may be reentrant, so no process asks for one that it may hold.
+    // A lock may be reentrant, so no process asks for a lock that it may already hold.
     const keys = [...new Set([REUSED, ...this.#holders.keys()])].filter(
       (key) => this.#holders.get(key)?.process !== process,
     );

@@ -56,7 +56,7 @@ describe('locks with maxLeaseMs', () => {
     expect(results.find(({ verdict }) => verdict === 'invalid')?.counts?.[count]).toBeGreaterThan(0);
   });
 
-  it('need a leaseMs, which must not be longer', () => {
+  it('need a leaseMs that is not longer than maxLeaseMs', () => {
     expect(() => lockWorkload({ maxLeaseMs: 1000 })).toThrow('maxLeaseMs');
     expect(() => lockWorkload({ leaseMs: 2000, maxLeaseMs: 1000 })).toThrow('maxLeaseMs');
   });

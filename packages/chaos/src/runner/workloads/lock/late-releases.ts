@@ -17,9 +17,10 @@ const CHANCE = 0.05;
 const PATIENCE_LEASES = 4;
 
 /**
- * With leases, no client can rule out that its release arrives when the lock has a new owner. So one process lets some locks
- * expire, and releases each once another process has taken it. A long lease seldom expires in a run, so the process also
- * releases locks in time and then again, as a retry would.
+ * With leases, a client can never rule out that its release arrives when the lock already has a new owner. To test
+ * this, one process lets some locks expire, and releases each of them after another process has taken it. A long lease
+ * seldom expires during a run, so the process also releases some locks in time and then releases them again, as a retry
+ * would.
  */
 export class LateReleases {
   readonly #process: number;
@@ -34,7 +35,10 @@ export class LateReleases {
     this.#leaseMs = leaseMs;
   }
 
-  /** The next operation, if it is one of the process that releases late. */
+  /**
+   * The next operation of the process that releases locks late. Undefined for any other process, or if no such
+   * operation is due.
+   */
   next({ process, previous, random, timeMs, unique }: GeneratorContext): Operation | undefined {
     if (process !== this.#process) return undefined;
     if (previous?.f === 'acquire' && previous.result === true) {

@@ -7,9 +7,9 @@ import { OperationCheck, type InvokedOperation } from '../../checkers/operation-
  */
 export class LockCheck extends OperationCheck {
   readonly #leaseNs: number;
-  /** By key, the acquires of the present holders. */
+  /** For each key, the acquires of its current holders. */
   readonly #holders = new Map<string, readonly CompletedOperation[]>();
-  /** The keys that were acquired, until one is acquired again. */
+  /** The keys that have been acquired so far. It becomes undefined as soon as any key is acquired a second time. */
   #acquired: Set<string> | undefined = new Set();
 
   constructor(leaseMs: number) {

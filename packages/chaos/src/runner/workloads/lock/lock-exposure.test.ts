@@ -22,7 +22,7 @@ class OneNode extends ScriptedEnvironment {
 it.each([
   [['kill'], 'unknown'],
   [['kill', 'sequence-restarts'], 'valid'],
-])('a lease that is shorter than a kill of the only node, under %j, is %s', async (faults, verdict) => {
+])('a run whose lease is shorter than a kill of the only node, with the faults %j, is %s', async (faults, verdict) => {
   const [cluster, store] = [new OneNode(), new MemoryStore('lock')];
   const { results } = await runInMemory({
     nodes: ['n1'],

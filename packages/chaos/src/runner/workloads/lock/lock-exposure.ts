@@ -20,11 +20,17 @@ interface Hold {
   isCounted?: true;
 }
 
-/** A lock that a fault destroys shows only if its owner still holds it afterwards, and another process asks for it. */
+/**
+ * Checks that locks were exposed to faults. The loss of a lock in a fault is visible only if its owner still holds it
+ * afterwards, and another process asks for it.
+ */
 export class LockExposureCheck extends OperationCheck {
   readonly #leaseNs: number;
   readonly #holds = new Map<string, Hold>();
-  /** A pause destroys nothing, so a lock that was held through one says nothing about kills. */
+  /**
+   * Kills are tracked separately. A pause destroys nothing, so a lock that was held through a pause says nothing about
+   * kills.
+   */
   readonly #injected = new Set<'fault' | 'kill'>();
   readonly #tested = new Set<'fault' | 'kill'>();
 
@@ -48,7 +54,8 @@ export class LockExposureCheck extends OperationCheck {
     if (hasEnded) this.#injected.add('fault').add(isKill ? 'kill' : 'fault');
     for (const { kills, testedAt } of this.#holds.values()) {
       if (hasBegun && isKill) kills.push(id);
-      // A lease may be shorter than any fault, so a request during the fault counts for it.
+      // A lease may be shorter than any fault, so with leases, a request during the fault also counts as a test of the
+      // lock.
       if (!hasEnded && !(hasBegun && this.#leaseNs < Infinity)) continue;
       testedAt.fault ??= event.time;
       if (kills.includes(id)) testedAt.kill ??= event.time;
@@ -60,7 +67,8 @@ export class LockExposureCheck extends OperationCheck {
   }
 
   protected completed({ f, type, key, value, result, time, endTime }: CompletedOperation): void {
-    // A short lease on a single node outlasts only an immediate restart, and only the clients see when that comes.
+    // On a single node, a short lease can survive only an immediate restart. The time of such a restart is visible only
+    // in the clients' failed operations.
     if (type !== 'ok' && this.#restarting.size > 0)
       for (const { testedAt, since } of this.#holds.values())
         if (since < time)

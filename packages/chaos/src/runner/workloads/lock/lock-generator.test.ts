@@ -39,7 +39,7 @@ it.each([
   [0, true, { waitMs: 50 }],
   [2, true, { waitMs: 50 }],
 ])(
-  'two seconds into a fault, process %i of six (in a sequence: %s) goes on with %o',
+  'two seconds into a fault, process %i of six (in a sequence: %s) continues with %o',
   (process, hasSteps, expected) => {
     const pool = new KeyPool({ prefix: 'l', keys: 1, operationsPerKey: 9 });
     const generator = new LockGenerator(pool, [0, 1, 2, 3, 4, 5], Infinity);
@@ -76,7 +76,7 @@ it.each([
   ['take kill ask heal', Infinity, 'unknown'],
   ['take kill ask heal', 100, 'valid'],
   ['take kill heal ask', 3, 'unknown'],
-])('the exposure of "%s" with a lease of %d ms is %s', (steps, leaseMs, verdict) => {
+])('the rule exposure judges the steps "%s" with a lease of %d ms as %s', (steps, leaseMs, verdict) => {
   let time = 0n;
   let kind = '';
   const check = new LockExposureCheck(leaseMs);

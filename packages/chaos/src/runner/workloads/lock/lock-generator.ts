@@ -10,22 +10,31 @@ interface Hold {
   /** The earliest and the latest time at which it is released, in the generator's time. */
   readonly dueMs: number;
   readonly expiresMs: number;
-  /** When it is released if a sequence of faults is in force, so that the later steps meet a fresh lock too. */
+  /**
+   * When the lock is released if a sequence of faults is active, so that the later steps of the sequence also hit a
+   * fresh lock.
+   */
   readonly renewalMs: number;
-  /** How many faults had ended when it was acquired. */
+  /** How many faults had ended when the lock was acquired. */
   readonly faultsBefore: number;
-  /** How many faults had ended when other processes last started asking for it, and how often they have asked since. */
+  /**
+   * `faultsAsked` is how many faults had ended when other processes last started asking for the lock. `answers` is how
+   * often they have asked since then.
+   */
   faultsAsked: number;
   answers: number;
   askedSinceMs?: number;
 }
 
 const POLL_MS = 50;
-/** Between faults, holds are short, so that a fault meets locks that were acquired just before it. */
+/** Between faults, holds are short, so that a fault hits locks that were acquired just before it. */
 const HOLD_MS = { least: 100, spread: 300 };
-/** During a sequence, a hold is this much longer, since others must ask for the lock after a step. */
+/** During a sequence, a hold is this much longer, because other processes must ask for the lock after a step. */
 const STEP_MS = 700;
-/** After a fault, a lock is held until this many requests for it were answered, and for this long, but no longer than `mostMs`. */
+/**
+ * After a fault, a lock is held until `answers` requests for it were answered and `leastMs` has passed, but no longer
+ * than `mostMs`.
+ */
 const CONTEST = { answers: 3, leastMs: 200, mostMs: 30_000 };
 /** Takeovers are rare, because a process that holds a lock which it has taken over no longer asks for other locks. */
 const TAKEOVER_CHANCE = 0.1;
@@ -46,9 +55,9 @@ export class LockGenerator implements OperationSource {
   readonly #holds = new Map<number, Hold>();
   /** By process: when it last asked for a lock, which is the earliest start of its lease. */
   readonly #askedMs = new Map<number, number>();
-  /** The processes whose pending `acquire` is for a lock to hold. */
+  /** The processes whose pending `acquire` is for a lock that they will keep for a while. */
   readonly #keepers = new Set<number>();
-  /** By process: the lock that it holds again and again, until its holder is in doubt. */
+  /** For each process, the lock that it acquires repeatedly, until it becomes uncertain who holds that lock. */
   readonly #ownLocks = new Map<number, string>();
   readonly #late: LateReleases | undefined;
   #ownKeys = 0;
@@ -99,12 +108,13 @@ export class LockGenerator implements OperationSource {
     const { length } = this.#processes;
     const third = this.#thirdOf(process);
     const isInFault = faults !== undefined && faults.begun > faults.ended;
-    // If the nemesis does not report its faults, nothing would ever end a hold.
+    // Locks are kept only if the nemesis reports its faults, because otherwise nothing would ever end a hold.
     const keeps = faults !== undefined && (third === 0 || (third === 1 && length > 2 && isInFault));
     this.#keepers.delete(process);
     if (keeps) {
       this.#keepers.add(process);
-      // What an earlier holder has left behind, such as its timer, can end only a hold of the same lock.
+      // Reuse the same lock. State that an earlier holder has left behind, such as a timer, can only end a hold of that
+      // same lock.
       const own = this.#ownLocks.get(process);
       if (previous?.f === 'release' && previous.key === own) return own;
       const fresh = `held_${this.#ownKeys++}`;
@@ -117,7 +127,8 @@ export class LockGenerator implements OperationSource {
       return random.pick(free);
     }
     const held = [...this.#holds.values()];
-    // After a fault, the locks that were held through it come first, so that fresh ones meet the next fault.
+    // After a fault, ask first for the locks that were held through it. They are then released soon, and fresh locks
+    // are held when the next fault comes.
     const contested = held.filter(
       ({ askedSinceMs, answers }) => askedSinceMs !== undefined && answers < CONTEST.answers,
     );

@@ -35,8 +35,9 @@ const schema = z
   });
 
 /**
- * `acquire` of a lock by a new owner, and then its `release`, at once or after a fault. A lock is retired once its holder
- * is in doubt: a delayed acquire could block it for good, and without leases a second release may free it under the next holder.
+ * A new owner calls `acquire` on a lock, and then `release`, either at once or after a fault. A lock is retired once it
+ * is uncertain who holds it. A delayed acquire could block such a lock permanently, and without leases, a second
+ * release could free it while the next owner holds it.
  */
 export function lockWorkload(given?: LockOptions): Workload {
   const options = parseOptions('lock', schema, given);

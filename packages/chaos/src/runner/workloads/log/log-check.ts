@@ -11,8 +11,8 @@ interface Log extends Elements {
 }
 
 /**
- * An append-only log: reads may be stale, but each is a prefix of one order, which respects the order of appends in
- * real time; the final read has every acknowledged element.
+ * Checks an append-only log. Reads may be stale, but all of them must be prefixes of a single order. That order must
+ * respect the real-time order of the appends. The final read must contain every acknowledged element.
  */
 export class LogCheck extends ElementCheck<Log> {
   constructor(convergenceMs: number) {
@@ -44,12 +44,12 @@ export class LogCheck extends ElementCheck<Log> {
   }
 
   /**
-   * Whether the list has an element without another element before it, although that other one was acknowledged before
-   * the append began.
+   * Whether the list skips an element. That is so if an element A was acknowledged before the append of an element B
+   * began, and the list contains B without A before it.
    */
   #skips({ key, index }: CompletedOperation, list: readonly Json[], { writes }: Log): boolean {
     const positions = new Map(list.map((element, position) => [element, position]));
-    // For each position, the element before it whose append began last.
+    // For each position, the earlier element in the list whose append began last.
     const latest: (readonly [Json, Write] | undefined)[] = [undefined];
     for (const element of list) {
       const [write, before] = [writes.get(element), latest.at(-1)];

@@ -7,7 +7,10 @@ import type { Workload } from '../workload.ts';
 const SILENCE_MS = 10_000;
 const schema = z.strictObject({ convergenceMs: CONVERGENCE_OPTIONS.convergenceMs });
 
-/** Each client reads once, after a time without requests. Repeated reads would let a stale reader of `seq-kv` catch up. */
+/**
+ * Final reads in which each client reads only once, after a time without requests. Repeated reads would let a stale
+ * reader of `seq-kv` catch up.
+ */
 export function readingAfterSilence(
   name: string,
   given: unknown,

@@ -48,7 +48,7 @@ const poll = (from: number, ...records: Json[]): Step => ({
 const SENDS = [send(1, 0), send(2, 5), send(3, 6)];
 const ALL = poll(0, [0, 1], [5, 2], [6, 3]);
 
-it('measures a stable latency up to the last read without the element', async () => {
+it("the checker of g-set measures an element's stable latency up to the last read that lacks the element", async () => {
   const results = await judge('g-set', [add(1), read([1]), read([]), add(2), final(read([1, 2]))]);
   expect(results['g-set']?.stableLatencies).toEqual({ 0: 0, 0.5: 30, 0.95: 30, 0.99: 30, 1: 30 });
 });
@@ -86,6 +86,6 @@ it.each<[string, RegExp, Step[]]>([
     /^integrity: the committed offset/,
     [...SENDS, { f: 'assign', value: ['k'], result: { k: 6 } }, final(ALL)],
   ],
-])('%s: %s', async (name, sentence, steps) => {
+])('the checks of %s report %s', async (name, sentence, steps) => {
   expect(await violationsOf(name, steps)).toMatch(sentence);
 });

@@ -6,7 +6,10 @@ import { gen } from '../../generators/gen.ts';
 import type { Workload } from '../workload.ts';
 import { readingAfterSilence } from './after-silence.ts';
 
-/** Small amounts merge into a few ranges. Only the history of another tool can have more. */
+/**
+ * The maximum number of ranges of possible sums. Small amounts merge into a few ranges, so only a history from another
+ * tool can exceed this limit.
+ */
 const MAX_RANGES = 100_000;
 
 export function counterOnAllNodes(name: 'g-counter' | 'pn-counter', given?: unknown): Workload {
@@ -80,7 +83,10 @@ function judgeAgreement(history: WholeHistory): CheckerResult {
   return findings.result(findUnreadNode(history));
 }
 
-/** However stale a read is, it sums up some of the adds that began before its end, and did not fail. */
+/**
+ * However stale a read is, its value must be the sum of some of the adds that began before the read ended and did not
+ * fail.
+ */
 function judgeBounds({ operations }: WholeHistory): CheckerResult {
   const findings = new Findings();
   const placeOf = ({ f, index, endIndex }: (typeof operations)[number]): number =>

@@ -16,12 +16,15 @@ import type { Workload } from '../workload.ts';
 
 /** `register` with numbers as keys. */
 export function linKvWorkload(given?: KeyOptions): Workload {
-  // At Maelstrom's low default rate, operations on many keys would hardly ever meet.
+  // Use only two keys. At Maelstrom's low default rate, operations on many keys would hardly ever conflict.
   const workload = registerWorkload({ keys: 2, ...given });
   return { ...workload, name: 'lin-kv', generator: numberKeys(workload.generator), checker: linKvChecker() };
 }
 
-/** "Missing" and "did not match" are answers like any other. A test that waives `integrity` discards them, as Maelstrom does. */
+/**
+ * Treats the replies "missing" and "did not match" like any other answers. If the test waives `integrity`, the checker
+ * discards these replies, as Maelstrom does.
+ */
 function linKvChecker(): Checker {
   const checker = linearizable(register);
   return {

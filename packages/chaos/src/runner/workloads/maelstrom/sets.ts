@@ -13,9 +13,9 @@ const QUANTILES = [0, 0.5, 0.95, 0.99, 1];
 
 interface Element {
   readonly add: CompletedOperation;
-  /** The acknowledgement or the read that first showed it to be there. */
+  /** The acknowledgement or the read that first showed that the element is in the set. */
   known?: CompletedOperation | undefined;
-  /** Of the reads without it, the one that began last. */
+  /** Among the reads that lack the element, the read that began last. */
   lastAbsent?: CompletedOperation;
 }
 
@@ -51,7 +51,7 @@ function traceElements(history: WholeHistory): Element[] {
   return elements;
 }
 
-/** The elements that were known to be there before the read began, and that it lacks. */
+/** The elements that the read lacks although they were known to be in the set before the read began. */
 function lackedBy(read: CompletedOperation, elements: readonly Element[]): Element[] {
   const found = new Set(contentsOf(read));
   return elements.filter(
@@ -93,7 +93,10 @@ function judgeLastRead(history: WholeHistory): CheckerResult {
   };
 }
 
-/** An element that the last read lacks too is reported as a loss instead. */
+/**
+ * Reports the elements that the final read of some node lacks. An element that the very last read also lacks is
+ * reported as a loss instead.
+ */
 function judgeEveryNode(history: WholeHistory): CheckerResult {
   const findings = new Findings();
   const { finals } = history;

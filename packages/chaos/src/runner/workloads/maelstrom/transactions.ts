@@ -7,8 +7,8 @@ import { transactionWorkload, type TransactionOptions } from '../transactions/tr
 import type { Workload } from '../workload.ts';
 
 /**
- * `txn-list-append` and `txn-rw-register`. Every node may take writes on its own. Maelstrom lets a read of an unwritten value
- * pass, so a rule of its own judges those.
+ * `txn-list-append` and `txn-rw-register`. Every node may accept writes independently. Maelstrom accepts a read of a
+ * value that was never written, so such reads are judged by a separate rule.
  */
 export function maelstromTransactions(model: TransactionModel, given?: TransactionOptions): Workload {
   const workload = transactionWorkload(model, { writesPerKey: 16, ...given }, { isMultiPrimary: true });
@@ -33,7 +33,7 @@ export function maelstromTransactions(model: TransactionModel, given?: Transacti
 function withoutUnwritten(result: CheckerResult): CheckerResult {
   const violations = result.violations.filter(({ type }) => type !== 'garbage-read');
   if (violations.length === result.violations.length) return result;
-  // The table of levels would still count these reads.
+  // Drop the table of isolation levels, because it would still count the reads that were filtered out.
   const { isolation: _, ...rest } = result;
   return { ...rest, violations, verdict: violations.length > 0 ? 'invalid' : 'valid' };
 }

@@ -13,8 +13,8 @@ interface Queue extends Elements {
 }
 
 /**
- * If losses were excused, the run is inconclusive unless at least this share of its elements was in queues without any
- * excuse.
+ * A dequeue of unknown outcome excuses one loss in its queue. If any losses were excused, the run is inconclusive
+ * unless at least this share of its elements was in queues without such dequeues.
  */
 const LEAST_SHARE_WITHOUT_EXCUSE = 1 / 4;
 /**
@@ -22,7 +22,10 @@ const LEAST_SHARE_WITHOUT_EXCUSE = 1 / 4;
  */
 const MAX_REPEATS_PER_ELEMENT = 10;
 
-/** A queue in any order: each acknowledged element is dequeued, once or at least once, by the time that the queue is drained. */
+/**
+ * Checks an unordered queue. By the time the queue is drained, each acknowledged element must have been dequeued
+ * exactly once or at least once, depending on `delivery`.
+ */
 export class QueueCheck extends ElementCheck<Queue> {
   readonly #delivery: Delivery;
   readonly #unreached = new Unreached();

@@ -33,7 +33,8 @@ export function queueWorkload(given?: QueueOptions): Workload {
     // Each dequeue of unknown outcome excuses a loss, and multiplies the orders that a search must try.
     retireAfter: ({ f, type }) => f === 'dequeue' && type === 'info',
   });
-  // These queues hold their elements through every fault. Only the final dequeues touch them, so no loss has an excuse.
+  // These queues hold their elements through every fault. Only the final dequeues read them, so no dequeue of unknown
+  // outcome can excuse a loss.
   const backlog = gen.perKey(enqueue, { operationsPerKey: 25, ...options, prefix: 'backlog' });
   return {
     ...converging({

@@ -1,7 +1,7 @@
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import { ElementCheck, type Elements } from '../../checkers/element-check.ts';
 
-/** A grow-only set: reads may be stale, but the final one has every acknowledged element. */
+/** Checks a grow-only set. Reads may be stale, but the final read must contain every acknowledged element. */
 export class SetCheck extends ElementCheck<Elements> {
   constructor(convergenceMs: number) {
     super('add', () => ({ writes: new Map() }), convergenceMs);

@@ -9,7 +9,7 @@ import { CONSISTENCY_OPTIONS, parseOptions, type ConsistencyOptions } from '../o
 import { argument, listOfElements } from '../results.ts';
 import type { Workload } from '../workload.ts';
 
-/** `add` of unique numbers, and `read` of all that a set has. */
+/** `add` of unique numbers, and `read` of all elements of a set. */
 export function setWorkload(given?: ConsistencyOptions): Workload {
   const options = parseOptions('set', z.strictObject(CONSISTENCY_OPTIONS), given);
   const operations = gen.mix([({ unique }) => ({ f: 'add', value: unique() }), { f: 'read' }], [3, 1]);

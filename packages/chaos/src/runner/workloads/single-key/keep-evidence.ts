@@ -8,10 +8,13 @@ import type { SingleKeyWorkloadName } from '../workload.ts';
 const SHARE = 0.2;
 /** The share of those operations that are reads. They find a loss earlier than the final reads would. */
 const READ_SHARE = 0.4;
-/** The number of latest keys that get half of the reads. */
+/** Half of the reads go to this many of the most recent keys. */
 const RECENT_KEYS = 20;
 const APPENDS_PER_KEY = 20;
-/** Beyond this many registers, one that has just been read is written again, so that the number of final reads stops growing. */
+/**
+ * Once there are this many registers, a register that has just been read is written again instead of a new one, so that
+ * the number of final reads stops growing.
+ */
 const MAX_REGISTERS = 300;
 /** The share of all operations of `kv` that go to the ring of deleted keys. */
 const RING_SHARE = 0.1;
@@ -68,8 +71,8 @@ function onceWriter(): Writer {
 }
 
 /**
- * Puts a ring of keys and deletes them again, half a ring later. A node that has missed a delete, or a snapshot that does not undo
- * the put, shows the key to every read until its next turn.
+ * Puts the keys of a ring one after another, and deletes each key again half a ring later. If a node has missed a
+ * delete, or a snapshot does not undo the put, every read sees the key until the ring reaches it again.
  */
 function deleter(prefix: string): (context: GeneratorContext) => Operation {
   let turns = 0;
@@ -85,8 +88,8 @@ function deleter(prefix: string): (context: GeneratorContext) => Operation {
 }
 
 /**
- * Adds keys to `source` on which a lost write stays visible. They are named like the keys of the slots from number
- * `slot` on, so `source` must not use those slots.
+ * Adds keys to `source` on which a lost write stays visible. The new keys are named like the keys of slot number `slot`
+ * and the slots after it, so `source` must not use those slots.
  */
 export function keepEvidence(
   source: OperationSource,

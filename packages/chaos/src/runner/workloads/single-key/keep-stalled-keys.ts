@@ -1,13 +1,17 @@
 import { isWait, type OperationSource } from '../../generators/generator.ts';
 
-/** A write has stalled after `leastMs`, if that is also `factor` times what writes usually take. */
+/**
+ * A write counts as stalled once it has taken at least `leastMs`, and also at least `factor` times as long as writes
+ * usually take.
+ */
 const STALL = { leastMs: 300, factor: 5 };
 /** How many of the latest stalled keys are watched, and the share of all operations that reads them. */
 const WATCHED = { keys: 8, share: 0.12 };
 
 /**
- * Stops writing to a key once a fault has stalled a write to it, and reads it instead. That write is the likeliest to be lost
- * although acknowledged, or applied although refused, twice, or on one node only. The next write to its key would erase the evidence.
+ * Stops writing to a key once a fault has stalled a write to it, and reads the key instead. A stalled write is the most
+ * likely to go wrong. It may be lost although it was acknowledged, applied although it was refused, applied twice, or
+ * applied on only one node. The next write to the same key would erase the evidence.
  */
 export function keepStalledKeys(
   source: OperationSource,

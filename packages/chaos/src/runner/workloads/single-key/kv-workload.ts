@@ -22,7 +22,7 @@ const REMEMBERED_KEYS = 64;
 export class KvWorkload implements StoreGenerator {
   readonly #pool: KeyPool;
   readonly #randoms: ProcessRandoms;
-  /** What each process saw last, by key: a guess for its next compare-and-set. */
+  /** The value that each process last saw for each key. The process expects that value in its next compare-and-set. */
   readonly #seen = new Map<number, Map<string, Value>>();
   #tokens = 0;
 

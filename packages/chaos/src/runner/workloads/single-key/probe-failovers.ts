@@ -1,6 +1,6 @@
 import { isWait, type OperationSource } from '../../generators/generator.ts';
 
-/** A source that only reads gives no write, however often it is asked. */
+/** Limits the attempts to draw a write, because a source that only reads never returns one. */
 const MAX_DRAWS = 20;
 
 /**

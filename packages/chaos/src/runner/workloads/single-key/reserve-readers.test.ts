@@ -30,7 +30,7 @@ it('a node whose writes stall keeps a reader', () => {
   expect([0, 3, 6, 1].map(next)).toEqual([WRITE, WRITE, { f: 'read', key: 'r' }, WRITE]);
 });
 
-it('the readers also read the key that was written last, which a deposed leader has not heard of', () => {
+it('the readers also read the most recently written key, whose write a deposed leader has not seen', () => {
   const { source, next } = writers({ begun: 1, ended: 0 });
   next(2);
   source.observe?.({ process: 2, type: 'ok', key: 'last' } as CompletedOperation);

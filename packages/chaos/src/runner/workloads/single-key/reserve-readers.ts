@@ -1,10 +1,11 @@
 import { isWait, type OperationSource } from '../../generators/generator.ts';
 
 /**
- * Keeps a third of the processes reading while a fault stalls the writes of the others. Otherwise all of them soon wait
- * for a leader that is cut off, and nobody sees its dirty and stale reads. The same holds among the processes of one node,
- * which may be a follower that is cut off. A read of a pending write's key may be dirty, and one of the key that was written
- * last may be stale, so the readers draw from both. `read` is the name of the source's reading function.
+ * Keeps a third of the processes reading while a fault stalls the writes of the others. Otherwise all processes would
+ * soon be waiting for a leader that is cut off, and nobody would see that leader's dirty and stale reads. The same is
+ * done among the processes of each node, since a follower may be cut off too. The readers choose between two kinds of
+ * keys. A read of a key with a pending write may be dirty, and a read of the most recently written key may be stale.
+ * `read` is the name of the source's reading function.
  */
 export function reserveReaders(source: OperationSource, processes: number, read: string): OperationSource {
   /** By process: the key of its pending write. */

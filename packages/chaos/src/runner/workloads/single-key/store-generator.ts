@@ -12,7 +12,7 @@ export interface StoreGeneratorOptions {
   readonly indeterminatePerKey?: number;
   /** The chance that an operation gets the same key as the previous one. Default 0. */
   readonly repeatChance?: number;
-  /** Of `register`: the chance that a compare-and-set expects the value that was written last. Default 0. */
+  /** For `register`: the chance that a compare-and-set expects the value that was written last. Default 0. */
   readonly matchChance?: number;
 }
 

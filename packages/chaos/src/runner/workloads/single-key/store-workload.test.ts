@@ -34,7 +34,7 @@ describe.each([
   ['kv', kvWorkload, 'get'],
   ['register', registerWorkload, 'read'],
 ])('%s', (_, workload, read) => {
-  it('reads the last write through a new leader, and its first write through the other nodes', () => {
+  it("reads the last written key through a new leader, and then reads that leader's first write through the other nodes", () => {
     const { state, perform, many } = clientsOf(workload);
     perform(0);
     const last = many(50).findLast(({ f }) => f !== read);
@@ -51,7 +51,7 @@ describe.each([
     [{ operationsPerKey: 10_000 }, undefined, 8],
     [{ keys: 1 }, undefined, 1],
     [{}, 1, 1],
-  ])('keeps to the keys of %j, or of the run (%s), also when a write stalls', (options, keys, expected) => {
+  ])('uses only the number of keys set by the options %j or by the run (%s), even when a write stalls', (options, keys, expected) => {
     const { state, next, many } = clientsOf(workload, options, keys);
     while (next(0).f === read);
     state.timeMs = 1000;
@@ -59,7 +59,7 @@ describe.each([
     expect(new Set(operations.map(({ key }) => key)).size).toBe(expected);
   });
 
-  it('only reads a key once a write to it has stalled', () => {
+  it('stops writing to a key and only reads it once a write to it has stalled', () => {
     const { state, next, many } = clientsOf(workload);
     let stalled = next(0);
     while (stalled.f === read || !/^.[0-7]\./.test(stalled.key ?? '')) stalled = next(0);

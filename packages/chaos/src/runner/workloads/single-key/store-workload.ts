@@ -16,17 +16,19 @@ import type { StoreGeneratorOptions } from './store-generator.ts';
 import type { SingleKeyWorkloadName, Workload } from '../workload.ts';
 
 /**
- * Each indeterminate append multiplies the states that the search must try. While all nodes are down there are dozens,
- * which would leave the check undecided if they fell on a few keys. In a register, they would explain any value, and so
- * excuse every lost write.
+ * A key is retired after this many indeterminate writes. Each indeterminate append multiplies the states that the
+ * search must try. While all nodes are down there are dozens of such writes, which would leave the check undecided if
+ * they fell on a few keys. In a register, many indeterminate writes would explain any value, and so excuse every lost
+ * write.
  */
 const INDETERMINATE_PER_KEY = 3;
 /**
- * Operations on keys that are drawn evenly seldom race, and a register shows a lost update only if a compare-and-set races with a
- * write. `kv` repeats less, since concurrent appends multiply the states to search.
+ * The chance that an operation uses the same key as the previous operation. Operations on uniformly drawn keys seldom
+ * race, and a register shows a lost update only if a compare-and-set races with a write. `kv` repeats keys less often,
+ * since concurrent appends multiply the states to search.
  */
 const REPEAT_CHANCE = { kv: 0.5, register: 0.85 };
-/** That compare-and-set must also match, which one with a random expectation seldom does. */
+/** To show a lost update, the compare-and-set must also match. With a random expected value, it seldom would. */
 const MATCH_CHANCE = 0.8;
 
 type StoreOptions = KeyOptions & {
@@ -42,7 +44,10 @@ export function registerWorkload(given?: StoreOptions): Workload {
   return storeWorkload('register', given);
 }
 
-/** `kv` or `register` as a value. Their generators are classes, which the simulator drives directly. */
+/**
+ * Creates the workload object for `kv` or `register`. Their generators are classes, which the simulator drives
+ * directly.
+ */
 function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workload {
   const options = parseOptions(name, z.strictObject({ ...KEY_OPTIONS, cas: z.boolean().optional() }), given);
   const read = name === 'kv' ? 'get' : 'read';
@@ -54,7 +59,7 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
     generator: {
       start: ({ seed, keys, processes }) => {
         const settings = { seed, keys: keys ?? 8, ...options };
-        // A test that says which keys to use may have a system that holds no others.
+        // If the test says which keys to use, add no other keys, because its system may not support any others.
         const choosesKeys = (keys ?? options.keys ?? options.operationsPerKey) === undefined;
         const all = storeSource(name, settings, choosesKeys);
         const allowed = options.cas === false ? withoutCas(all, name) : all;
@@ -73,7 +78,7 @@ function storeWorkload(name: SingleKeyWorkloadName, given?: StoreOptions): Workl
   };
 }
 
-/** `choosesKeys`: whether it may replace a key sooner than `options` say. */
+/** `choosesKeys` says whether the source may replace a key sooner than `options` specify. */
 export function storeSource(
   name: SingleKeyWorkloadName,
   options: StoreGeneratorOptions,

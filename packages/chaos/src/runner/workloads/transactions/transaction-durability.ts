@@ -13,15 +13,19 @@ interface Version {
   node?: string | undefined;
   /** The first committed transaction that read it. */
   seenBy?: number;
-  /** The history index from which it was known to be there: its acknowledgement, or the end of `seenBy`. */
+  /**
+   * The history index from which the value was known to be stored. This is the index of its acknowledgement, or of the
+   * end of `seenBy`.
+   */
   knownAt: number;
 }
 
 type Versions = Map<Json, Version>;
 
 /**
- * Whatever the isolation level, a list ends with every element that was acknowledged or read, and a register does not
- * end with a value that such a write replaced. Weak levels formally allow both, by ordering the final read early.
+ * Checks durability at any isolation level. The final read of a list must contain every element that was acknowledged
+ * or read. The final read of a register must not return a value that an acknowledged or observed write has replaced.
+ * Weak levels formally allow both anomalies, because they may order the final read early.
  */
 export class TransactionDurabilityCheck extends ConvergenceCheck<Versions> {
   readonly #model: TransactionModel;
@@ -30,7 +34,8 @@ export class TransactionDurabilityCheck extends ConvergenceCheck<Versions> {
 
   /**
    * `readsAreCommitted`: whether the level forbids reading the writes of a transaction that may still abort.
-   * `isMultiPrimary`: whether nodes take writes on their own, so that a write through one may win over a later one through another.
+   * `isMultiPrimary`: whether nodes accept writes independently, so that a write through one node may win over a later
+   * write through another node.
    */
   constructor(
     model: TransactionModel,
@@ -80,7 +85,7 @@ export class TransactionDurabilityCheck extends ConvergenceCheck<Versions> {
     }
     if (!read.final) return;
     const isList = this.#model === 'list-append';
-    // A register's value accounts for every write that began before the value was known to be there.
+    // A register's final value may have replaced any write that began before this value was known to be stored.
     const last = versions.get(found[0] as Json);
     const knownAt = found.length === 0 ? -1 : (last?.knownAt ?? Infinity);
     const losses = [...versions].flatMap(

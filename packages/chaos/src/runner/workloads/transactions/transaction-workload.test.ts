@@ -120,7 +120,7 @@ describe('a mistake of the client', () => {
   });
 });
 
-it('the generator writes each value to a key once, retires keys, and prefers some', () => {
+it('the generator writes each value to a key only once, retires keys, and uses some keys more often than others', () => {
   const generator = new TransactionGenerator('rw-register', { writesPerKey: 1000 });
   const retiring = new TransactionGenerator('list-append', { writesPerKey: 5, maxSteps: 6 });
   const random = new SeededRandom(1);
@@ -135,7 +135,7 @@ it('the generator writes each value to a key once, retires keys, and prefers som
   expect(Math.max(...writes.map(([, , value]) => value as number))).toBe(5);
 });
 
-it('the generator also uses few keys that it replaces soon, and many, unless the test names their number', () => {
+it('the generator adds phases with a few short-lived keys and with many keys, unless the test sets the number of keys', () => {
   const random = new SeededRandom(1);
   const keysByPhase = (shape: { keys?: number }): number[] => {
     const generator = new TransactionGenerator('list-append', shape, true);
@@ -150,7 +150,7 @@ it('the generator also uses few keys that it replaces soon, and many, unless the
   expect(keysByPhase({ keys: 10 }).map((keys) => keys > 30)).toEqual([false, false, false]);
 });
 
-it('a stored run knows the level, unless the test has changed the checker or borrowed the name', () => {
+it("a stored run records the isolation level, unless the test has changed the checker or only reused the workload's name", () => {
   const builtIn = workloads['list-append']({ isolation: 'causal' });
   expect(recordOfWorkload(builtIn).workloadOptions).toEqual({ isolation: 'causal' });
   const changed = { ...builtIn, checker: isolationChecker('list-append', 'serializable') };

@@ -71,7 +71,8 @@ export function transactionWorkload(
     f: 'txn',
     value: keys.map((key) => ['r', JSON.parse(key) as Json, null]),
   });
-  // The checker judges a recheck like any transaction, and a system may promise nothing for one beyond `maxSteps`.
+  // Limit a recheck to `maxSteps` keys. The checker judges a recheck like any transaction, and a system may promise
+  // nothing for a transaction with more steps.
   const keysPerRecheck = Math.min(KEYS_PER_FINAL_READ, shape.maxSteps ?? Infinity);
   return {
     name: model,
@@ -86,7 +87,10 @@ export function transactionWorkload(
   };
 }
 
-/** A step that the client dropped, moved or changed would count as an anomaly of the system. */
+/**
+ * Verifies that the client returned the steps that it was given. A step that the client dropped, moved or changed would
+ * otherwise count as an anomaly of the system.
+ */
 function answeredSteps(model: TransactionModel, value: Json, operation: Operation): Json {
   const asked = operation.value as readonly Step[];
   if (!Array.isArray(value) || value.length !== asked.length)

@@ -5,7 +5,10 @@ const BUCKETS = 1 << 16;
 
 /** No id is handed out twice. */
 export class UniqueIdsCheck extends OperationCheck {
-  /** Lines of an id and the index of its operation. Millions of ids fit into strings, but not into a `Map`. */
+  /**
+   * Each bucket is a string with one line per id, which holds the id and the index of its operation. Strings can hold
+   * millions of ids, whereas a `Map` cannot.
+   */
   readonly #buckets = new Map<number, string>();
 
   constructor() {
@@ -15,7 +18,7 @@ export class UniqueIdsCheck extends OperationCheck {
   protected completed({ type, result, index }: CompletedOperation): void {
     if (type !== 'ok') return;
     this.findings.count('ids');
-    // JSON has no raw tab or line break.
+    // JSON contains no raw tab or line break, so these characters can serve as separators.
     const id = JSON.stringify(result);
     const [at, head] = [bucketOf(id), `\n${id}\t`];
     const bucket = this.#buckets.get(at) ?? '';
