@@ -46,7 +46,7 @@ function start(args: readonly string[], env: Record<string, string> = {}): Serve
   return program;
 }
 
-/** A node on free ports of this machine. */
+/** The flags for a node that listens on free ports of this machine. */
 function nodeFlags(data: string): string[] {
   const listen = ['--listen-clients', '127.0.0.1:0', '--listen-peers', '127.0.0.1:0'];
   return ['--node-id', 'n1', '--data-dir', data, '--election-timeout-ms', '200', ...listen];
@@ -214,7 +214,7 @@ describe('the command line', () => {
   });
 });
 
-describe('a daemon', () => {
+describe('the daemon', () => {
   it('logs what happens to its node, one JSON object per line', async () => {
     const program = node();
     await put(await clientUrl(program), 'a', '1');
@@ -257,7 +257,7 @@ describe('a daemon', () => {
     expect(program.stdout).toMatch(/^\d\d:\d\d:\d\d\.\d{3} INFO {2}n1 starting version=/);
   });
 
-  it('stays up, and keeps its data, whatever is thrown at its ports', async () => {
+  it('stays up and keeps its data, whatever garbage is sent to its ports', async () => {
     const program = node();
     const url = await clientUrl(program);
     await put(url, 'a', '1');
@@ -286,7 +286,7 @@ describe('a daemon', () => {
     expect(await program.stop()).toBe(0);
   });
 
-  it('sends whole and streamed bodies, with the responses that only the command uses', async () => {
+  it('sends whole and streamed bodies correctly with the lightweight Response class that only the daemon uses', async () => {
     const url = await clientUrl(node());
     for (const value of ['é', 'v'.repeat(200_000)]) {
       await put(url, 'key', value);
@@ -330,7 +330,7 @@ describe('a daemon', () => {
 describe('up', () => {
   const upFlags = async (): Promise<string[]> => ['--base-port', String(await freeBasePort(4, 100))];
 
-  it('boots a cluster of processes, shows who leads, and stops all of them', async () => {
+  it('starts a cluster of processes, shows the leader, and stops all the processes', async () => {
     const program = start([
       'up',
       '--nodes',
@@ -350,7 +350,7 @@ describe('up', () => {
     const smaller = start(['up', '--nodes', '2', '--data-dir', join(directory, 'data')]);
     expect(await smaller.exited()).toBe(64);
     expect(smaller.stderr).toMatch(/expected 3 or more, got 2.* has n1, n2, n3/);
-    // The ports are as they were, too.
+    // The cluster also keeps the ports of its first run.
     const larger = start(['up', '--nodes', '4', '--data-dir', join(directory, 'data')]);
     await larger.printed(/n4 follower/);
     expect(larger.stdout).toMatch(/(?:n[123] runs: .*){3}In a browser: .*n4 is joining/s);

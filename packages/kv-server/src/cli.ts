@@ -4,7 +4,9 @@ import { COMMANDS, type CommandName } from './config/command-list.ts';
 
 type Command = (argv: readonly string[]) => number | Promise<number>;
 
-/** Each command imports only what it needs: loading all modules takes longer than the start itself. */
+/**
+ * Each command imports only what it needs, because loading all modules would take longer than the rest of the start.
+ */
 const LOADERS: Record<CommandName, () => Promise<Command>> = {
   run: async () => (await import('./commands/run/run.ts')).run,
   up: async () => (await import('./commands/up/up.ts')).up,

@@ -1,4 +1,4 @@
-// Released names that have a successor. They keep working.
+// Deprecated names from earlier releases. Each has a replacement, and keeps working.
 import type { StartRefusal } from '@seaworthy/replica/internal';
 
 import type { ClientApis } from './api/listener/client-listener.ts';

@@ -25,7 +25,7 @@ describe('exitCodeOf', () => {
     [new Error('outer', { cause: new Error('middle', { cause: storage('io_failed') }) }), EXIT.disk],
     [new Error('what?'), EXIT.internal],
     ['a string', EXIT.internal],
-  ])('%s is %i', (error, expected) => {
+  ])('maps %s to %i', (error, expected) => {
     expect(exitCodeOf(error)).toBe(expected);
   });
 });

@@ -6,7 +6,7 @@ import { TransportError } from '@seaworthy/transport-ws';
 import { UnreadableEntryError } from '../machine/entries/level.ts';
 import { SnapshotError } from '../machine/snapshot/snapshot-records.ts';
 
-/** Why the daemon ended, in the numbers of sysexits(3) as far as they fit. */
+/** The daemon's exit codes. They follow sysexits(3) where it has a suitable code. */
 export const EXIT = {
   ok: 0,
   /** The configuration is wrong. */
@@ -21,7 +21,7 @@ export const EXIT = {
   directory: 73,
   /** The disk failed. Unsynced writes were not acknowledged, and the process does not retry. */
   disk: 74,
-  /** A running node read damaged data, which its next start fetches from the other nodes. */
+  /** A running node has read damaged data. At its next start, it fetches intact copies from the other nodes. */
   repairable: 75,
 } as const;
 
@@ -73,12 +73,12 @@ export function exitCodeOf(error: unknown): number {
   return EXIT.internal;
 }
 
-/** Whether the error or one of its causes is damage of the log or a snapshot, which `--repair` replaces. */
+/** Whether the error or one of its causes reports damage to the log or a snapshot, which `--repair` can fix. */
 export function isRepairableDamage(error: unknown): boolean {
   return hasCause(error, 'corrupt_log', 'corrupt_snapshot');
 }
 
-/** Whether the first error of the storage in the chain of causes has one of these codes. */
+/** Whether the first `StorageError` in the chain of causes has one of these codes. */
 export function hasCause(error: unknown, ...codes: readonly StorageErrorCode[]): boolean {
   for (let cause = error; cause instanceof Error; cause = cause.cause)
     if (cause instanceof StorageError) return codes.includes(cause.code);

@@ -2,16 +2,16 @@ import { Command } from 'commander';
 
 import { COMMANDS, exampleOf, type CommandName } from '../config/command-list.ts';
 
-/** A flag as `parseArgs` takes it, with its text for the help. */
+/** A flag in the format of `parseArgs`, with its help text. */
 interface Flag {
   readonly type: 'string' | 'boolean';
   readonly default?: string | boolean;
-  /** The name of its value. */
+  /** The name of the flag's value in the help. */
   readonly placeholder?: string;
   readonly description: string;
 }
 
-/** The help of a command, from the flags that it parses. */
+/** Builds the help of a command from the flags that the command parses. */
 export function helpOf(
   name: CommandName,
   description: string,

@@ -15,7 +15,7 @@ Changes nothing. If the node is running, a write in progress may look torn.`,
   OPTIONS,
 );
 
-/** `seaworthy-server inspect`: resolves with 0 for a sound directory, 65 for one with problems. */
+/** `seaworthy-server inspect`: resolves with 0 for a sound directory, and with 65 for a directory with problems. */
 export async function inspect(argv: readonly string[]): Promise<number> {
   if (argv.includes('--help')) {
     process.stdout.write(USAGE);

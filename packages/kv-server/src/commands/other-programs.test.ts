@@ -48,7 +48,7 @@ async function withReplica(use: (replica: Replica<JsonStateMachine>) => Promise<
   await use(replica).finally(() => replica.stop());
 }
 
-/** The data of a program on `startNode` that has chosen the server's default names. */
+/** Writes the data of a program that is built on `startNode` and happens to use the server's default names. */
 async function writeProgram(extra: 'snapshot' | 'note' | null): Promise<void> {
   const storage = await openStorage({ directory, clusterId: 'seaworthy', nodeId: 'n1', segmentBytes });
   const [position, data] = [{ index: logIndex(1), term: term(1) }, Buffer.from('{"add":1}')];
@@ -77,7 +77,7 @@ describe("the server's tools", () => {
     ['a program on startNode', 'its log', 'seaworthy', () => writeProgram(null)],
     ['a program on startNode', 'a snapshot', 'seaworthy', () => writeProgram('snapshot')],
     ['a program on startNode', 'a note', 'seaworthy', () => writeProgram('note')],
-  ])('leave the directory of %s with %s as it is', async (kind, _, clusterId, write) => {
+  ])('do not touch the directory of %s that holds %s', async (kind, _, clusterId, write) => {
     await write();
     const before = files();
     const refusal = `holds the data of ${kind}`;

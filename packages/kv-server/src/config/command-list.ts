@@ -1,4 +1,4 @@
-/** The commands of `seaworthy-server`. Their dispatch and every list of them are made from this. */
+/** The commands of `seaworthy-server`. The dispatch and every list of commands are derived from this table. */
 export const COMMANDS = {
   run: {
     operands: '',
@@ -30,7 +30,7 @@ export const COMMANDS = {
 
 export type CommandName = keyof typeof COMMANDS;
 
-/** What ends the help of a command. */
+/** The example that ends the help of a command. */
 export function exampleOf(name: CommandName): string {
   return `\nExample:\n  seaworthy-server ${name} ${COMMANDS[name].example}\n`;
 }

@@ -67,7 +67,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it("prefers flags to the environment, the environment to the file, and the file to defaults, and reports each value's source", () => {
+  it("prefers flags over the environment, the file and the defaults, in that order, and reports each value's source", () => {
     const given = {
       argv: ['--config', 'c.json', '--heartbeat-ms', '11'],
       env: {
@@ -90,7 +90,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('reads how data is stored, and derives what depends on other options', () => {
+  it('reads the storage options, and derives their defaults from other options', () => {
     const cluster = '--cluster=host-1=a:1,n2=b:1';
     expect(good({ argv: [cluster, '--segment-bytes=4096'] })).toMatchObject({
       repair: true,
@@ -115,11 +115,11 @@ describe('readConfiguration', () => {
     expect(good({ env: { SEAWORTHY_ENDPOINTS: 'one:7400' } }).nodeId).toBe('host-1');
   });
 
-  it('also takes the name of the file from the environment', () => {
+  it('also accepts the name of the configuration file from the environment', () => {
     expect(good({ env: { SEAWORTHY_CONFIG: 'c' }, files: { c: '{"node-id":"n9"}' } }).nodeId).toBe('n9');
   });
 
-  it('reads a cluster, and derives the address for clients from it', () => {
+  it('reads the member list, and derives the advertised client address from it', () => {
     const cluster = 'n1=one:7500,n2=[::1]:7501';
     const argv = ['--node-id=n1', `--cluster=${cluster}`, '--listen-clients=0.0.0.0:7400', '--insecure'];
     expect(good({ argv })).toMatchObject({
@@ -153,7 +153,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('advertises a host name for a wildcard address', () => {
+  it('advertises the host name if the listen address is a wildcard', () => {
     const argv = ['--listen-peers=0.0.0.0:7500', '--listen-clients=0.0.0.0:7400', '--insecure'];
     expect(good({ argv: [...argv, '--join=a:7500'] })).toMatchObject({
       advertisePeers: { host: 'host-1', port: 7500 },
@@ -162,7 +162,7 @@ describe('readConfiguration', () => {
     expect(good({ argv: [...argv, '--advertise-peers=b:1'] }).advertisePeers).toEqual({ host: 'b', port: 1 });
   });
 
-  it('lowers the default sizes if the frame has no room for them', () => {
+  it('lowers the default key and value sizes if they would not fit into a frame', () => {
     expect(good().limits).toMatchObject({ keyBytes: 65_536, valueBytes: 1_572_864 });
     expect(good({ argv: ['--max-frame-bytes=2200000'] }).limits).toMatchObject({
       keyBytes: 4096,
@@ -182,7 +182,7 @@ describe('readConfiguration', () => {
     expect(mistakes({ argv: ['--history-ms=-1'] })).toEqual([expect.stringMatching(/^history-ms: /)]);
   });
 
-  it('listens for lines only where it is told to, and where that is safe', () => {
+  it("opens the line protocol's port only on request, and on an unsafe address only with --insecure", () => {
     expect(good().listenLines).toBeUndefined();
     const argv = ['--listen-lines=0.0.0.0:7600'];
     expect(mistakes({ argv })).toEqual([expect.stringMatching(/^listen-lines: .*read and change all data/)]);
@@ -369,7 +369,7 @@ describe('readConfiguration', () => {
     ]);
   });
 
-  it('warns of the parts of a URL that it does not use', () => {
+  it('warns about the parts of a URL that it does not use', () => {
     expect(
       read({ argv: ['--advertise-clients=http://x/kv', '--trace-url=http://u:secret@y/otlp'] }),
     ).toMatchObject({
@@ -384,7 +384,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('says which variable was meant', () => {
+  it('suggests the correct name for a misspelt environment variable', () => {
     const result = read({ env: { SEAWORTHY_NODEID: 'n1' } });
     expect(result.ok && result.warnings[0]).toMatch(/SEAWORTHY_NODEID: .*did you mean SEAWORTHY_NODE_ID\?$/);
   });
@@ -437,20 +437,20 @@ describe('the allowed origins', () => {
 describe('the memory of a server', () => {
   const small = ['--memory-bytes', String(512 * 2 ** 20)];
 
-  it('causes a warning if it is too little for the process itself', () => {
+  it('causes a warning if it is too small for the process itself', () => {
     expect(read({ argv: ['--memory-bytes', '2000000'] })).toMatchObject({
       warnings: [expect.stringContaining('raise --memory-bytes')],
     });
   });
 
-  it('lowers the defaults of buffers, but not what was given', () => {
+  it('lowers the default buffer sizes, but not sizes that were set explicitly', () => {
     expect(good({ argv: [...small, '--max-log-memory-bytes=99000000'] })).toMatchObject({
       maxRequestMemoryBytes: 32 * 2 ** 20,
       maxLogMemoryBytes: 99_000_000,
     });
   });
 
-  it('causes a warning if the quota cannot fit into it, and that quota still applies', () => {
+  it('causes a warning if it is too small for the quota, but the quota still applies', () => {
     expect(read({ argv: small })).toMatchObject({ warnings: [] });
     expect(read({ argv: [...small, '--max-store-bytes=400000000'] })).toMatchObject({
       configuration: { settings: { quotaBytes: 400_000_000 } },

@@ -51,7 +51,7 @@ const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
 ]);
 const MIN_SECRET_BYTES = 16;
 
-/** A checked configuration of a server. */
+/** The validated configuration of a server. */
 export interface Configuration extends EngineOptions, BrowserOptions, OrchestrationConfiguration {
   readonly nodeId: NodeId;
   readonly clusterId: string;
@@ -61,7 +61,7 @@ export interface Configuration extends EngineOptions, BrowserOptions, Orchestrat
   /** Peers to join through. Empty if the node waits to be added; null if it does not join. */
   readonly join: readonly Address[] | null;
   readonly joinAs: Options['join-as'];
-  /** What a new cluster starts from. The files need not exist once it runs. */
+  /** The backup from which a new cluster starts. The files need not exist once the cluster is running. */
   readonly restore?: Readonly<{ file: string; keyFile: string | undefined; endsLeases: boolean }>;
   readonly listenClients: Address;
   readonly listenLines?: Address | undefined;
@@ -117,7 +117,10 @@ export type ConfigurationResult =
   | { readonly ok: false; readonly mistakes: readonly Mistake[] };
 
 const { shape } = configurationSchema;
-/** The file itself can be named by a flag or the environment, but not within a file. */
+/**
+ * The options plus `config`. The configuration file can be named by a flag or by the environment, but not within a
+ * file.
+ */
 export const fileShape = {
   config: described(path(), {
     description: 'JSON file with options',
@@ -185,7 +188,7 @@ function readConfigurationFile(
   }
 }
 
-/** Reads every option, starting with the ones that other defaults depend on. */
+/** Reads every option, starting with the options that other defaults depend on. */
 function readAll(reading: Reading, { hostname, memoryBytes }: ConfigurationInput): void {
   const { values } = reading;
   reading.read('node-id', hostname);
@@ -230,7 +233,7 @@ function readSizes(reading: Reading): void {
   reading.read('max-value-bytes', sizes.valueBytes);
 }
 
-/** The members that `--cluster` names; undefined where it is a DNS name. */
+/** The members that `--cluster` lists, or undefined if `--cluster` is a DNS name. */
 function membersIn({ cluster }: Partial<Options>): Members | undefined {
   return cluster !== undefined && 'size' in cluster ? cluster : undefined;
 }
@@ -295,7 +298,9 @@ function readSecret(reading: Reading, { readFile }: ConfigurationInput): string 
   return null;
 }
 
-/** The directory for connections between nodes; null where they are not encrypted. */
+/**
+ * The directory with the certificates for connections between nodes, or null if those connections are not encrypted.
+ */
 function peerTlsDirectory({ 'peer-tls-dir': peers, 'tls-dir': clients }: Partial<Options>): string | null {
   return peers ?? clients ?? null;
 }
@@ -359,7 +364,7 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
 
 function toConfiguration(options: Options, secret: string | null, saysRepair: boolean): Configuration {
   const { cluster, join, 'restore-from': file, 'restore-end-leases': endsLeases } = options;
-  // Options that are not set stay absent, so that the leader derives them from the memory.
+  // Options that are not set stay absent, so that the leader derives them from the available memory.
   const history: Partial<Settings> = {
     historyBytes: options['history-bytes'],
     quotaBytes: options['max-store-bytes'],

@@ -2,7 +2,10 @@ import { type EngineOptions, given, LOG_OPTIONS, RAFT_OPTIONS } from '@seaworthy
 
 import type { Options } from './schema.ts';
 
-/** The options for Raft and the storage, under their names there: `keepEntries` for `keep-entries`. */
+/**
+ * Extracts the options for Raft and the storage, under the names that those packages use, such as `keepEntries` for
+ * `keep-entries`.
+ */
 export function engineOptions(options: Options): EngineOptions {
   const flags: Readonly<Record<string, unknown>> = options;
   const names = [...RAFT_OPTIONS, ...LOG_OPTIONS];

@@ -10,7 +10,7 @@ function read(argv: readonly string[], env: Record<string, string> = POD): Confi
 }
 
 describe('--stateful-set', () => {
-  it('needs no --expect, and lets a stop wait', () => {
+  it('needs no --expect, and sets a default wait at shutdown', () => {
     expect(read(BY_NAME)).toMatchObject({
       configuration: {
         statefulSet: { name: 'kv', access: { host: 'api.invalid', port: 443 } },
@@ -25,7 +25,7 @@ describe('--stateful-set', () => {
     [[...BY_NAME, '--join', 'kv-0.invalid:7500'], POD, /cannot be combined/],
     [BY_NAME, { SEAWORTHY_STATEFUL_SET: 'kv' }, /only in a pod/],
     [[...BY_NAME, '--stateful-set', '../secrets'], POD, /the name of a StatefulSet/],
-  ])('is refused with %j and %j', (argv, env, message) => {
+  ])('is refused with the flags %j and the environment %j', (argv, env, message) => {
     expect(read(argv, env)).toMatchObject({ mistakes: [expect.stringMatching(message)] });
   });
 });

@@ -8,7 +8,7 @@ export interface KubernetesAccess {
   readonly serviceAccount: string;
 }
 
-/** Whether `name` is that of a pod of this StatefulSet. */
+/** Whether `name` is the name of a pod of this StatefulSet. */
 export function isPodOf(set: string, name: string): boolean {
   return name.startsWith(`${set}-`) && /^\d+$/.test(name.slice(set.length + 1));
 }
@@ -22,10 +22,10 @@ export interface OrchestrationConfiguration {
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** With the rest of a stop, this fits into the 30 s that Kubernetes grants by default. */
+/** Together with the rest of the shutdown, this wait fits into the 30 s that Kubernetes grants by default. */
 const DEFAULT_WAIT_MS = 15_000;
 
-/** Why `--stateful-set` cannot work with the other options; null if it can, or is not set. */
+/** Explains why `--stateful-set` cannot work with the other options. Returns null if it can work or is not set. */
 export function whyNoStatefulSet(values: Partial<Options>, env: Environment): string | null {
   const { 'stateful-set': name, 'node-id': nodeId, cluster } = values;
   if (name === undefined) return null;

@@ -1,12 +1,15 @@
 import { Command, Option } from 'commander';
 import { z } from 'zod';
 
-/** How an option is shown to people; held in the metadata of its schema. */
+/** How an option is described to users. This is stored in the metadata of the option's schema. */
 export interface OptionFacts {
   readonly description: string;
-  /** The name of the value in the help; without one, the option is a switch. */
+  /** The name of the value in the help. An option without a placeholder is a switch. */
   readonly placeholder?: string;
-  /** Used if no source sets the option. If it depends on other options, `defaultText` says how. */
+  /**
+   * The value that is used if no source sets the option. If the default depends on other options, `defaultText`
+   * describes how.
+   */
   readonly default?: string | number | boolean;
   readonly defaultText?: string;
 }
@@ -52,7 +55,7 @@ export function describeSource(source: Source): string {
   }
 }
 
-/** A command of `commander` that knows the options of `shape`, for its parser and its help. */
+/** Builds a `commander` command with the options of `shape`, which is used for parsing and for the help. */
 export function commandFor(name: string, summary: string, shape: Shape): Command {
   const command = new Command(name)
     .description(summary)
@@ -70,7 +73,8 @@ export function addOptions(command: Command, shape: Shape): void {
     const shown =
       defaultText?.replaceAll('`', '') ??
       (fallback === undefined || fallback === false ? undefined : String(fallback));
-    // The value is optional to the parser alone, so that a missing one is reported together with other mistakes.
+    // The value is declared optional only for the parser, so that a missing value is reported together with the other
+    // mistakes.
     const flags = placeholder === undefined ? `--${option}` : `--${option} [${placeholder}]`;
     command.addOption(
       new Option(flags, shown === undefined ? description : `${description} (default: ${shown})`),
@@ -100,8 +104,9 @@ export function readFlags(
 }
 
 /**
- * Reads the environment. A variable that begins with `prefix`, names no option and is not `foreign` is only worth a
- * warning: orchestrators set variables of their own, named after services (`SEAWORTHY_SERVICE_HOST`).
+ * Reads the environment. A variable that begins with `prefix`, but is neither an option nor listed in `foreign`, causes
+ * only a warning. The reason is that orchestrators set variables of their own, which are named after services
+ * (`SEAWORTHY_SERVICE_HOST`).
  */
 export function readEnvironment(
   prefix: string,
@@ -130,10 +135,13 @@ function unknownVariable(name: string, names: ReadonlyMap<string, string>): stri
   return `unknown option; ${meant === undefined ? 'see --help' : `did you mean ${meant}?`}`;
 }
 
-/** UTF-16 decoded as UTF-8: the byte order mark is invalid, and every second byte of ASCII text is 0. */
+/**
+ * Detects UTF-16 that was decoded as UTF-8. Its byte order mark is then invalid, and every second byte of ASCII text is
+ * 0.
+ */
 const UTF_16 = /^\uFFFD\uFFFD|^.?\0/s;
 
-/** Reads the text of a configuration file: a JSON object with the names of options. */
+/** Parses the text of a configuration file, which is a JSON object whose keys are option names. */
 export function readFileText(
   file: string,
   text: string,

@@ -12,7 +12,7 @@ import { parseOrigin } from '../util/origin.ts';
 
 export type OptionType<Value> = z.ZodPipe<z.ZodUnknown, z.ZodTransform<Value, unknown>>;
 
-/** Says which part of a value is wrong. */
+/** Reports which part of a value is wrong. */
 type Blame = (part: string) => undefined;
 
 function readAs<Value>(
@@ -118,7 +118,7 @@ export function cipherSuites(): OptionType<string> {
   });
 }
 
-/** Host names separated by commas; one may begin with `*.`, and `*` stands for all. */
+/** Host names separated by commas. A name may begin with `*.`, and `*` alone matches all hosts. */
 export function hostNames(): OptionType<readonly string[]> {
   return readAs(
     'a list of host names without ports, such as kv.example.com,*.example.net',
@@ -154,7 +154,10 @@ export function serverUrl(): OptionType<string> {
   return readAs('a URL such as http://host:7400', (input) => parseWebUrl(input)?.origin);
 }
 
-/** A URL with its path and query, but without what no request carries: a user, a password and a fragment. */
+/**
+ * A URL with its path and query. The user, the password and the fragment are dropped, because requests do not carry
+ * them.
+ */
 export function webUrl(): OptionType<string> {
   return readAs('a URL such as http://host:4318/otlp', (input) => {
     const url = parseWebUrl(input);
@@ -162,12 +165,12 @@ export function webUrl(): OptionType<string> {
   });
 }
 
-/** The members of a cluster and where their peers reach them. */
+/** The members of a cluster, with the addresses at which their peers reach them. */
 export type Members = ReadonlyMap<NodeId, Address>;
 
 const DEFAULT_PEER_PORT = 7500;
 
-/** The members by their names, or a name under which all of them are found. */
+/** Either a list of named members, or a DNS name under which all members are found. */
 export function members(): OptionType<Members | Address> {
   return readAs<Members | Address>(
     'ID=host:port,… with every id and address once, or a DNS name',

@@ -2,7 +2,7 @@ import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 
-/** A frame's own header, and those of one request. */
+/** The size of a frame's own header plus the headers of one request. */
 const FRAME_OVERHEAD_BYTES = 64;
 /** The defaults of release 0.1.0. */
 const SMALL_SIZES = { keyBytes: 4096, valueBytes: INITIAL_SETTINGS.valueBytes } as const;
@@ -12,12 +12,15 @@ interface Sizes {
   readonly valueBytes: number;
 }
 
-/** The frame that the largest compare-and-set needs. */
+/** The frame size that the largest compare-and-set needs. */
 export function frameBytesFor({ keyBytes, valueBytes }: Sizes): number {
   return keyBytes + 2 * valueBytes + FRAME_OVERHEAD_BYTES;
 }
 
-/** The defaults for the sizes that are not given; smaller where the usual ones would make the configuration invalid. */
+/**
+ * The defaults for the sizes that are not given. Smaller defaults are used if the usual defaults would make the
+ * configuration invalid.
+ */
 export function defaultSizes(
   frameBytes: number,
   keyBytes: number = DEFAULT_LIMITS.keyBytes,

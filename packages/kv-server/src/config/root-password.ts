@@ -1,10 +1,13 @@
 import { MIN_PASSWORD } from '../service/auth/accounts.ts';
 import type { Reading } from './reading.ts';
 
-/** Control characters, a byte order mark, and bytes that are not UTF-8: nobody could type such a password. */
+/**
+ * Matches control characters, a byte order mark, and bytes that are not UTF-8. Nobody could type a password that
+ * contains them.
+ */
 const NOT_TEXT = /[\p{Cc}\ufeff\ufffd]/u;
 
-/** How a cluster without users turns access control on. */
+/** Reads the options with which a cluster without users turns access control on. */
 export function readFirstAccess(
   reading: Reading,
   readFile: Parameters<typeof readRootPassword>[1],
@@ -18,7 +21,10 @@ export function readFirstAccess(
   return { rootPassword, strictAccess };
 }
 
-/** The password in the file of `--root-password-file`: its one line. Calls `complain` if there is none. */
+/**
+ * Reads the password, which is the only line in the file of `--root-password-file`. Calls `complain` if the file holds
+ * no valid password.
+ */
 export function readRootPassword(
   file: string | undefined,
   readFile: (path: string) => string,

@@ -1,7 +1,7 @@
 import type { Mistake } from './option-reader.ts';
 import type { Reading } from './reading.ts';
 
-/** Names the URLs of which a part is not used. The warning leaves that part out, as it may be a password. */
+/** Warns about each URL that has an unused part. The warning does not quote that part, because it may be a password. */
 export function urlWarnings({ values, effective }: Reading): readonly Mistake[] {
   return (['advertise-clients', 'trace-url'] as const).flatMap((name) => {
     const [used, given] = [values[name], effective[name]?.value];

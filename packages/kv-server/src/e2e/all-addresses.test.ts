@@ -7,7 +7,7 @@ import { remoteOf } from '../util/remote-address.ts';
 
 const ALL = { host: '::', port: 0 };
 
-/** What `node:net` binds its sockets with. */
+/** The internal binding that `node:net` uses to bind its sockets. */
 interface TcpBinding {
   readonly TCP: { readonly prototype: { bind6(): number } };
 }

@@ -114,7 +114,7 @@ describe('a cluster of one node', () => {
     await expect(server.ready()).rejects.toMatchObject({ code: 'stopped' });
   });
 
-  it('applies its settings through the log', async () => {
+  it('applies its settings by writing them to the log', async () => {
     const limits = { keyBytes: 10, valueBytes: 5, frameBytes: 1000, inFlight: 10 };
     const server = await cluster.start('n1', { limits });
     let tries = 0;
@@ -192,7 +192,7 @@ describe('the nodes of a cluster of three', () => {
   });
 });
 
-/** Changes a byte of this text in a node's log, wherever the text appears. */
+/** Changes one byte in a node's log, at the first occurrence of this text. */
 async function spoil(node: string, text: string): Promise<void> {
   const segment = join(directory, node, 'wal', '0000000000000001.wal');
   const bytes = await readFile(segment);
@@ -203,7 +203,7 @@ async function spoil(node: string, text: string): Promise<void> {
 }
 
 describe('nodes whose logs are all damaged', () => {
-  it('repair each other and lose nothing, as long as two running nodes have an intact copy of each entry between them', async () => {
+  it('repair each other and lose nothing, as long as each entry is intact on at least one of two running nodes', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)
@@ -216,7 +216,7 @@ describe('nodes whose logs are all damaged', () => {
       await spoil(id, `value ${12 + index} x`);
     }
 
-    // The third never returns.
+    // The third node never returns.
     const [one = '', two = ''] = nodes;
     const back = await Promise.all([cluster.start(one), cluster.start(two)]);
     const next = await cluster.leader();
@@ -262,7 +262,7 @@ describe('a node whose log is damaged', () => {
     expect(back.status()?.lost).toBeNull();
     expect(await misses()).toBe(false);
 
-    // Stop another node, so that an election needs the vote of the repaired one.
+    // Stop another node, so that an election needs the vote of the repaired node.
     await cluster.stop(other);
     const next = await cluster.leader();
     expect(await persist(next, 'PUT', '/v1/kv/more', { value: '1' })).toMatchObject({ status: 200 });

@@ -16,7 +16,7 @@ import {
 let processCluster: ProcessCluster;
 let copy: string;
 let newest: string;
-/** A shared cluster. Every test except the last one leaves it as it found it. */
+/** A shared cluster. Every test except the last leaves the cluster as it found it. */
 let nodes: readonly [Machine, Machine, Machine];
 let list: string[];
 let writer: Writer;
@@ -41,7 +41,7 @@ afterAll(() => processCluster.close());
 const OUTDATED = /old copy of the directory was restored, or another process uses a copy/;
 
 describe('a copy of the data directory', () => {
-  it('is refused if it lacks writes that the node acknowledged later, whereas the newest copy is accepted', async () => {
+  it('is refused if it lacks writes that the node acknowledged later, but is accepted if it is up to date', async () => {
     await node.copyTo(copy);
     await writer.write();
     await node.stop();
@@ -86,7 +86,7 @@ describe('a copy of the data directory', () => {
 
   it('is refused while the original node runs, and does not disturb that node', async () => {
     const [twin] = await processCluster.machines(node.name);
-    // With the list as it is, and with one that was adapted.
+    // Try the original --cluster list, a list that was adapted to the copy's address, and no list.
     const adapted = cluster(...nodes.map((each) => (each === node ? twin : each)));
     for (const flags of [list, adapted, []]) {
       await node.copyTo(twin.directory);
@@ -114,7 +114,7 @@ describe('a copy of the data directory', () => {
     await client.confirm(alone);
   });
 
-  it('becomes the member once it has run in place of the original, which is then refused', async () => {
+  it('becomes the member once it has run in place of the original, and the original is then refused', async () => {
     await node.stop();
     const [twin] = await processCluster.machines(node.name);
     await node.copyTo(twin.directory);

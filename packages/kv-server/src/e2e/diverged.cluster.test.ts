@@ -18,7 +18,10 @@ async function metricOf(server: KvServer, name: string): Promise<number> {
   return Number(lines.find((line) => line.startsWith(`seaworthy_${name} `))?.split(' ')[1]);
 }
 
-/** Makes the first server that applies the value `sound` store `wrong` for it from then on, as bad memory would. */
+/**
+ * Simulates faulty memory. The first server that applies the value `sound` stores `wrong` instead, then and every time
+ * afterwards.
+ */
 function damageOneServer(): void {
   const { apply } = KvStateMachine.prototype;
   const damaged = new Set<KvStateMachine>();
@@ -38,7 +41,7 @@ function damageOneServer(): void {
   onTestFinished(() => spy.mockRestore());
 }
 
-it('all servers name a server whose data differs, until that server has been replaced', async () => {
+it('all servers report a server whose data differs, until that server has been replaced', async () => {
   const cluster = await ServerCluster.create();
   onTestFinished(() => cluster.close());
   const warnings: string[] = [];

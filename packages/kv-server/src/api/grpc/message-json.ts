@@ -14,12 +14,12 @@ import { GrpcError } from './status.ts';
 import type { Int } from './proto-writer.ts';
 
 const WHOLE = /^-?\d{1,20}$/;
-/** Such as "1e3" or "5.0", with few enough digits to be exact. */
+/** Matches a number such as "1e3" or "5.0" that has few enough digits to be exact. */
 const SCIENTIFIC = /^-?\d{1,8}(?:\.\d{1,7})?(?:[eE][-+]?\d{1,2})?$/;
 
 /**
- * Decodes a message by protobuf's JSON mapping: bytes in base64, 64-bit integers also as strings. Throws
- * {@link GrpcError}.
+ * Decodes a message according to protobuf's JSON mapping, in which bytes are base64 and 64-bit integers may be strings.
+ * Throws {@link GrpcError}.
  */
 export function fromJson<All extends Fields>(type: MessageType<All>, value: unknown): Message<All> {
   return readMessage(type, value, 'the body', 0) as Message<All>;
@@ -45,7 +45,7 @@ function readMessage(type: MessageType, value: unknown, where: string, depth: nu
   return read;
 }
 
-/** As in etcd, an unknown name of an enum's value is ignored like an unknown field. */
+/** As in etcd, an enum value with an unknown name is ignored, just like an unknown field. */
 function isUnknownName({ kind, names }: Field, value: unknown): boolean {
   return (
     kind === 'enum' && typeof value === 'string' && names?.includes(value) !== true && !WHOLE.test(value)
@@ -81,7 +81,7 @@ function readBytes(value: unknown, name: string): Uint8Array {
     (value.endsWith('=') ? value.length % 4 === 0 : value.length % 4 !== 1) &&
     /^[A-Za-z0-9+/_-]*={0,2}$/.test(value);
   if (!isBase64) throw invalid(`expected ${name} to be base64`);
-  // A stream or a lock keeps its request for as long as it lasts.
+  // Copy the bytes out of the shared buffer pool, because a stream or a lock keeps its request for as long as it lasts.
   return owned(Buffer.from(value, 'base64'));
 }
 
@@ -94,7 +94,7 @@ function readInt(value: unknown, name: string): Int {
   return Number.isSafeInteger(number) ? number : BigInt(value);
 }
 
-/** A cache of field names in camel case: a request may have thousands of messages. */
+/** A cache of field names in camel case, because a request may have thousands of messages. */
 const camelNames = new Map<string, string>();
 
 function camel(name: string): string {

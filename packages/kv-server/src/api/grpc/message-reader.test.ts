@@ -31,7 +31,7 @@ function setUp(memoryBytes = 1_048_576) {
   return { memory, reader, heard, respond, finish };
 }
 
-it('takes no memory for a message behind the one that ended its call', () => {
+it('the reader reserves no memory for a message that follows the message that ended the call', () => {
   const memory = new RequestMemory(new VirtualClock(), 1_048_576);
   const close = (): void => reader.close();
   const reader: MessageReader = new MessageReader(memory, 'identity', close, close);
@@ -39,7 +39,7 @@ it('takes no memory for a message behind the one that ended its call', () => {
   expect(memory.taken).toBe(0);
 });
 
-it('yields the same messages in order however the bytes are split, and releases all memory', async () => {
+it('the reader yields the same messages in order however the bytes are split, and releases all memory', async () => {
   const messages = fc.array(fc.tuple(fc.nat(3_000), fc.boolean()), { maxLength: 6 });
   await fc.assert(
     fc.asyncProperty(messages, fc.oneof(fc.nat(6), fc.nat(5_000)), async (drawn, step) => {
@@ -57,7 +57,7 @@ it('yields the same messages in order however the bytes are split, and releases 
   );
 });
 
-it('unzips one large message per tick', async () => {
+it('the reader decompresses only one large message per tick', async () => {
   const { reader, heard, respond, finish } = setUp();
   const message = framed(gzipSync(Buffer.alloc(MAX_MESSAGE_BYTES)), 1);
   for (let count = 0; count < 3; count++) reader.add(message);
@@ -67,14 +67,14 @@ it('unzips one large message per tick', async () => {
   expect(heard.map(({ length }) => length)).toEqual([1, 2, 3].map(() => MAX_MESSAGE_BYTES));
 });
 
-it('unzips a message of several gzip members, whose trailer gives the size of only the last member', async () => {
+it("the reader decompresses a message of several gzip members, although the trailer states only the last member's size", async () => {
   const { reader, heard, finish } = setUp();
   reader.add(framed(Buffer.concat([gzipSync('first, '), gzipSync('2')]), 1));
   await finish();
   expect(heard.map(String)).toEqual(['first, 2']);
 });
 
-it('counts the messages that wait to be unzipped, and refuses more than the memory holds', async () => {
+it('the reader charges memory for messages that await decompression, and fails when that memory is used up', async () => {
   const { memory, reader, heard, finish } = setUp(65_536);
   const message = framed(gzipSync(''), 1);
   for (let count = 0; count < 100; count++) reader.add(message);

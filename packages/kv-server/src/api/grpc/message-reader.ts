@@ -8,12 +8,12 @@ import { GrpcError } from './status.ts';
 /** Maximum size of a message, without its length prefix. */
 export const MAX_MESSAGE_BYTES = 2_097_152;
 /**
- * A message up to this size skips memory accounting: it is smaller than its call's own state, and the limit
- * on calls bounds both.
+ * A message up to this size skips memory accounting. It is smaller than the state of its call, and the limit on the
+ * number of calls bounds both.
  */
 export const UNCOUNTED_BYTES = 1_024;
 const PREFIX_BYTES = 5;
-/** The fixed cost of decompressing a message, in bytes for the throttle. */
+/** The fixed cost of decompressing a message, expressed in bytes for the throttle. */
 const UNZIP_COST_BYTES = 4_096;
 const NOTHING = Buffer.alloc(0);
 
@@ -25,10 +25,10 @@ export class MessageReader {
   readonly #encoding: string;
   readonly #onMessage: (message: Buffer) => void;
   readonly #onError: (error: GrpcError) => void;
-  /** The first bytes of a prefix that is not whole yet. */
+  /** The bytes received so far of an incomplete length prefix. */
   #prefix: Buffer = NOTHING;
   /**
-   * The incomplete message, with its prefix. Chunks are copied into it: a million tiny ones would take far
+   * The incomplete message, with its prefix. Chunks are copied into it, because a million tiny chunks would take far
    * more memory as views.
    */
   #arriving: Buffer | null = null;
@@ -59,7 +59,7 @@ export class MessageReader {
     return this.#prefix.length > 0 || this.#arriving !== null;
   }
 
-  /** Resolves when all messages read so far are delivered; null if they already are. */
+  /** Resolves when all messages read so far are delivered. Null if they are delivered already. */
   get pending(): Promise<void> | null {
     return this.#unzipping;
   }
@@ -76,7 +76,7 @@ export class MessageReader {
     this.#release();
   }
 
-  /** Reads the message that begins at `at`. Returns how many bytes it has used. */
+  /** Reads the message that begins at `at`. Returns the number of bytes consumed. */
   #begin(bytes: Buffer, at: number): number {
     const available = bytes.length - at;
     if (available < PREFIX_BYTES) {
@@ -105,7 +105,7 @@ export class MessageReader {
     this.#filled = 0;
   }
 
-  /** Returns how many bytes it has used. */
+  /** Copies bytes into the incomplete message. Returns the number of bytes consumed. */
   #fill(framed: Buffer, bytes: Buffer, at: number): number {
     const copied = bytes.copy(framed, this.#filled, at);
     this.#filled += copied;
@@ -135,7 +135,7 @@ export class MessageReader {
   }
 
   #inOrder(view: Buffer, isZipped: boolean): void {
-    // A client can send messages faster than they are unzipped, so even an empty message counts.
+    // A client can send messages faster than they are decompressed, so even an empty message is charged some memory.
     const bytes = UNCOUNTED_BYTES + view.length;
     if (!this.#memory.hold(bytes)) return this.#fail(noMemory());
     const message = owned(view);
@@ -149,10 +149,9 @@ export class MessageReader {
   }
 
   /**
-   * Decompresses a message when the throttle allows, and delivers it at once, so that the node holds at most
-   * one decompressed message that is not yet accounted for. The throttle is charged the size in the gzip
-   * trailer (RFC 1952, section 2.3.1). If the message is larger, a second attempt is charged the maximum
-   * size.
+   * Decompresses a message when the throttle allows it, and delivers the message at once. The node thus holds at most
+   * one decompressed message that is not yet accounted for. The throttle is charged the size stated in the gzip trailer
+   * (RFC 1952, section 2.3.1). If the message turns out to be larger, a second attempt is charged the maximum size.
    */
   async #unzip(zipped: Buffer): Promise<void> {
     const stated = zipped.length < 4 ? 0 : zipped.readUInt32LE(zipped.length - 4);
@@ -167,7 +166,10 @@ export class MessageReader {
   }
 }
 
-/** The message, if `piece` is exactly one and is not compressed; else null. Most calls need no reader then. */
+/**
+ * Returns the message if `piece` is exactly one uncompressed message, and null otherwise. This fast path lets most
+ * calls do without a reader.
+ */
 export function wholeMessageIn(piece: Buffer): Buffer | null {
   const length = piece.length - PREFIX_BYTES;
   const isWhole =
@@ -197,7 +199,8 @@ function tooLong(length: number): GrpcError {
 /** Returns null if the output exceeds `most` bytes. */
 function unzipped(zipped: Buffer, most: number): Buffer | GrpcError | null {
   try {
-    // The result is a view of a chunk, which must not be much larger than what is counted.
+    // The result is a view of one of zlib's output chunks, so a chunk must not be much larger than the size that is
+    // accounted for.
     const chunkSize = Math.min(Math.max(most, 64), 65_536);
     return gunzipSync(zipped, { maxOutputLength: most, chunkSize });
   } catch (error) {

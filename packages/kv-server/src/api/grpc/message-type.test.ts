@@ -47,7 +47,7 @@ const value = fc.record({
   all: fc.array(innerValue, { maxLength: 4 }),
 });
 
-describe('messages', () => {
+describe('protobuf messages', () => {
   it('are unchanged by a round trip through protobuf or JSON', () => {
     fc.assert(
       fc.property(value, (draft) => {
@@ -60,13 +60,13 @@ describe('messages', () => {
     );
   });
 
-  it('have the bytes that etcd writes', () => {
+  it('are encoded to the same bytes as in etcd', () => {
     const draft = { key: Buffer.from('k'), value: Buffer.from('v'), lease: 300, prev_kv: true };
     expect(messages.putRequest.encode(draft).toString('hex')).toBe('0a016b12017618ac022001');
     expect(messages.leaseGrantRequest.encode({ TTL: -1 }).toString('hex')).toBe('08ffffffffffffffffff01');
   });
 
-  it('that are malformed are refused, whatever they are', () => {
+  it('made of arbitrary bytes never cause any error other than GrpcError', () => {
     const transaction = messages.txnRequest;
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (encoded) => {
@@ -87,7 +87,7 @@ describe('messages', () => {
     });
   });
 
-  it('in JSON may have either form of a name, but no value of the wrong type', () => {
+  it('in JSON may use camelCase or snake_case names, but no value of the wrong type', () => {
     expect(fromJson(type, { isSo: true, kind: 'TWO', signed: '-5', unknown: 1 })).toMatchObject({
       is_so: true,
       kind: 1,

@@ -14,7 +14,7 @@ export interface Field<Read = unknown, Write = Read> {
   readonly isList: boolean;
   /** Whether the field has explicit presence, so that its default value is encoded too. */
   readonly isOptional: boolean;
-  /** The type of a message field; a function, because types may be mutually recursive. */
+  /** The type of a message field. It is a function because types may be mutually recursive. */
   readonly type?: () => MessageType;
   /** The names of an enum's values. */
   readonly names?: readonly string[];
@@ -104,16 +104,16 @@ const DEFAULTS: Readonly<Record<Kind, unknown>> = {
 /** The maximum nesting of messages: two for each level of the deepest transaction, plus its operations. */
 export const MAX_MESSAGE_DEPTH = 260;
 /**
- * Fields and list items of one request, nested and unknown ones included. That is eight for each operation of the largest transaction.
- * Two bytes can decode to an object of a hundred, so the limit on bytes bounds neither time nor memory. Grows with
- * `--max-transaction-keys`.
+ * The maximum number of fields and list items in one request, including nested and unknown fields. That allows eight
+ * for each operation of the largest transaction. The limit on bytes alone would bound neither time nor memory, because
+ * two bytes can decode to an object of a hundred bytes. This limit grows with `--max-transaction-keys`.
  */
 export const MAX_REQUEST_FIELDS = 65_536;
 const writer = new ProtoWriter();
 
 /**
- * How many more fields the decoder may read, the total that is allowed, and the prefix of the error for exceeding
- * it.
+ * The number of fields that the decoder may still read, the total that is allowed, and the prefix of the error for
+ * exceeding that total.
  */
 interface FieldBudget {
   left: number;
@@ -121,7 +121,9 @@ interface FieldBudget {
   readonly prefix: string;
 }
 
-/** A field as the codec uses it. All have the same properties, so that V8 reads them without a lookup. */
+/**
+ * A field as the codec uses it. All such objects have the same properties, so that V8 can read them without a lookup.
+ */
 export interface NamedField extends Pick<Field, 'number' | 'kind' | 'isList' | 'isOptional'> {
   readonly name: string;
   readonly type: Field['type'];
@@ -137,14 +139,14 @@ export class MessageType<All extends Fields = Fields> {
   readonly fields: All;
   readonly named: readonly NamedField[];
   readonly #byNumber = new Map<number, NamedField>();
-  /** From the last field to the first, as messages are written. */
+  /** The fields from last to first, which is the order in which messages are written. */
   readonly #backwards: readonly NamedField[];
   readonly #defaults: Readonly<Record<string, unknown>>;
   readonly #tooManyFields: string;
 
   /**
-   * `tooManyFields`: how the error begins for a request beyond {@link MAX_REQUEST_FIELDS}, where clients expect a
-   * certain text.
+   * `tooManyFields` is the prefix of the error for a request that exceeds {@link MAX_REQUEST_FIELDS}. Set it where
+   * clients expect a specific text.
    */
   constructor(fields: All, tooManyFields = '') {
     this.fields = fields;
@@ -158,8 +160,8 @@ export class MessageType<All extends Fields = Fields> {
   }
 
   /**
-   * Byte fields are views. Throws a `GrpcError` if it is malformed, or as soon as it has more than
-   * `maxFields`.
+   * Decodes a message, whose byte fields are views of `encoded`. Throws a `GrpcError` if the message is malformed, or
+   * as soon as it exceeds `maxFields` fields.
    */
   decode(encoded: Buffer, maxFields = Infinity): Message<All> {
     const budget = { left: maxFields, most: maxFields, prefix: this.#tooManyFields };
@@ -172,7 +174,7 @@ export class MessageType<All extends Fields = Fields> {
     return writer.finish();
   }
 
-  /** The length of {@link encode}, without encoding anything. */
+  /** The length of the result of {@link encode}, computed without encoding anything. */
   lengthOf(draft: Draft<All>): number {
     let length = 0;
     for (const field of this.#backwards) {
@@ -248,8 +250,8 @@ export class MessageType<All extends Fields = Fields> {
 const PREFIX_BYTES = 5;
 
 /**
- * Fields that many messages have in common, which are encoded once for all of them. Only the encoding is kept: the
- * objects of a draft take many times its memory.
+ * Fields that many messages have in common, and that are encoded once for all those messages. Only the encoding is
+ * kept, because the objects of a draft take many times as much memory.
  */
 export class SharedFields<All extends Fields = Fields> {
   readonly #type: MessageType<All>;
@@ -259,7 +261,7 @@ export class SharedFields<All extends Fields = Fields> {
   #framed: Buffer | null = null;
   #moreBytes = 0;
 
-  /** `onKept` is told the memory of each encoding that these fields keep. */
+  /** `onKept` is called with the memory size of each encoding that these fields keep. */
   constructor(type: MessageType<All>, draft: () => Draft<All>, onKept?: (bytes: number) => void) {
     this.#type = type;
     this.#draft = draft;
@@ -275,8 +277,8 @@ export class SharedFields<All extends Fields = Fields> {
   }
 
   /**
-   * These fields as the start of a gRPC message to which the caller appends `moreBytes`; protobuf allows
-   * fields in any order.
+   * Encodes these fields as the start of a gRPC message, to which the caller appends `moreBytes`. That is valid because
+   * protobuf allows fields in any order.
    */
   framed(moreBytes: number): Buffer {
     if (this.#framed === null) this.#framed = this.#keep(this.#type.encodeFramed(this.draft, moreBytes));
@@ -301,7 +303,7 @@ function defaultOf({ isList, isOptional, kind }: Field): unknown {
   return isOptional ? undefined : DEFAULTS[kind];
 }
 
-/** Whether protobuf leaves a value out. */
+/** Whether a value is a default, which protobuf omits from the encoding. */
 export function isDefault(value: unknown): boolean {
   return (
     value === 0 || value === false || value === '' || (value instanceof Uint8Array && value.length === 0)

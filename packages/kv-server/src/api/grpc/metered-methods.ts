@@ -4,12 +4,15 @@ import type { GrpcMeter } from '../../health/grpc-meter.ts';
 import type { Method, StreamMethod, UnaryMethod } from './method.ts';
 import { GrpcError, type GrpcCode } from './status.ts';
 
-/** Counts the start of a call, and returns the function that counts its end; only the first end counts. */
+/**
+ * Counts the start of a call, and returns the function that counts its end. Only the first call of that function
+ * counts.
+ */
 type Begin = () => (code: GrpcCode) => void;
 
 /**
- * The same methods, counting their calls. For the JSON gateway, whose calls etcd counts as gRPC; a `GrpcCall` counts
- * itself, since it can end before its method does.
+ * Wraps the methods so that their calls are counted. This is for the JSON gateway, whose calls etcd counts as gRPC
+ * calls. A `GrpcCall` does not use the wrapper. It counts itself, because it can end before its method does.
  */
 export function meteredMethods(
   methods: ReadonlyMap<string, Method>,

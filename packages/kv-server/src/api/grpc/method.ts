@@ -15,14 +15,14 @@ export interface CallContext {
   readonly whenWritable: WhenWritable;
   /** Admits the call's answers. Default: the account of the caller's connection. */
   readonly gate?: CallGate | undefined;
-  /** Whether a transaction has the limits of a native transaction, because the caller can split it if it is refused. */
+  /** Whether the caller can split a transaction that is refused. If so, the limits of a native transaction apply. */
   readonly isDivisible?: boolean;
-  /** Whether the interceptors are not shown this work, because they have seen the request that needs it. */
+  /** Whether to skip the interceptors, because they have already seen the request that caused this work. */
   readonly isIntercepted?: boolean;
   /** Reports progress of a long call, which extends the server's timeout for it. */
   readonly onProgress?: () => void;
   /**
-   * Whether the deadline has passed or the client has cancelled the call. What has not begun by then is not
+   * Whether the deadline has passed or the client has cancelled the call. Work that has not begun by then is not
    * carried out.
    */
   readonly isCancelled?: () => boolean;
@@ -33,7 +33,7 @@ export function pastDeadline(call: CallContext): CallContext {
   return { ...call, isCancelled: () => false, whenWritable: (run) => call.whenWritable(() => run(true)) };
 }
 
-/** Takes the outcome of a call in place of a promise. Neither method throws. */
+/** Receives the outcome of a call, as a cheaper alternative to a promise. Neither method throws. */
 export interface Responder<Response = unknown> {
   respond(response: Response): void;
   fail(error: unknown): void;
@@ -61,12 +61,12 @@ export interface Outgoing<Response = unknown> {
   /** Never throws: a message that cannot be encoded fails the stream. */
   send(response: Response): void;
   /**
-   * Sends one message with the fields of both arguments, each encoded only once: `shared` is common to many
-   * streams, `own` to many messages of this one.
+   * Sends one message with the fields of both arguments, each of which is encoded only once. `shared` is common to many
+   * streams, and `own` is common to many messages of this stream.
    */
   sendShared(shared: SharedFields, own: SharedFields): void;
   end(): void;
-  /** Ends the stream with an error. Any error but a `GrpcError` is logged, and sent as `internal`. */
+  /** Ends the stream with an error. Any error other than a `GrpcError` is logged and sent as `internal`. */
   fail(error: unknown): void;
 }
 
@@ -79,7 +79,7 @@ export interface Incoming<Request = unknown> {
   onGone(): void;
 }
 
-/** Any number of messages either way. */
+/** A method with any number of messages in each direction. */
 export interface StreamMethod {
   readonly kind: 'stream';
   readonly request: MessageType;

@@ -48,7 +48,7 @@ export class ProtoReader {
     return this.#bytes.subarray(this.#skipDelimited(), this.#at);
   }
 
-  /** A reader for a length-delimited field. It costs less than a view. */
+  /** Returns a reader for a length-delimited field, which is cheaper than creating a view of the field. */
   nested(): ProtoReader {
     return new ProtoReader(this.#bytes, this.#skipDelimited(), this.#at);
   }

@@ -1,4 +1,4 @@
-/** A whole number of 64 bits: as a bigint only where a number would not be exact. */
+/** A 64-bit integer. It is a bigint only if a number could not represent it exactly. */
 export type Int = number | bigint;
 
 const FIRST_BYTES = 16_384;
@@ -7,16 +7,19 @@ const KEPT_BYTES = 2 * 1_048_576;
 const MAX_LARGE = 64;
 
 /**
- * Writes protobuf back to front, because a message's length precedes it but is known only once it is written.
- * One writer can be shared, as each message is written synchronously.
+ * Writes protobuf back to front, because a message's length precedes the message but is known only once the message is
+ * written. One writer can be shared, because each message is written synchronously.
  */
 export class ProtoWriter {
   #bytes: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
   #at: number = FIRST_BYTES;
-  /** A cache of encoded 64-bit values: every response has the same few, such as cluster and member id. */
+  /**
+   * A cache of encoded 64-bit values. Every response contains the same few values, such as the cluster id and the
+   * member id.
+   */
   readonly #large = new Map<Int, Uint8Array>();
 
-  /** How much was written. */
+  /** The number of bytes written so far. */
   get length(): number {
     return this.#bytes.length - this.#at;
   }

@@ -48,8 +48,7 @@ export function deadlineExceeded(): GrpcError {
 }
 
 /**
- * The error to send to the client. Any error but a `GrpcError` is passed to `onInternal` and sent as
- * `internal`.
+ * The error to send to the client. Any error other than a `GrpcError` is passed to `onInternal` and sent as `internal`.
  */
 export function asGrpcError(error: unknown, onInternal: (error: unknown) => void): GrpcError {
   if (error instanceof GrpcError) return error;
@@ -57,7 +56,7 @@ export function asGrpcError(error: unknown, onInternal: (error: unknown) => void
   return new GrpcError('internal', 'internal server error; see the log of the server');
 }
 
-/** Clients refuse trailers of more than 8 KiB, and a message may quote the request. */
+/** Longer messages are truncated. A message may quote the request, and clients refuse trailers of more than 8 KiB. */
 const MAX_MESSAGE_CHARACTERS = 512;
 
 /** Percent-encodes a message for `grpc-message`, and truncates a long one. */
@@ -73,7 +72,7 @@ export function encodeMessage(message: string): string {
   return text.replaceAll(/^ | $/g, '%20');
 }
 
-/** Clients try again after `unavailable`, on another server if they know one. */
+/** The error uses the code `unavailable`, after which clients retry, on another server if they know one. */
 export function noMemoryForStream(): GrpcError {
   return new GrpcError(
     'unavailable',

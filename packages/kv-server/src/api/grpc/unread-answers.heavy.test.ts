@@ -25,9 +25,9 @@ const MIB = 1_048_576;
 const text = new MessageType({ text: bytes(1) });
 let apis: OpenApis;
 let client: ClientHttp2Session;
-/** Each finishes a write that has begun. */
+/** For each write that has begun, the function that finishes it. */
 let writes: (() => void)[];
-/** Each lets a confirmed read go on. */
+/** For each delayed read, the function that lets it continue. */
 let delayed: Waiter[];
 let echoes: number;
 /** Added to the time of the API's clock. */
@@ -105,7 +105,7 @@ afterEach(async () => {
   await closeApis();
 });
 
-/** The answer stays unread. */
+/** Starts a call whose answer the client does not read. */
 function begin(path: string, length = 0): ClientHttp2Stream {
   const stream = client.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
   return stream.on('error', () => undefined).end(text.encodeFramed({ text: Buffer.alloc(length) }));
@@ -117,7 +117,7 @@ function statusOf(stream: ClientHttp2Stream): Promise<unknown> {
   );
 }
 
-it('runs as many writes of a connection as their expected answers allow, and lets other calls pass', async () => {
+it("the server limits a connection's concurrent writes by the size of their expected answers, without delaying other calls", async () => {
   const statuses = Array.from({ length: 10 }, () => statusOf(begin('/test/Write')));
   expect(await statusOf(begin('/test/Echo'))).toBe('0');
   expect(writes).toHaveLength(4);
@@ -125,7 +125,7 @@ it('runs as many writes of a connection as their expected answers allow, and let
   expect(await Promise.all(statuses)).toEqual(Array(10).fill('0'));
 });
 
-it('resets unread answers that keep the client from sending requests', async () => {
+it('the server resets streams whose unread answers keep the client from sending requests', async () => {
   for (let count = 1; count <= 60; count++) {
     begin('/test/Echo', MIB / 2 + 300_000);
     await until(`request ${count} to arrive`, () => echoes === count);
@@ -140,13 +140,13 @@ function exhaustBudget(): () => void {
   return () => output.add(-512 * MIB);
 }
 
-it('sends no long answer while the server holds too many unsent ones', async () => {
+it('the server sends no long answer while it holds too many unsent bytes', async () => {
   const release = exhaustBudget();
   const long = begin('/test/Echo', 1_200_000);
   let received = 0;
   long.on('data', ({ length }: Buffer) => (received += length));
   await until('the request to arrive', () => echoes === 1);
-  // Each call takes a tick, as do the steps of a long answer.
+  // Each call takes at least one tick, so these calls would give a long answer enough ticks to make progress.
   for (let count = 0; count < 20; count++) expect(await statusOf(begin('/test/Echo'))).toBe('0');
   expect(received).toBeLessThan(100);
   release();
@@ -154,7 +154,7 @@ it('sends no long answer while the server holds too many unsent ones', async () 
   await until('nothing to be unsent', () => apis.service.memoryGuard.output.bytes === 0);
 });
 
-it('lets the queries of a connection go on while a long answer waits for memory, and after it is cancelled', async () => {
+it('the queries of a connection continue while a long answer waits for memory, and after that answer is cancelled', async () => {
   exhaustBudget();
   const long = begin('/test/Echo', 1_200_000);
   await until('the request to arrive', () => echoes === 1);
@@ -163,7 +163,7 @@ it('lets the queries of a connection go on while a long answer waits for memory,
   expect(await statusOf(begin('/test/Query'))).toBe('0');
 });
 
-it("does not count the wait for room towards the server's timeout", async () => {
+it("time spent waiting for memory does not count towards the server's timeout", async () => {
   const release = exhaustBudget();
   const lists = [statusOf(begin('/test/List')), statusOf(begin('/test/List'))];
   const timedOut = once(begin('/test/Write'), 'response');
@@ -174,7 +174,7 @@ it("does not count the wait for room towards the server's timeout", async () => 
   expect(await Promise.all(lists)).toEqual(['0', '0']);
 });
 
-it('extends the timeout of a read that waits for its turn, and not that of a write beside it', async () => {
+it('the server extends the timeout of a read that waits for its turn, but not the timeout of a concurrent write', async () => {
   const read = statusOf(begin('/test/Delayed'));
   const timedOut = once(begin('/test/Write'), 'response');
   await until('both calls to begin', () => writes.length + delayed.length === 2);
@@ -184,14 +184,14 @@ it('extends the timeout of a read that waits for its turn, and not that of a wri
   expect(await read).toBe('0');
 });
 
-it('times out the writes that queue behind unanswered ones together with those', async () => {
+it('writes queued behind unanswered writes time out at the same time as those writes', async () => {
   const ended = Array.from({ length: 12 }, () => once(begin('/test/Write'), 'response'));
   expect(await statusOf(begin('/test/Echo'))).toBe('0');
   skippedMs = 10_000;
   for (const [headers] of await Promise.all(ended)) expect(headers).toMatchObject({ 'grpc-status': '14' });
 });
 
-it('does not time out a write whose queue is moving', async () => {
+it('a queued write does not time out while its queue is moving', async () => {
   const statuses = Array.from({ length: 4 }, () => statusOf(begin('/test/Write')));
   const queued = Array.from({ length: 5 }, () => begin('/test/Write'));
   const last = statusOf(queued[4] as ClientHttp2Stream);
@@ -204,7 +204,7 @@ it('does not time out a write whose queue is moving', async () => {
   expect(await last).toBe('0');
 });
 
-it('resets a list that is not read when another waits for its end, and counts that', async () => {
+it('the server resets an unread list when another list is waiting behind it, and counts the drop', async () => {
   await once(begin('/test/List'), 'response');
   expect(await statusOf(begin('/test/List'))).toBe('0');
   expect(apis.service.memoryGuard.output.drops).toBe(1);

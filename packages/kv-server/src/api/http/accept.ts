@@ -3,7 +3,7 @@ interface Range {
   readonly weight: number;
 }
 
-/** Whether an `Accept` header prefers `type` to `other`, which wins a tie (RFC 9110 §12.5.1). */
+/** Whether an `Accept` header prefers `type` to `other` (RFC 9110 §12.5.1). In a tie, `other` wins. */
 export function prefers(accept: string, type: string, other: string): boolean {
   const ranges = accept.split(',').map(readRange);
   const [wanted, alternative] = [find(ranges, type), find(ranges, other)];

@@ -170,7 +170,8 @@ function permissionIn({ access, keyEncoding, key, ...parts }: Permission): Permi
       'invalid_request',
       'a permission needs `key`, `prefix`, `from` or `to`; the prefix "" is every key',
     );
-  // An empty end means an unbounded range, so an unset variable in a script would grant every key.
+  // Refuse an empty `to`. It would mean an unbounded range, so an unset variable in a script would grant access to
+  // every key.
   if (to === '')
     throw new HttpError(
       'invalid_request',
@@ -200,7 +201,7 @@ function permissionOut({ key, end, read, write }: PermissionText): Permission {
   return { ...written(to.length === 0 ? { from } : { from, to }), access };
 }
 
-/** Encodes the keys as UTF-8, or all as base64 if any is not valid UTF-8. */
+/** Encodes the keys as UTF-8. If any key is not valid UTF-8, all keys are encoded as base64. */
 function written(keys: Readonly<Record<string, Buffer>>): Omit<Permission, 'access'> {
   const isText = Object.values(keys).every((key) => fromBytes(key, 'utf8').encoding === 'utf8');
   const keyEncoding = isText ? 'utf8' : 'base64';

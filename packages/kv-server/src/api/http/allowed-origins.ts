@@ -6,7 +6,10 @@ import { markOtherOrigin } from '../../service/auth/caller.ts';
 import { parseOrigin } from '../../util/origin.ts';
 import { isCrossOrigin } from './browsers.ts';
 
-/** How long a browser may keep the answer to a preflight, and so use an origin that was taken off the list. */
+/**
+ * How long a browser may cache the answer to a preflight. An origin that was taken off the list may keep working for
+ * this long.
+ */
 const PREFLIGHT_SECONDS = 600;
 /** Any page can cause a refusal, so only this many origins are reported in each period. */
 const MAX_REPORTS = 10;
@@ -15,7 +18,7 @@ const MAX_REPORTED_CHARACTERS = 200;
 
 /**
  * Cross-origin resource sharing (CORS), for HTTP and the native WebSocket. `Access-Control-Allow-Credentials` is never
- * sent: a page has the rights of the token that it presents, not those of the browser's user.
+ * sent. A page therefore has only the rights of the token that it presents, and not the rights of the browser's user.
  */
 export class AllowedOrigins {
   readonly #origins: ReadonlySet<string>;
@@ -32,20 +35,24 @@ export class AllowedOrigins {
   }
 
   /**
-   * Whether a request comes from a page of another origin that is allowed. Such a request is marked. An origin that
-   * is not allowed is reported.
+   * Whether a request comes from a page of another, allowed origin. If so, the request is marked as cross-origin. An
+   * origin that is not allowed is reported.
    */
   admit(request: IncomingMessage): boolean {
     const { origin, 'sec-fetch-site': site } = request.headers;
     if (origin === undefined || !isCrossOrigin(request)) return false;
     const isAllowed = this.#origins.has(origin) || this.#origins.has('*');
     if (isAllowed) markOtherOrigin(request);
-    // Behind a proxy that rewrites `Host`, the HTTP requests of the server's own page look foreign but are served.
+    // Do not report the server's own page. Behind a proxy that rewrites `Host`, its HTTP requests look cross-origin,
+    // but they are served.
     else if (site !== 'same-origin') this.#report(origin.slice(0, MAX_REPORTED_CHARACTERS));
     return isAllowed;
   }
 
-  /** Admits an HTTP request and sets the headers of its response. Returns true if it was a preflight, now answered. */
+  /**
+   * Admits an HTTP request and sets the CORS headers of its response. Returns true if the request was a preflight,
+   * which has then been answered.
+   */
   answerPreflight(request: IncomingMessage, response: ServerResponse): boolean {
     if (!this.admit(request)) return false;
     const { origin = '', 'access-control-request-method': method } = request.headers;

@@ -43,7 +43,7 @@ const parameters = {
   number: z.string().openapi({ param: { name: 'number', in: 'path' }, description: 'Starts at 0.' }),
 };
 const DENIED = ['unauthenticated', 'permission_denied', 'not_leader'] as const;
-/** Separates a backup id from the name of the node that holds the backup. No node name contains it. */
+/** Separates a backup id from the name of the node that holds the backup. No node name contains this character. */
 const AT = '~';
 
 /** The backup routes, which read the state of the cluster at one revision in chunks. */
@@ -59,7 +59,7 @@ export function addBackupRoutes(
     return status;
   };
   /**
-   * Returns the local id of the requested backup. Throws if another server holds it or the caller may not
+   * Returns the local id of the requested backup. Throws if another server holds the backup or if the caller may not
    * read it.
    */
   const admit = async (context: Context): Promise<{ id: string; holder: string | undefined }> => {

@@ -29,7 +29,7 @@ it.each<[string, IncomingHttpHeaders, object?]>([
   ['an origin alone', { host, origin }],
   ['a name that ends in a dot', { host: 'other.example.', ...CHROME }],
   ['a name that only resembles an allowed one', { host: 'otherexample.net', ...CHROME }],
-])('refuses a page under a public name: %s', (_, headers, socket) => {
+])('the server refuses a web page that was loaded from a public host name: %s', (_, headers, socket) => {
   expect(isRefused(headers, socket)).toBe(true);
 });
 
@@ -41,7 +41,7 @@ it.each<[string, IncomingHttpHeaders, object?]>([
   ['a browser over TLS', { host, ...CHROME }, { encrypted: true }],
   ['a browser behind a proxy with TLS', { host, ...CHROME, 'sec-fetch-site': 'none' }],
   ['its WebSocket', { host, ...CHROME, origin: `https://${host}` }],
-])('accepts %s under any host name', (_, headers, socket) => {
+])('the server accepts %s under any host name', (_, headers, socket) => {
   expect(isRefused(headers, socket)).toBe(false);
 });
 
@@ -54,11 +54,11 @@ it.each([
   'kv.example.com:80',
   'a.example.net',
   'dotted.example',
-])('accepts a browser under %s', (name) => {
+])('the server accepts a browser that uses the host %s', (name) => {
   expect(isRefused({ host: name, ...CHROME })).toBe(false);
 });
 
-it("refuses a browser's form from another origin on a path where programs may send any origin", () => {
+it("the server refuses a browser's cross-origin form, even on a path where other programs may send any origin", () => {
   const form = { host: 'localhost', origin, 'content-type': 'text/plain' };
   expect([isRefused({ ...form, ...CHROME }, CONTAINER, 'POST'), isRefused(form, CONTAINER, 'POST')]).toEqual([
     true,

@@ -1,7 +1,7 @@
 /**
- * Defences against web pages, which can make a browser send requests to any address that it reaches:
- * cross-site request forgery, and DNS rebinding, where the name of a page comes to point at this server.
- * Programs are not affected.
+ * Defences against malicious web pages, which can make a browser send requests to any address that the browser can
+ * reach. Two attacks are covered: cross-site request forgery, and DNS rebinding, in which the host name of a page is
+ * made to point at this server. Clients other than browsers are not affected.
  */
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
@@ -18,15 +18,15 @@ const BROWSER_ENGINE = /AppleWebKit\/|Gecko\//;
 /** Names that an attacker cannot register in public DNS: names without a dot, and private-use domains. */
 const PRIVATE_NAME = /^[^.]*$|\.(?:localhost|local|internal|home\.arpa|svc)$/;
 
-/** Whether the `Origin` header names another host than the `Host` header. */
+/** Whether the `Origin` header names a different host than the `Host` header. */
 export function isCrossOrigin({ headers: { origin, host } }: IncomingMessage): boolean {
   if (origin === undefined) return false;
   return !URL.canParse(origin) || new URL(origin).host !== host;
 }
 
 /**
- * The error for a request that a third-party web page may have caused, otherwise null. `hosts`: the public
- * names of this server.
+ * Returns the error for a request that a third-party web page may have caused, or null for any other request. `hosts`
+ * lists the public names of this server.
  */
 export function whyBrowserRefused(request: IncomingMessage, hosts: readonly string[]): HttpError | null {
   const why = isCsrf(request)
@@ -42,7 +42,8 @@ function isCsrf(request: IncomingMessage): boolean {
   const { method, headers, url = '' } = request;
   if (method !== 'POST' || headers['sec-fetch-site'] === 'same-origin' || !isCrossOrigin(request))
     return false;
-  // A browser adds a remembered password to a form, but a token only comes from a script, after a preflight.
+  // A browser may add a remembered password to a form by itself. A bearer token, however, can only come from a script
+  // that has passed a preflight.
   if (isOfAllowedOrigin(request) && /^bearer /i.test(headers.authorization ?? '')) return false;
   if (!FORM_CONTENT_TYPES.test(headers['content-type'] ?? '')) return false;
   return !OPEN_PATHS.test(url) || BROWSER_ENGINE.test(headers['user-agent'] ?? '');
@@ -51,18 +52,19 @@ function isCsrf(request: IncomingMessage): boolean {
 function mayBeRebound(request: IncomingMessage, hosts: readonly string[]): boolean {
   const { headers, socket } = request;
   if (!isOfBrowser(request) || 'encrypted' in socket) return false;
-  // A page whose name was rebound has the server's own origin.
+  // A request from another allowed origin is not a rebinding attack, because a rebound page appears to have the
+  // server's own origin.
   if (isOfAllowedOrigin(request)) return false;
-  // Only pages loaded over TLS (here through a proxy) or from localhost send these; a certificate proves the
-  // host name.
+  // Only pages loaded from localhost or over TLS (here through a proxy) send these headers. With TLS, the certificate
+  // proves the host name.
   if (headers['sec-fetch-site'] !== undefined || headers.origin?.startsWith('https:') === true) return false;
   const name = hostNameIn(headers.host ?? '');
   return isIP(name) === 0 && !PRIVATE_NAME.test(name) && !hosts.some((host) => matches(host, name));
 }
 
 /**
- * Some WebSocket libraries send an `Origin` but no `User-Agent`. On loopback, where the risk from web pages
- * is highest, such a request also counts as a browser's.
+ * Whether a request comes from a browser. Some WebSocket libraries send an `Origin` but no `User-Agent`. Such a request
+ * counts as coming from a browser only on loopback, where the risk from web pages is highest.
  */
 function isOfBrowser({ headers: { origin, 'user-agent': agent }, socket }: IncomingMessage): boolean {
   if (agent !== undefined && BROWSER_ENGINE.test(agent)) return true;

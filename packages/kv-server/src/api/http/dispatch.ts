@@ -40,7 +40,7 @@ export function keyOf({ req }: Context): Uint8Array {
 
 /** The idempotency key from the session headers. Throws `invalid_request` if they are incomplete. */
 export function idempotencyKeyOf({ req }: Context): IdempotencyKey {
-  // Copy only these headers: a request may have thousands.
+  // Copy only these headers, because a request may have thousands of others.
   const names = Object.keys(sessionHeaders.shape);
   const given = Object.fromEntries(names.map((name) => [name, req.header(name)]));
   const headers = checked(sessionHeaders, given, 'headers');
@@ -101,7 +101,10 @@ export async function send(
   });
 }
 
-/** Whether the connection of a request has closed. Asking the request's signal would build a whole `Request`. */
+/**
+ * Whether the connection of a request has closed. This checks the socket, because reading the request's signal would
+ * build a whole `Request` object.
+ */
 export function isClosed({ env }: Context): boolean {
   return (env as Partial<HttpBindings> | undefined)?.incoming?.socket.destroyed === true;
 }
@@ -117,8 +120,8 @@ export function callerIn({ env, req }: Context): Caller {
 }
 
 /**
- * Whether a follower forwards a write to the leader instead of redirecting: as the client's header says, or
- * by default if the client may be unable to follow the redirect safely.
+ * Whether a follower forwards a write to the leader instead of redirecting the client. The client's header decides if
+ * it is present. Otherwise the write is forwarded if the client may be unable to follow a redirect safely.
  */
 function shouldForward(service: KvService, { env, req }: Context): boolean {
   const header = req.header('seaworthy-pass-on');
@@ -163,8 +166,8 @@ function redirected(refusal: ErrorReply, url: string): ApiError {
 export type ReadBody = (allocate?: Allocate) => Promise<Uint8Array>;
 
 /**
- * Refuses a write early if it would fail whatever its body is. Otherwise lets `answer` read the body, and
- * keeps the body's memory reserved until the response is ready.
+ * Refuses a write early if it would fail regardless of its body. Otherwise lets `answer` read the body, and keeps the
+ * body's memory reserved until the response is ready.
  */
 export async function withBody(
   service: KvService,

@@ -5,7 +5,9 @@ import type { Context } from 'hono';
 
 const endless = new WeakSet<ServerResponse>();
 
-/** Marks a response that lasts for as long as its client likes, so that a stopping server does not wait for its end. */
+/**
+ * Marks a response that lasts for as long as its client wants, so that a stopping server does not wait for it to end.
+ */
 export function markEndless({ env }: Context): void {
   const { outgoing } = (env ?? {}) as Partial<HttpBindings>;
   if (outgoing !== undefined) endless.add(outgoing);

@@ -36,7 +36,7 @@ function setUp() {
   return { append, router, machine };
 }
 
-describe('a follower asked over HTTP', () => {
+describe('a follower that receives HTTP requests', () => {
   it.each<[string, number, Record<string, string>]>([
     ['its advertised address', 307, { host: 'n1:7400' }],
     ['no address', 307, {}],
@@ -45,7 +45,7 @@ describe('a follower asked over HTTP', () => {
     ['its advertised address, with a wish', 200, { host: 'n1:7400', 'seaworthy-pass-on': 'true' }],
     ['another host, with a wish', 307, { host: 'localhost:7400', 'seaworthy-pass-on': 'false' }],
     ['a wish that it does not understand', 400, { 'seaworthy-pass-on': 'maybe' }],
-  ])('at %s answers a write with %i', async (_, status, headers) => {
+  ])('answers a write, given %s, with status %i', async (_, status, headers) => {
     const { append, machine } = setUp();
     const response = await append(headers);
     expect([response.status, machine.revision]).toEqual([status, status === 200 ? 1 : 0]);
@@ -55,7 +55,7 @@ describe('a follower asked over HTTP', () => {
   it.each<[number, Record<string, string>]>([
     [200, {}],
     [503, { 'seaworthy-pass-on': 'false' }],
-  ])('redirects no client with TLS to an address without it, but answers %i', async (status, headers) => {
+  ])('answers %i instead of redirecting a TLS client to an address without TLS', async (status, headers) => {
     const response = await setUp().append({ host: 'n1:7400', ...headers }, 'https://n1:7400');
     expect([response.status, response.headers.get('location')]).toEqual([status, null]);
   });

@@ -7,7 +7,10 @@ import { outputOf, SHORT_ANSWER_BYTES } from '../../admission/output-account.ts'
 
 const held = new WeakMap<ServerResponse, number>();
 
-/** Counts `bytes`, from which a response is being written, as unsent until the next call or the end of the response. */
+/**
+ * Counts `bytes` as unsent while a response is being written from them. They stay counted until the next call of this
+ * function or the end of the response.
+ */
 export function holdForResponse({ env }: Context, bytes: number): void {
   const { incoming, outgoing } = (env ?? {}) as Partial<HttpBindings>;
   if (incoming === undefined || outgoing === undefined || outgoing.closed) return;

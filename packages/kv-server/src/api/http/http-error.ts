@@ -2,7 +2,7 @@ import { ApiError, type ApiErrorCode } from '../shared/api-error.ts';
 
 export type HttpErrorCode = ApiErrorCode;
 
-/** The status that goes with a code; `not_leader` redirects instead where the leader's address is known. */
+/** The HTTP status for each error code. `not_leader` becomes a redirect instead if the leader's address is known. */
 const STATUS: Readonly<Record<HttpErrorCode, number>> = {
   invalid_request: 400,
   unknown_operation: 400,
@@ -75,7 +75,7 @@ export class HttpError extends ApiError {
   }
 }
 
-/** The same error with the status and headers of its code. */
+/** Converts an error to an `HttpError`, with the status and headers that belong to its code. */
 export function asHttpError(error: ApiError): HttpError {
   if (error instanceof HttpError) return error;
   const { code, message, details } = error;

@@ -12,7 +12,7 @@ describe('an unknown query parameter', () => {
     ['DELETE', '/v1/kv/a?recurse', undefined, /'recurse'.*\/v1\/kv\?prefix=/],
     ['POST', '/v1/kv/a/increment?by=5', {}, /'by'.*JSON body/],
     ['POST', '/v1/txn?ifAbsent', { then: [{ get: 'a' }] }, /'ifAbsent'.*takes none/],
-  ])('is named in the answer to %s %s', async (method, path, sent, warning) => {
+  ])('is named in a warning in the response to %s %s', async (method, path, sent, warning) => {
     const { call, upgraded } = setUp();
     await upgraded();
     const { status, body, headers } = await call(method, path, sent);
@@ -22,7 +22,7 @@ describe('an unknown query parameter', () => {
     expect(headers.get('seaworthy-warning')).toBe(body['warning']);
   });
 
-  it('leaves the body of a GET as it is', async () => {
+  it('does not change the response body of a GET', async () => {
     const { call } = setUp();
     const [known, unknown] = [await call('GET', '/livez?verbose'), await call('GET', '/livez?verbose&x')];
     expect(known.headers.has('seaworthy-warning')).toBe(false);

@@ -3,13 +3,13 @@ import type { Context } from 'hono';
 
 import { KEY_ROUTE } from './key-path.ts';
 
-/** Proxies refuse a response whose headers exceed a few kilobytes. */
+/** Limits on the size of the warning, because proxies refuse a response whose headers exceed a few kilobytes. */
 const MAX_NAMES = 5;
 const MAX_NAME_CHARACTERS = 40;
 
 /**
- * Options of our client and of other stores, in lower case and without separators, each with its equivalent in this
- * API.
+ * Option names of our client and of other stores, in lower case and without separators. Each comes with advice on its
+ * equivalent in this API.
  */
 const KEY_ADVICE: readonly (readonly [names: RegExp, advice: string])[] = [
   [
@@ -33,8 +33,8 @@ const KEY_ADVICE: readonly (readonly [names: RegExp, advice: string])[] = [
 ];
 
 /**
- * Adds a warning to a response if the request has query parameters that its route does not declare. Refusing them
- * would break programs that work with earlier releases.
+ * Adds a warning to a response if the request has query parameters that its route does not declare. Refusing such
+ * parameters would break programs that work with earlier releases.
  */
 export async function warnOfIgnoredQuery(
   route: RouteConfig,
@@ -76,7 +76,10 @@ function fieldsOf(schema: unknown): string[] {
   return schema instanceof z.ZodObject ? Object.keys(schema.shape) : [];
 }
 
-/** Adds a first member to a JSON object as it streams: the answer to a transaction may be too large to buffer. */
+/**
+ * Inserts the warning as the first member of a JSON object while the object is streamed, because the answer to a
+ * transaction may be too large to buffer.
+ */
 function prependWarning(warning: string): TransformStream<Uint8Array, Uint8Array> {
   let isFirst = true;
   return new TransformStream({

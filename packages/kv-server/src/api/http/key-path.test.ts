@@ -32,7 +32,7 @@ describe('a key with slashes in a path', () => {
   );
 
   it.each(['a\\b', 'a/b/../c', 'a/%2e/b', 'a/.?x', 'm/../x', './x', 'm/%2E%2e/x', '../leases/1', 'm/..'])(
-    'is refused as %s, which would name another key after the URL is parsed',
+    'is refused if it is written as %s, because URL parsing would turn it into another key',
     async (key) => {
       const url = `/v1/kv/${key}`;
       const response = await setUp().app.request(url, { method: 'DELETE' }, { incoming: { url } });
@@ -41,7 +41,7 @@ describe('a key with slashes in a path', () => {
   );
 
   it.each(['/v1/kv/a..b', '/v1/kv/...', '/v1/kv/m%2F..%2Fx', '/./v1/kv/x', '/v1/./kv/x', '/v1/kv/x?y=/../'])(
-    'is not changed in %s, so the request is not refused',
+    'is accepted in %s, because URL parsing does not change the key',
     (url) => {
       const context = { env: { incoming: { url } } } as Context;
       expect(() => requireUnchangedPath(context)).not.toThrow();

@@ -5,11 +5,14 @@ import { HttpError } from './http-error.ts';
 
 export const KEY_ROUTE = '/v1/kv/{key}';
 
-/** A last segment that names an operation is never part of the key, or a wrong method would write another key. */
+/**
+ * A last segment that names an operation is never part of the key. Otherwise a request with the wrong method would
+ * write to a different key.
+ */
 const KEY_PATH = /^\/v1\/kv\/.+?(\/(?:append|cas|increment))?$/s;
 /**
- * URL parsers turn a backslash into a slash, and remove the segments `.` and `..`. The first two segments, such as `/v1/kv`,
- * hold no text of a user.
+ * Matches a path that URL parsers would change: they turn a backslash into a slash, and remove the segments `.` and
+ * `..`. The first two segments, such as `/v1/kv`, are skipped, because they contain no user input.
  */
 const NORMALIZED = /^(?:https?:\/\/[^/]*)?\/[^/?]*\/[^?]*(?:\\|\/(?:\.|%2e){1,2}(?:[/?]|$))/i;
 

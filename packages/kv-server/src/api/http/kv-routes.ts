@@ -80,7 +80,7 @@ const valueBody = {
 };
 const keyRequest = { params: schemas.keyParameters, headers: schemas.writeHeaders };
 
-/** The routes of keys. */
+/** The routes for keys. */
 export function addKvRoutes(router: Router, service: KvService): void {
   const path = KEY_ROUTE;
   router.add(
@@ -266,8 +266,8 @@ async function readCommand(
   let command = blank.value;
   await read((length) => {
     const head = commandBytes(blank);
-    // Only the header is zeroed; the value overwrites the rest. Zeroing a megabyte takes milliseconds, and
-    // many uploads may start in one tick.
+    // Zero only the header, because the value overwrites the rest. Zeroing a megabyte takes milliseconds, and many
+    // uploads may start in one tick.
     command = Buffer.allocUnsafeSlow(head + length).fill(0, 0, head);
     writeCommand(blank, command);
     stampSession(command, idempotencyKey);

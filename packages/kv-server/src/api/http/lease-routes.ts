@@ -14,7 +14,7 @@ import * as schemas from './store-schemas.ts';
 
 const { BODY_ERRORS, WRITE_ERRORS } = schemas;
 
-/** The routes of leases. */
+/** The routes for leases. */
 export function addLeaseRoutes(router: Router, service: KvService): void {
   const path = '/v1/leases';
   const writer = (context: Context): Execute => executorOf(service, context, idempotencyKeyOf(context));

@@ -12,8 +12,8 @@ const answer = z
   .openapi('MemberStatus');
 
 /**
- * The route that proxies a member's status, for clients that cannot reach the member: behind a load balancer,
- * or outside its network.
+ * The route that proxies a member's status. It is for clients that cannot reach the member directly, because they are
+ * behind a load balancer or outside the member's network.
  */
 export function addMemberStatusRoute(
   router: Router,

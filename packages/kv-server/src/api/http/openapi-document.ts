@@ -9,7 +9,10 @@ const OPENAPI_HEAD = {
   info: { title: 'Seaworthy', version: VERSION, description: 'A linearizable key-value store on Raft.' },
 } as const;
 
-/** Generates the OpenAPI document route by route: all of it at once blocks a new process for a tenth of a second or more. */
+/**
+ * Generates the OpenAPI document route by route. Generating it all at once would block a newly started process for a
+ * tenth of a second or more.
+ */
 export function* describeRoutes(app: OpenAPIHono): Generator<void, OpenApiDocument, undefined> {
   const whole = new OpenAPIHono().getOpenAPI31Document(OPENAPI_HEAD);
   const paths = (whole.paths ??= {});

@@ -13,14 +13,14 @@ export interface Operations {
   /** What the server is doing while it has no status, as a phrase that completes "it …". */
   doing?(): string;
   /**
-   * Liveness: whether the process works; nothing here depends on other nodes, or a partition would get
-   * healthy ones restarted.
+   * The checks of whether the process works. None of them depends on other nodes, because a network partition would
+   * otherwise get healthy nodes restarted.
    */
   liveness(): readonly Check[];
   readiness(): readonly Check[];
   /** Conditions that need an operator's attention but do not affect readiness. Default: none. */
   conditions?(): readonly Check[];
-  /** Metrics in the text format of Prometheus, or in that of OpenMetrics. */
+  /** Metrics in the Prometheus text format or in the OpenMetrics format. */
   metrics(isOpenMetrics?: boolean): Promise<string>;
 }
 

@@ -5,7 +5,10 @@ import { RAW, setUp } from '../../testing/http-api.ts';
 
 type Headers = Record<string, string>;
 
-/** What a header names, and whether it names a key of this revision; 0: that does not exist. */
+/**
+ * Pairs of functions of a key's current revision, which is 0 if the key does not exist. The first builds a header
+ * value, and the second tells whether that value matches the key.
+ */
 const LISTS: readonly [(current: number) => string, (current: number, isWeak: boolean) => boolean][] = [
   [() => '*', (current) => current > 0],
   [(current) => `"${current}"`, (current) => current > 0],
@@ -53,7 +56,7 @@ describe('If-Match and If-None-Match', () => {
     );
   });
 
-  it('let a read return only a changed value', async () => {
+  it('make a read return the value only if it has changed', async () => {
     const { call } = setUp();
     const written = await call('PUT', '/v1/kv/a', 'x', { 'content-type': RAW });
     const etag = written.headers.get('etag') ?? '';
@@ -76,7 +79,7 @@ describe('If-Match and If-None-Match', () => {
     expect(await read({ 'if-none-match': '5' })).toBe(400);
   });
 
-  it('of a repeated write of a session are evaluated only once', async () => {
+  it('are not evaluated again when a write is retried within a session', async () => {
     const { call, upgraded } = setUp();
     await upgraded();
     const { body } = await call('POST', '/v1/sessions');
@@ -87,7 +90,7 @@ describe('If-Match and If-None-Match', () => {
     expect(await write()).toMatchObject({ status: 200, body: { revision: 2 } });
   });
 
-  it('are refused if they need a newer cluster, except when they create a key', async () => {
+  it('are refused until the cluster is fully upgraded, unless they only create a key', async () => {
     const { call, machine } = setUp();
     machine.apply = () => [];
     expect(await call('PUT', '/v1/kv/a', { value: '2' }, { 'if-match': '"1"' })).toMatchObject({

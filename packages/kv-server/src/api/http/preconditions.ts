@@ -23,15 +23,16 @@ export function tagOf(modRevision: number): string {
 }
 
 /**
- * Parses the preconditions of a request. A precondition of a write is never ignored, or a client could take a
- * lock that is held. Throws {@link HttpError} for one that is not supported.
+ * Parses the preconditions of a request. A precondition of a write is never ignored, because a client could otherwise
+ * take a lock that is already held. Throws {@link HttpError} for a precondition that is not supported.
  */
 export function preconditionsOf(
   header: (name: string) => string | undefined,
   isWrite: boolean,
 ): Preconditions | null {
   const [match, noneMatch] = NAMES.map((name) => header(name));
-  // If-Unmodified-Since is ignored next to If-Match (RFC 9110 §13.1.4), and on reads, as keys have no dates.
+  // If-Unmodified-Since is ignored if If-Match is present (RFC 9110 §13.1.4). It is also ignored on reads, because keys
+  // have no dates.
   if (isWrite && match === undefined && header('if-unmodified-since') !== undefined)
     throw new HttpError(
       'unsupported_condition',
@@ -59,7 +60,7 @@ function readTags(name: string, text: string, takesWeak: boolean): Tags {
   return [...new Set(revisions)].filter(Number.isSafeInteger);
 }
 
-/** The status with which the preconditions end a read of an existing key; null if the read proceeds. */
+/** The status that the preconditions produce for a read of an existing key, or null if the read should proceed. */
 export function statusOfRead(conditions: Preconditions | null, modRevision: number): 304 | 412 | null {
   if (conditions === null) return null;
   const isNamed = (tags: Tags): boolean => tags === '*' || tags.includes(modRevision);
@@ -93,7 +94,8 @@ function noneOf(key: Uint8Array, tags: Tags): readonly Comparison[] {
 }
 
 /**
- * The result of the transaction inside a {@link guarded} one. Throws `precondition_failed` if it did not run.
+ * Extracts the result of the inner transaction from a {@link guarded} transaction. Throws `precondition_failed` if the
+ * inner transaction did not run.
  */
 export function unguarded(conditions: Preconditions | null, done: Done): Done {
   const { revision } = done;

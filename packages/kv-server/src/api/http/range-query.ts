@@ -19,7 +19,7 @@ export function rangeInQuery(context: Context): KeyRange {
   return rangeOf({ prefix, from, to });
 }
 
-/** The path and query of the same request with other parameters. */
+/** The path and query of the request, with some query parameters replaced. */
 export function withQuery({ req }: Context, replaced: Readonly<Record<string, Uint8Array | number>>): string {
   const kept = partsOf(req.url).filter((part) => !Object.hasOwn(replaced, nameOf(part)));
   const added = Object.entries(replaced).map(

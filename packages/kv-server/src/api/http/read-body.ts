@@ -8,7 +8,7 @@ import { HttpError } from './http-error.ts';
 /** The initial reservation for a body without `Content-Length`. */
 const FIRST_BYTES = 65_536;
 const GROWTH = 4;
-/** A body up to this length bypasses the throttle, so it does not wait behind large ones. */
+/** A body up to this length bypasses the throttle, so that it does not wait behind large bodies. */
 const SHORT_BYTES = 16_384;
 
 /** Allocates the buffer that a body is read into. */
@@ -91,7 +91,8 @@ async function readToEnd(
     length += piece.length;
     if (length > maxBytes) throw tooLarge(maxBytes);
     if (length > granted) {
-      // Grow in large steps, or many bodies would be admitted together only to be refused halfway.
+      // Grow the reservation in large steps. Otherwise many bodies would be admitted together, only to be refused
+      // halfway.
       const wanted = Math.min(maxBytes, length * GROWTH);
       if (!reservation.grow(wanted - granted)) throw noMemory(NO_MEMORY);
       granted = wanted;

@@ -9,7 +9,7 @@ import { errorBody } from './schemas.ts';
 
 export type Handler = (context: Context) => Response | Promise<Response>;
 
-/** A route, and the codes of the errors that it may answer with besides those of every route. */
+/** A route, with the error codes that it may return in addition to the codes common to all routes. */
 export interface Route extends RouteConfig {
   readonly errors?: readonly HttpErrorCode[];
 }
@@ -39,7 +39,7 @@ function errorAnswers(errors: readonly HttpErrorCode[]): RouteConfig['responses'
  */
 export class Router {
   readonly app = new OpenAPIHono({ strict: true });
-  /** By OpenAPI path, then by method. */
+  /** The handlers by OpenAPI path, and then by method. */
   readonly #handlers = new Map<string, Map<string, Handler>>();
 
   add({ errors = [], ...config }: Route, handler: Handler): void {

@@ -22,7 +22,7 @@ const number = (maximum: number) =>
     .refine((value) => value <= maximum, `expected at most ${maximum}`)
     .openapi({ type: 'integer', minimum: 0, maximum });
 const UINT32_MAX = 4_294_967_295;
-/** A whole number from 1, as text. */
+/** A positive integer, given as text. */
 export const positive = number(Number.MAX_SAFE_INTEGER).refine((value) => value > 0, 'expected at least 1');
 
 export const getQuery = z.strictObject({
@@ -129,7 +129,7 @@ export const errorBody = z
   })
   .openapi('Error');
 
-/** The answer of a follower that sends a client to the leader. */
+/** The response with which a follower redirects a client to the leader. */
 export const NOT_LEADER: RouteConfig['responses'] = {
   307: {
     description:

@@ -11,7 +11,7 @@ const sessionParameters = z.object({
   session: z.string().openapi({ param: { name: 'session', in: 'path' }, type: 'integer' }),
 });
 
-/** The routes of sessions. */
+/** The routes for sessions. */
 export function addSessionRoutes(router: Router, service: KvService): void {
   router.add(
     {

@@ -67,7 +67,7 @@ describe('ranges over HTTP', () => {
     });
   });
 
-  it('are deleted only if the request bounds them', async () => {
+  it('are deleted only if the request gives a prefix or a bound', async () => {
     const { call, machine } = await withKeys('a', 'b1', 'b2');
     for (const query of ['', '?', '?prefix=', '?from=', '?prefix=&to=b', '?x=1', '?from=b&to=a'])
       expect(await call('DELETE', `/v1/kv${query}`)).toMatchObject({
@@ -115,7 +115,7 @@ describe('history over HTTP', () => {
 });
 
 describe('a transaction over HTTP', () => {
-  it('does all or nothing, and returns its results', async () => {
+  it('is atomic, and returns its results', async () => {
     const { post, get } = await withKeys('a', 'b');
     const plan = {
       if: [

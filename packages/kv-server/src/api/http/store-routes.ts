@@ -130,7 +130,8 @@ function transactionHandler(service: KvService): Handler {
       const form = { encoding, keyEncoding };
       const transaction = await runInSteps(readTransaction(document, plain, form), throttleOf(service));
       const executor = executorOf(service, context, idempotencyKey);
-      // A retry within a session must get the same response, which requires going through the log.
+      // A transaction in a session goes through the log even if it only reads, because a retry must get the same
+      // response.
       const isRead = idempotencyKey.session === 0 && isReadOnly(transaction);
       const throttle = throttleOf(service);
       const done = isRead

@@ -3,7 +3,10 @@ import { z } from '@hono/zod-openapi';
 import { consistency, encoding } from '../shared/schemas.ts';
 import { keyState, positive, revision, writeAnswer } from './schemas.ts';
 
-/** Error codes common to all writes, and to all requests with a body. */
+/**
+ * `WRITE_ERRORS` lists the error codes common to all writes. `BODY_ERRORS` lists those common to all requests with a
+ * body.
+ */
 export const WRITE_ERRORS = [
   'not_leader',
   'session_expired',
@@ -151,7 +154,7 @@ export const compactBody = z
 
 export const compactAnswer = writeAnswer.extend({ since: revision }).openapi('CompactionAnswer');
 
-/** The data of an event of a watch. */
+/** The data of a watch event. */
 export const watchEvent = z
   .object({
     revision,

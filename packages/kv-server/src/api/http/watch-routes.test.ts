@@ -15,7 +15,7 @@ import { testClock } from '../../testing/test-clock.ts';
 
 afterEach(closeApis);
 
-/** More than sockets hold. */
+/** This many megabytes are more than the socket buffers hold. */
 const COUNT = 24;
 const MEGABYTE = 'x'.repeat(1_000_000);
 
@@ -41,9 +41,7 @@ async function change(
   );
 }
 
-/**
- * Sends a request to watch; its events are in the text as they came, with the sizes of chunks around them.
- */
+/** Sends a watch request. The peer's text holds the raw events, interleaved with the chunk sizes of HTTP. */
 function watch(apis: OpenApis, query: string, headers: Record<string, string> = {}): Peer {
   return new Peer(apis).begin('GET', `/v1/watch?${query}`, headers);
 }
@@ -53,7 +51,7 @@ function eventsIn({ text }: Peer): { id: number; data: unknown }[] {
   return [...found].map(([, id, data]) => ({ id: Number(id), data: JSON.parse(data ?? '') as unknown }));
 }
 
-it('sends the changes of each revision together, and resumes exactly after the last one', async () => {
+it('a watch sends the changes of each revision together, and resumes right after the last revision received', async () => {
   const apis = await open();
   const all = watch(apis, 'prefix=a&previous=true');
   await all.received('id: 0\n\n');
@@ -97,7 +95,7 @@ it('sends the changes of each revision together, and resumes exactly after the l
   }
 });
 
-it('reports progress without changes, so that a client can resume later', async () => {
+it('a watch reports progress even without changes, so that a client can resume later', async () => {
   const apis = await open({ clock: testClock(1_000) });
   const peer = watch(apis, 'key=a');
   await peer.received('id: 0\n\n');
@@ -106,7 +104,7 @@ it('reports progress without changes, so that a client can resume later', async 
   expect(eventsIn(peer)).toEqual([]);
 });
 
-it('names the oldest available revision when a watch cannot start or continue', async () => {
+it('a watch that cannot start or continue reports the oldest available revision', async () => {
   const apis = await open();
   for (const value of '123') await change(apis, { put: 'a', value });
   await change(apis, { compact: 3 });
@@ -119,7 +117,7 @@ it('names the oldest available revision when a watch cannot start or continue', 
   expect(await watch(apis, 'key=a&prefix=a').answer()).toMatch(/^HTTP\/1\.1 400 .*either/s);
 });
 
-it('limits open watches, and frees a slot as soon as a connection ends', async () => {
+it('the server limits the open watches, and frees a slot as soon as a connection ends', async () => {
   const apis = await open({ watchers: watchSlots(1) });
   const first = await watch(apis, '').received('id: ');
   expect(await watch(apis, '').answer()).toMatch(/^HTTP\/1\.1 503 .*"busy"/s);
@@ -133,7 +131,7 @@ it('limits open watches, and frees a slot as soon as a connection ends', async (
   await watch(apis, '').received('id: ');
 });
 
-it('reads changes only as fast as its client, and skips none', async () => {
+it('a watch reads changes only as fast as its client reads them, and skips none', async () => {
   const apis = await open();
   for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
   const peer = watch(apis, 'since=1');
@@ -144,7 +142,7 @@ it('reads changes only as fast as its client, and skips none', async () => {
   for (let count = 0; count < 50; count++) await new Peer(apis).begin('GET', '/livez').answer();
   expect(asked()).toBeLessThan(20);
   peer.socket.resume();
-  // To search all of it for each piece would take a minute.
+  // Check only the length and the end, because searching the whole text after each chunk would take a minute.
   await peer.until(
     'all events',
     ({ text }) => text.length > COUNT * MEGABYTE.length && text.endsWith(']}\n\n\r\n'),
@@ -152,7 +150,7 @@ it('reads changes only as fast as its client, and skips none', async () => {
   expect(peer.text.match(/id: \d+\n/g)).toHaveLength(COUNT);
 });
 
-it('disconnects a client that reads nothing for too long', async () => {
+it('the server disconnects a watch whose client reads nothing for too long', async () => {
   const apis = await open({ clock: testClock(1_000) });
   for (let count = 0; count < COUNT; count++) await change(apis, { put: 'a', value: MEGABYTE });
   const peer = watch(apis, 'since=1');
@@ -161,18 +159,18 @@ it('disconnects a client that reads nothing for too long', async () => {
   await until('all connections to close', () => apis.listener.connections === 0);
 });
 
-it('ends when the server does', async () => {
+it('a watch ends when the server stops', async () => {
   const apis = await open();
   const peer = await watch(apis, '').received('id: ');
   apis.service.refuseNew();
   await peer.until('the last chunk', ({ text }) => text.endsWith('\r\n0\r\n\r\n'));
 });
 
-it('stops waiting for changes when the client leaves', async () => {
+it('a watch stops waiting for changes when its client disconnects', async () => {
   const apis = await open();
   const leaving = watch(apis, 'key=a');
   await until('the watch to wait', () => apis.service.watching === 1);
   leaving.socket.destroy();
-  // A poll ends by itself after 15 s.
+  // The timeout must be below the 15 s after which a poll ends by itself.
   await until('the watch to end', () => apis.service.watching === 0, { timeoutMs: 10_000 });
 });

@@ -116,7 +116,10 @@ function* pageText({ through, changes }: FeedPage, form: Form, withPrevious: boo
   if (changes.length === 0 || last < through) yield `id: ${through}\n\n`;
 }
 
-/** Streams the texts with backpressure, and disconnects a client that reads nothing. It can resume with `Last-Event-ID`. */
+/**
+ * Streams the texts with backpressure, and disconnects a client that reads nothing. Such a client can resume with
+ * `Last-Event-ID`.
+ */
 function streamOf(
   context: Context,
   texts: AsyncGenerator<string, void>,
@@ -124,7 +127,7 @@ function streamOf(
 ): ReadableStream<Uint8Array> {
   const { output } = callerIn(context);
   if (output !== undefined) output.maxUnreadMs = SLOW_READER_MS;
-  // The connections of an embedding program's own server have no account.
+  // If an embedding program runs its own HTTP server, the connections have no output account, so use a socket timeout.
   else (context.env as Partial<HttpBindings> | undefined)?.outgoing?.setTimeout(SLOW_READER_MS);
   const encoder = new TextEncoder();
   let isOver = false;

@@ -6,8 +6,8 @@ import { refusal, tooFast } from '../../service/refusals.ts';
 import { HttpError } from './http-error.ts';
 
 /**
- * Load shedding before a body is read: returns the error if the request exceeds the rate limit or the
- * available memory. Must be cheap, as hundreds of requests may arrive at once.
+ * Load shedding before a body is read. Returns an error if the request exceeds the rate limit or the available memory.
+ * This must be cheap, because hundreds of requests may arrive at once.
  */
 export function whyUnread(
   { headers, socket, url = '' }: IncomingMessage,

@@ -2,10 +2,16 @@ import { SHORT_ANSWER_BYTES, type OutputAccount } from '../../admission/output-a
 import { storedBytesIn } from '../../service/read.ts';
 import type { Execute } from '../shared/store-calls.ts';
 
-/** Counts the latest answer of the store to one request or watch as unsent, while lines are written from it. */
+/**
+ * Counts the store's latest answer to a request or watch as unsent bytes, for as long as lines are being written from
+ * that answer.
+ */
 export class HeldAnswer {
   readonly execute: Execute;
-  /** The first changes of a watch are written after the response to its request. */
+  /**
+   * Whether the answer belongs to a watch. It must then be held longer, because the first changes of a watch are
+   * written after the response to its request.
+   */
   isOfWatch = false;
   readonly #output: OutputAccount | undefined;
   #bytes = 0;

@@ -52,7 +52,7 @@ class Client {
     return this;
   }
 
-  /** The next answers, as many as there are requests. */
+  /** Sends the requests, and waits for one answer to each. */
   async ask(...requests: (object | string)[]): Promise<readonly Answer[]> {
     this.text = '';
     this.send(...requests);
@@ -102,7 +102,7 @@ async function open(options: Partial<KvServiceOptions> & { limiter?: number; wat
   return { machine, node, service, limiter, api, client };
 }
 
-describe('a line', () => {
+describe('a request line', () => {
   it('can request each operation', async () => {
     const { client } = await open();
     const history = { createRevision: 1, modRevision: 1, version: 1 };
@@ -203,11 +203,11 @@ describe('a line', () => {
     expect(answers.map(({ id }) => id)).toEqual(requests.map(({ id }) => id));
     let sum = 0;
     for (const [at, { value }] of answers.entries()) expect(Number(value)).toBe(at % 3 === 2 ? sum : ++sum);
-    // Writes that came together share entries of the log.
+    // Writes that arrived together share log entries.
     expect(node.proposals - before).toBe(200);
   });
 
-  it('that reads waits for the writes before it, which a follower only forwards', async () => {
+  it('that reads waits for the earlier writes, even when a follower has only forwarded them', async () => {
     const { client, node } = await open();
     const propose = node.propose.bind(node);
     node.propose = (command, respond) => {
@@ -246,7 +246,7 @@ describe('a line', () => {
     ['a long key', `{"op":"get","key":"${'k'.repeat(33)}"}`, { code: 'key_too_long' }],
     ['a reversed range', '{"op":"list","from":"b","to":"a"}', { code: 'invalid_request' }],
     ['an unknown watch', '{"op":"unwatch","watch":5}', { succeeded: false }],
-  ])('with %s is answered, and so is the next line', async (_, line, expected) => {
+  ])('with %s gets an answer, and the next line is still served', async (_, line, expected) => {
     const { client } = await open();
     const peer = client().send(line, '', ' \r', '{"op":"count"}\r');
     await until('2 answers', () => peer.answers.length === 2);
@@ -272,7 +272,7 @@ describe('a connection', () => {
   it.each<[string, string, string]>([
     ['no JSON object', 'POST / HTTP/1.1', 'invalid_request'],
     ['a longer line than any may be', `{"op":"${'x'.repeat(5_000_000)}`, 'frame_too_large'],
-  ])('is closed after %s', async (_, line, code) => {
+  ])('is closed after it receives %s', async (_, line, code) => {
     const { client, machine } = await open();
     const put = { op: 'put', key: 'a', value: '' };
     const answers = await client().send(put, line, put, put).end();
@@ -284,14 +284,14 @@ describe('a connection', () => {
     const { client, node } = await open();
     const peer = client().send({ op: 'put', key: 'a', value: '1' });
     node.held = true;
-    // The last line lacks its end, as `printf` leaves it.
+    // The last line has no line feed, as when it comes from `printf`.
     peer.socket.end('{"op":"get","key":"a"}');
     await until('the request to be sent and held', () => node.held && peer.socket.writableFinished);
     node.release();
     expect(await peer.end()).toMatchObject([{ revision: 1 }, { value: '1' }]);
   });
 
-  it('counts toward the connection limit, and gets an error beyond it', async () => {
+  it('counts toward the connection limit, and gets an error if it exceeds that limit', async () => {
     const { client, api } = await open({ limiter: 1 });
     await client().ask({ op: 'count' });
     expect(await client().end()).toMatchObject([{ code: 'busy', retryable: true }]);
@@ -307,7 +307,7 @@ describe('a connection', () => {
     await until('all connections to be released', () => limiter.taken === 0);
   });
 
-  it('ends when the server stops, and its writes are forwarded by a follower', async () => {
+  it('to a follower has its writes forwarded, and ends when the server stops', async () => {
     const { client, api, node, service } = await open();
     node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
     const peer = client();
@@ -325,7 +325,7 @@ describe('a connection', () => {
     ]);
   });
 
-  it('is subject to the rate limits for all clients', async () => {
+  it('is subject to the same rate limits as all other clients', async () => {
     const { client } = await open({ rates: { requestsEach: 0.0001, burstMs: 1 } });
     const [, refused] = await client().ask({ op: 'count' }, { op: 'count', id: 2 });
     expect(refused).toMatchObject({ id: 2, code: 'busy', retryAfterMs: expect.any(Number) as number });
@@ -394,7 +394,7 @@ describe('a watch', () => {
   });
 });
 
-it('frees the slot of a watch whose client disconnected while it was starting', async () => {
+it('frees its slot if its client disconnects while the watch is starting', async () => {
   const watchers = watchSlots();
   const leave = vi.fn();
   const enter = vi.spyOn(watchers, 'enter').mockReturnValue(leave);
@@ -409,7 +409,7 @@ it('frees the slot of a watch whose client disconnected while it was starting', 
   await until('the connection to be released', () => leave.mock.calls.length > 0);
 });
 
-it('stops waiting for changes when a watch ends or its client leaves', async () => {
+it('stops waiting for changes when it is ended or its client disconnects', async () => {
   const { client, service } = await open();
   const leaving = client().send({ op: 'watch', key: 'a' }).send({ op: 'watch', key: 'b' });
   const watching = (count: number) =>

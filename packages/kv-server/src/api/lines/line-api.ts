@@ -68,7 +68,7 @@ export class LineApi {
     this.#server = server;
   }
 
-  /** Fails as `net.Server` does, such as with `EADDRINUSE`. */
+  /** Opens the port. Rejects with the errors of `net.Server`, such as `EADDRINUSE`. */
   static async open(options: LineApiOptions): Promise<LineApi> {
     const api = new LineApi(options);
     await listenAt(api.#server, options.listen);
@@ -81,7 +81,7 @@ export class LineApi {
     return { host, port };
   }
 
-  /** Stops accepting connections; the open ones are still served. */
+  /** Stops accepting connections. Open connections are still served. */
   stopListening(): void {
     this.#server.close();
   }

@@ -25,15 +25,15 @@ import { LineSplitter } from './line-splitter.ts';
 
 /** Maximum number of pipelined requests executed as one batch. */
 const MAX_BATCH = 256;
-/**
- * A connection with at most this many requests in flight is a light client, and is served ahead of heavy
- * ones.
- */
+/** A connection with at most this many requests in flight is a light client, and is served ahead of heavy clients. */
 const LIGHT_CLIENT_REQUESTS = 32;
-/** A longer line runs alone: it is processed in steps, so later requests of its batch could overtake it. */
+/** A longer line is not batched. It is processed in steps, so later requests in the same batch could overtake it. */
 const SMALL_BYTES = 16_384;
 const MAX_ID_CHARACTERS = 64;
-/** Lingering close: time for the client to read the last response, during which its input is discarded. */
+/**
+ * The time that a client gets to read the last response before the connection is closed. Its input is discarded
+ * meanwhile (a lingering close).
+ */
 const LINGER_MS = 1_000;
 const OPENING_BRACE = 0x7b;
 const STOPPING = new ApiError('shutting_down', 'this server is stopping');
@@ -148,7 +148,7 @@ export class LineConnection {
     }
   }
 
-  /** Sends the error and closes, for a connection over the limit. */
+  /** Sends the error and closes the connection. This is used for a connection over the limit. */
   refuse(error: ApiError): void {
     this.#fail(error);
   }
@@ -159,8 +159,8 @@ export class LineConnection {
   }
 
   /**
-   * Ends the connection once its requests are answered. A last line tells the client that any request which it sent
-   * meanwhile had no effect.
+   * Ends the connection once its requests are answered. A final line tells the client that any request it has sent
+   * since this call had no effect.
    */
   close(): void {
     this.#isStopping = !this.#isClosing;
@@ -244,7 +244,7 @@ export class LineConnection {
   }
 
   /**
-   * Parses a request. An invalid request gets an error response; a line that is not a JSON object throws,
+   * Parses a request. An invalid request gets an error response. If the line is not a JSON object at all, this throws,
    * which closes the connection.
    */
   async #read(line: Uint8Array): Promise<LineRequest> {
@@ -295,7 +295,7 @@ export class LineConnection {
     let texts: JsonText[] = [];
     for (const answer of answers) {
       texts.push(await answer.text);
-      // A long answer is written at once, because later ones may wait for its memory.
+      // A long answer is written at once, because later answers may be waiting for the memory that it holds.
       if (!answer.held.isLong && answer !== answers.at(-1)) continue;
       await this.#write(inOrder(texts));
       if (!answer.held.isOfWatch) answer.held.release();
@@ -377,8 +377,8 @@ export class LineConnection {
 }
 
 /**
- * Whether a request can join a batch and still take effect after the earlier requests in it. A read cannot
- * join writes: on a follower, it may be answered before they are applied.
+ * Whether a request can join a batch and still take effect after the earlier requests in that batch. A read cannot join
+ * a batch of writes, because a follower might answer the read before the writes are applied.
  */
 function mayJoin(together: readonly LineRequest[], { kind }: LineRequest): boolean {
   const [first] = together;

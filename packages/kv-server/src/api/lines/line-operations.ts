@@ -45,7 +45,7 @@ export interface LineClient {
 /** An operation of the line protocol. */
 export interface LineOperation {
   readonly kind: Kind;
-  /** The schemas of its fields. */
+  /** The schemas of the operation's fields. */
   readonly fields: z.ZodRawShape;
   /** Validates the fields and returns the function that executes the operation. Throws {@link ApiError}. */
   prepare(name: string, given: unknown, document: JsonDocument): (client: LineClient) => Promise<Members>;
@@ -252,7 +252,7 @@ function rangeIn(given: GivenRange, document: JsonDocument): KeyRange {
   return rangeOf(partsIn(given, document));
 }
 
-/** The request for the next page: the same with other bounds. */
+/** The request for the next page, which is the same request with new bounds. */
 function nextPage(
   given: GivenRange & { readonly reverse: boolean },
   document: JsonDocument,

@@ -6,7 +6,7 @@ const LINE_FEED = 0x0a;
 /** A line up to this length does not count against request memory. */
 const UNCOUNTED_BYTES = 65_536;
 
-/** Splits the input into lines, and reserves request memory for long ones. */
+/** Splits the input into lines, and reserves request memory for long lines. */
 export class LineSplitter {
   readonly #maxBytes: number;
   readonly #memory: RequestMemory;
@@ -39,7 +39,7 @@ export class LineSplitter {
     return lines;
   }
 
-  /** The remainder at the end of the input: the last line may lack its line feed. */
+  /** Returns what is left at the end of the input, because the last line may lack its line feed. */
   rest(): Uint8Array {
     return this.#take();
   }

@@ -10,18 +10,19 @@ import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
 import { HttpConnection } from './http-connection.ts';
 
-/** Connections over the limit that may be sent a `busy` error at one time; further ones are dropped. */
+/**
+ * The number of over-limit connections that may be in the process of receiving a `busy` error at one time. Further
+ * connections are dropped.
+ */
 export const MAX_REJECTING = 64;
 /**
- * Timeouts for a connection over the limit: to send its request, to read the rejection, and to read the
- * rejection if it sent nothing.
+ * Timeouts for a connection over the limit. The first is for sending its request, and the second is for reading the
+ * rejection. The third replaces the second if the connection has sent nothing.
  */
 const FIRST_BYTES_TIMEOUT_MS = 20;
 const LINGER_MS = 1_000;
 const SILENT_LINGER_MS = 50;
-/**
- * Health checks are served even over the limit: a supervisor that gets no response may restart the server.
- */
+/** Health checks are served even over the limit, because a supervisor that gets no response may restart the server. */
 const HEALTH_CHECK = /^(?:GET|HEAD) \/(?:livez|readyz)[ ?]/;
 
 /**
@@ -67,9 +68,10 @@ export class Acceptor {
     serve();
   }
 
-  /** Whether all HTTP connections have been without a request for `quietMs`. */
+  /** Whether no HTTP connection has had a request for `quietMs`. */
   isDrained(quietMs: number): boolean {
-    // A client with a pool moves on to its next connection, however long that connection has been idle.
+    // After a connection closes, a client with a pool moves on to its next connection, however long that one has been
+    // idle. So a recent close means that another request may follow.
     const isRecent = this.#clock.monotonicNow() - this.#closedAt < quietMs;
     return [...this.#open].every((one) => one.isUpgraded || (!isRecent && one.isDrained(quietMs)));
   }
@@ -84,8 +86,8 @@ export class Acceptor {
   }
 
   /**
-   * Tracks a connection that has sent nothing, and so belongs to no API yet. Returns the function to call
-   * once its protocol is known.
+   * Tracks a connection that has sent nothing, and therefore belongs to no API yet. Returns the function to call once
+   * its protocol is known.
    */
   trackSilent(socket: Socket): () => void {
     const onFirstBytes = (): void => void this.#silent.delete(socket);

@@ -34,7 +34,7 @@ describe('when all connections are in use', () => {
     expect(apis.listener).toMatchObject({ connections: 1, turnedAway: 1 });
   });
 
-  it('a new connection evicts one that never sent a request', async () => {
+  it('a new connection evicts a connection that never sent a request', async () => {
     const apis = await openApis({ maxConnections: 2 });
     const polite = new Peer(apis);
     await asks(polite);
@@ -70,14 +70,14 @@ describe('when all connections are in use', () => {
   });
 });
 
-it('reads every header, however many there are', async () => {
+it('the server reads every header, however many there are', async () => {
   const apis = await openApis();
   const many = Object.fromEntries(Array.from({ length: 1_500 }, (_, n) => [`x-${n}`, 'x']));
   const peer = new Peer(apis).begin('PUT', '/v1/kv/a', { ...many, ...RAW, 'content-length': 1 }, 'x');
   expect(await peer.answer()).toMatch(/"revision":1/);
 });
 
-it('does not let the pipelined requests of one connection delay other clients', async () => {
+it('the pipelined requests of one connection do not delay other clients', async () => {
   const apis = await openApis();
   const greedy = new Peer(apis);
   const answers = (): number => greedy.text.split('HTTP/1.1 404').length - 1;
@@ -90,7 +90,7 @@ it('does not let the pipelined requests of one connection delay other clients', 
   expect(answers()).toBe(2_000);
 });
 
-describe('a body that is not worth reading', () => {
+describe('a request whose body is not worth reading', () => {
   const put = (apis: OpenApis, path = '/v1/kv/a', headers = {}): Peer =>
     new Peer(apis).begin('PUT', path, { ...RAW, 'content-length': MIB, ...headers });
 
@@ -126,7 +126,7 @@ describe('a body that is not worth reading', () => {
       /^HTTP\/1\.1 503 .*retry-after: 1\r\n.*"code":"busy"/is,
       (apis) => (apis.service.memory.take(60 * MIB), put(apis)),
     ],
-  ])('%s is answered before it comes, and the client may still send it', async (_, expected, send) => {
+  ])('is answered early, and the client may still send the body (a request %s)', async (_, expected, send) => {
     const apis = await openApis({ limits: { ...DEFAULT_LIMITS, keyBytes: 4096 } });
     const peer = send(apis);
     expect(await peer.answer()).toMatch(expected);
@@ -148,7 +148,7 @@ describe('a body that is not worth reading', () => {
     expect(await new Peer(apis).begin('PUT', '/v1/kv/a', expecting).answer()).toMatch(/^HTTP\/1\.1 307 /);
   });
 
-  it('does not close the connection if the body is short', async () => {
+  it('leaves the connection open if the body is short', async () => {
     const apis = await openApis();
     const peer = new Peer(apis).begin('PUT', '/v2/kv/a', { ...RAW, 'content-length': 5 }, 'hello');
     expect(await peer.answer()).toMatch(/^HTTP\/1\.1 404 /);
@@ -156,8 +156,8 @@ describe('a body that is not worth reading', () => {
   });
 });
 
-describe('a body', () => {
-  it('takes memory until it is answered', async () => {
+describe('a request body', () => {
+  it('holds memory until its request is answered', async () => {
     const apis = await openApis();
     apis.node.held = true;
     const headers = { ...RAW, 'content-length': MIB };
@@ -192,7 +192,7 @@ describe('a body', () => {
 });
 
 describe('a client over its rate limit', () => {
-  // Two requests would have to be hours apart.
+  // At this rate, two requests would have to be hours apart to be admitted.
   const rates = { requestsEach: 0.0001, burstMs: 1 };
 
   it('gets Retry-After over HTTP, and can still reach the health routes', async () => {
@@ -228,7 +228,7 @@ describe('a client over its rate limit', () => {
   });
 });
 
-it('a closed listener still knows its address, which the requests that drain may need', async () => {
+it('a closed listener still knows its address, which requests that are still draining may need', async () => {
   const { listener } = await openApis();
   const { address } = listener;
   await listener.close();

@@ -42,9 +42,12 @@ import { isHealthCheck, requestListener, type Fetch } from './request-listener.t
 
 export interface ClientListenerOptions {
   readonly host: string;
-  /** 0 takes any free port. */
+  /** The port. 0 selects any free port. */
   readonly port: number;
-  /** `bindings.incoming`: the request as Node has it, which a `fetch` of Hono takes as its environment. */
+  /**
+   * Handles a request. `bindings.incoming` is the Node.js request, which Hono's `fetch` takes as part of its
+   * environment.
+   */
   readonly fetch: Fetch;
   readonly native: NativeApi;
   /** Serves the WebSockets of the live page. Default: none. */
@@ -86,16 +89,22 @@ export interface ClientApis {
   readonly connections?: number;
   /** Total number of connections rejected at the limit. */
   readonly turnedAway?: number;
-  /** @internal Stops accepting connections, and tells the clients of HTTP and gRPC to go elsewhere. They are still served. */
+  /**
+   * @internal Stops accepting connections, and tells the clients of HTTP and gRPC to move to other servers. Their
+   * requests are still served.
+   */
   drain?(): void;
-  /** @internal After `drain`: whether those clients have their answers, except on streams, and have sent nothing for `quietMs`. */
+  /**
+   * @internal After `drain`, whether the clients of HTTP and gRPC have all their answers and have sent nothing for
+   * `quietMs`. Open streams do not count.
+   */
   isDrained?(quietMs: number): boolean;
   /**
-   * @internal After `drain`: whether a request that arrived at or before `time` is unfinished. Watches and other
+   * @internal After `drain`, whether a request that arrived at or before `time` is unfinished. Watches and other
    * endless requests do not count.
    */
   isWorkingSince?(time: number): boolean;
-  /** @internal A number that changes whenever a client sends or takes bytes. */
+  /** @internal A number that changes whenever a client sends or receives bytes. */
   readonly traffic?: number;
   /** Stops accepting connections, and resolves when the open ones have drained. */
   close(): Promise<void>;
@@ -123,7 +132,7 @@ export class ClientListener implements ClientApis {
     this.#grpc = grpc;
   }
 
-  /** The bound address, also while the requests of a closed listener drain. */
+  /** The bound address. It stays available while the requests of a closed listener drain. */
   get address(): { readonly host: string; readonly port: number } {
     const { address, port } = (this.#server.address() ?? this.#bound) as AddressInfo;
     return { host: address, port };
@@ -150,7 +159,8 @@ export class ClientListener implements ClientApis {
   /** @internal */
   drain(): void {
     this.#bound ??= this.#server.address();
-    // The HTTP server's own `close` would also end the idle connections, on which a request may be under way.
+    // Bypass the HTTP server's own `close`, which would also end the idle connections. A client may be sending a
+    // request on such a connection at this moment.
     NetServer.prototype.close.call(this.#server);
     this.#grpc?.drain();
   }
@@ -167,7 +177,7 @@ export class ClientListener implements ClientApis {
 
   /** @internal */
   isWorkingSince(time: number): boolean {
-    // A drained gRPC connection takes no new calls.
+    // `time` is irrelevant for gRPC, because a drained gRPC connection accepts no new calls.
     return this.#acceptor?.isWorkingSince(time) === true || this.#grpc?.isWorking === true;
   }
 
@@ -193,7 +203,7 @@ export class ClientListener implements ClientApis {
     this.#closeHealth();
   }
 
-  /** @internal Closes `server` with this listener. */
+  /** @internal Registers `server` to be closed together with this listener. */
   addHealthServer(server: Server | null): void {
     if (server !== null) this.#health.push(server);
   }
@@ -203,7 +213,7 @@ export class ClientListener implements ClientApis {
   }
 }
 
-/** Listens for clients. Fails as `net.Server` does, such as with `EADDRINUSE`. */
+/** Listens for clients. Rejects with the errors of `net.Server`, such as `EADDRINUSE`. */
 export async function listenForClients(options: ClientListenerOptions): Promise<ClientListener> {
   const {
     host,
@@ -230,7 +240,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     if (options.origins?.answerPreflight(request, response) === true) return;
     const refused = options.refuse?.(request) ?? null;
     if (refused !== null) answerAtOnce(response, refused);
-    // Health checks bypass the queues: a supervisor that gets no response for a second may restart the server.
+    // Health checks bypass the queues, because a supervisor that gets no response for a second may restart the server.
     else if (isHealthCheck(request)) listen(request, response);
     else (creditOf(request.socket).isLight ? lightQueue : bulkQueue).take(() => listen(request, response));
   };
@@ -239,8 +249,9 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     requestTimeout: REQUEST_TIMEOUT_MS,
     maxHeaderSize: MAX_HEADER_BYTES,
     noDelay: true,
-    // As in etcd, an idle connection stays open: a request that crosses its closing is lost. The connection limiter
-    // evicts idle ones when it must, and TCP keepalive finds the dead ones.
+    // As in etcd, an idle connection stays open, because a request that is sent just as the server closes the
+    // connection would be lost. The connection limiter evicts idle connections when it must, and TCP keepalive detects
+    // dead connections.
     keepAliveTimeout: 0,
     keepAlive: true,
     keepAliveInitialDelay: TCP_KEEPALIVE_MS,
@@ -256,8 +267,8 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   if (options.tls?.isOptional === true) acceptPlainToo(server, HANDSHAKE_TIMEOUT_MS);
   server.on('connection', () => inputThrottle.onAccept());
   server.maxConnections = maxConnections + MAX_REJECTING;
-  // By default Node silently drops headers after the thousandth, even the session of a write. Their total
-  // size is still limited.
+  // By default, Node.js silently drops all headers after the thousandth, which could include the session headers of a
+  // write. The total size of the headers is still limited.
   server.maxHeadersCount = 0;
   server.on('upgrade', (request, socket, head) => {
     const tracked = acceptor.connectionAt(socket);
@@ -298,7 +309,10 @@ interface AcceptOptions {
   readonly enqueue: (work: () => void) => void;
 }
 
-/** Intercepts new connections, so that Node's server gets only admitted ones, and only a few per tick. */
+/**
+ * Intercepts new connections, so that the Node.js HTTP server gets only the admitted connections, and only a few per
+ * tick.
+ */
 function acceptAt(
   server: Server,
   { tls, grpc }: ClientListenerOptions,
@@ -308,8 +322,8 @@ function acceptAt(
   const event = isEncrypted ? 'secureConnection' : 'connection';
   const serve = server.listeners(event) as ((socket: Socket) => void)[];
   server.removeAllListeners(event);
-  // A `net.Server` option that `http.Server` does not forward: nothing is read until the connection is
-  // dequeued.
+  // With this option, nothing is read until the connection is dequeued. It is set directly, because `http.Server` does
+  // not forward it to `net.Server`.
   if (!isEncrypted) Object.assign(server, { pauseOnConnect: true });
   const serveHttp = (socket: Socket): void => {
     handToHttp(socket, () => {

@@ -1,12 +1,12 @@
 import { IncomingMessage } from 'node:http';
 
 /**
- * A request that accepts an upgrade only to WebSocket. Java's HTTP client and `curl --http2` offer `Upgrade:
- * h2c` with ordinary requests, and the only way to decline that in Node 20 is this property, which its parser
- * sets and reads.
+ * A request that accepts an upgrade only to WebSocket. Java's HTTP client and `curl --http2` offer `Upgrade: h2c` with
+ * ordinary requests. In Node.js 20, the only way to decline that offer is to override the `upgrade` property, which the
+ * HTTP parser sets and reads.
  */
 export class ClientRequest extends IncomingMessage {
-  /** Set while the constructor of Node's class runs. */
+  /** This field has no initializer, because the constructor of `IncomingMessage` already sets it. */
   declare private offersUpgrade: boolean;
 
   get upgrade(): boolean {

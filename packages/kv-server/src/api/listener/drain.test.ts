@@ -5,7 +5,7 @@ import { closeApis, openApis, Peer } from '../../testing/apis.ts';
 
 afterEach(closeApis);
 
-it('answers the next request of a connection that was just in use, and then closes it', async () => {
+it('a draining listener answers the next request of a recently used connection, and then closes the connection', async () => {
   const apis = await openApis();
   const peer = new Peer(apis);
   await peer.begin('GET', '/livez').answer();
@@ -16,7 +16,7 @@ it('answers the next request of a connection that was just in use, and then clos
   await until('the listener to drain', () => apis.listener.isDrained(100));
 });
 
-it('waits for a request whose body is still arriving, but not for an idle connection', async () => {
+it('a draining listener waits for a request whose body is still arriving, but not for an idle connection', async () => {
   const apis = await openApis();
   const [idle, slow] = [new Peer(apis), new Peer(apis)];
   await idle.begin('GET', '/livez').answer();
@@ -33,7 +33,7 @@ it('waits for a request whose body is still arriving, but not for an idle connec
   });
 });
 
-it('keeps the idle connections of a pool open while its client moves from one to the next', async () => {
+it("a draining listener keeps a pool's idle connections open while the client moves from one connection to the next", async () => {
   const apis = await openApis();
   const [first, second] = [new Peer(apis), new Peer(apis)];
   await Promise.all([first, second].map((peer) => peer.begin('GET', '/livez').answer()));

@@ -12,7 +12,7 @@ let dataDirectory: string;
 beforeEach(async () => (dataDirectory = await mkdtemp(join(tmpdir(), 'seaworthy-health-'))));
 afterEach(async () => await rm(dataDirectory, { recursive: true, force: true }));
 
-it('answers health checks and metrics, nothing else, and closes with the server', async () => {
+it('the health port serves only health checks and metrics, and closes with the server', async () => {
   const port = await freePort();
   const server = await startServer({
     nodeId: 'n1',
@@ -32,7 +32,7 @@ it('answers health checks and metrics, nothing else, and closes with the server'
   await expect(ask('/livez')).rejects.toThrow();
 });
 
-it('leaves no port open if the health port is already in use', async () => {
+it('a server leaves no port open if its health port is already in use', async () => {
   const [port = 0, clients = 0] = await freePorts(2);
   const options = {
     nodeId: 'n1',

@@ -41,7 +41,7 @@ describe.skipIf(process.platform === 'win32')('the health socket', () => {
     await expect(ask()).rejects.toThrow('ENOENT');
   });
 
-  it('replaces the socket of a killed process, but not that of a running one', async () => {
+  it('replaces the socket of a killed process, but not the socket of a running process', async () => {
     const first = await open(201);
     expect(await open(202)).toBeNull();
     expect(await ask()).toBe(201);
@@ -53,7 +53,7 @@ describe.skipIf(process.platform === 'win32')('the health socket', () => {
     next?.close();
   });
 
-  it('warns of a path that it cannot use, and deletes no file', async () => {
+  it('warns about a path that it cannot use, and deletes no file', async () => {
     await writeFile(path, 'mine');
     for (const at of [path, join(directory, 'x'.repeat(110))]) expect(await open(200, at)).toBeNull();
     expect(warnings).toEqual([expect.stringContaining('EADDRINUSE'), expect.stringContaining('longer')]);

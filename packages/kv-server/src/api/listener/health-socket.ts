@@ -12,8 +12,9 @@ import { createHealthServer } from './health-server.ts';
 const MAX_PATH_BYTES = 103;
 
 /**
- * Serves health checks at a Unix socket, so that a probe needs no port and no certificate. The image sets the path
- * for every server. An unusable path therefore causes only a warning, and the result is null.
+ * Serves health checks on a Unix socket, so that a probe needs no port and no certificate. The container image sets the
+ * path for every server, so an unusable path must not stop the server. It causes only a warning, and the result is
+ * null.
  */
 export async function openHealthSocket(
   path: string,

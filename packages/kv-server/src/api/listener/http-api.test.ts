@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import { notLeader } from '../../testing/fake-node.ts';
 import { RAW, setUp } from '../../testing/http-api.ts';
 
-describe('keys over HTTP', () => {
-  it('writes only a missing key if asked to, and never ignores a condition', async () => {
+describe('the HTTP API for keys', () => {
+  it('creates a key only if it is missing when asked to, and never ignores a condition', async () => {
     const { call } = setUp();
     const onlyNew = { 'if-none-match': '*' };
     expect(await call('PUT', '/v1/kv/lock', { value: 'mine' }, onlyNew)).toMatchObject({ status: 200 });
@@ -107,7 +107,7 @@ describe('keys over HTTP', () => {
     });
   });
 
-  it('reads and writes long texts as short ones', async () => {
+  it('reads and writes long text values the same way as short ones', async () => {
     const { call } = setUp({ keyBytes: 32, valueBytes: 1_000_000, frameBytes: 4_000_000, inFlight: 8 });
     const value = 'a "quoted" line \\ with ü and 😀\n'.repeat(4000);
     expect((await call('PUT', '/v1/kv/a', { value })).body['revision']).toBe(1);
@@ -168,7 +168,7 @@ describe('keys over HTTP', () => {
   });
 });
 
-describe('mistakes over HTTP', () => {
+describe('an invalid HTTP request', () => {
   it.each<[string, number, string, RegExp, [string, string, unknown?, Record<string, string>?]]>([
     ['invalid JSON', 400, 'invalid_request', /not valid JSON/, ['PUT', '/v1/kv/a', '{"value":']],
     ['JSON that is not an object', 400, 'invalid_request', /body/, ['PUT', '/v1/kv/a', '7']],
@@ -219,7 +219,7 @@ describe('mistakes over HTTP', () => {
       ['DELETE', '/v1/kv/a', undefined, { 'seaworthy-session': 'x' }],
     ],
     ['closing no session', 400, 'invalid_request', /expected a session number/, ['DELETE', '/v1/sessions/x']],
-  ])('%s', async (_name, status, code, message, [method, path, body, headers]) => {
+  ])('is refused: %s', async (_name, status, code, message, [method, path, body, headers]) => {
     const { call, machine } = setUp();
     const answer = await call(method, path, body, headers);
     expect(answer).toMatchObject({ status, body: { code, retryable: false } });
@@ -227,7 +227,7 @@ describe('mistakes over HTTP', () => {
     expect(machine.revision).toBe(0);
   });
 
-  it('a body is refused while it comes in, whatever length it claims', async () => {
+  it('is refused as soon as its body grows too large, whatever length it declares', async () => {
     const { app } = setUp();
     let pulled = 0;
     const body = new ReadableStream<Uint8Array>({
@@ -247,8 +247,8 @@ describe('mistakes over HTTP', () => {
   });
 });
 
-describe('refusals of Raft over HTTP', () => {
-  it('sends clients to the leader with their query', async () => {
+describe('the HTTP API, when Raft refuses a request,', () => {
+  it('redirects clients to the leader, and keeps their query', async () => {
     const { call, node } = setUp();
     node.error = notLeader('n2');
     const answer = await call('GET', '/v1/kv/a%2Fb?encoding=base64');
@@ -272,7 +272,7 @@ describe('refusals of Raft over HTTP', () => {
     ['stopped', 503, true],
     ['outcome_unknown', 504, false],
     ['corrupt_state', 500, false],
-  ] as const)('%s is %i', async (code, status, retryable) => {
+  ] as const)('answers the error %s with status %i', async (code, status, retryable) => {
     const { call, node } = setUp();
     node.error = new RaftError(code, 'why');
     expect(await call('PUT', '/v1/kv/a', { value: 'x' })).toMatchObject({
@@ -282,8 +282,8 @@ describe('refusals of Raft over HTTP', () => {
   });
 });
 
-describe('operations over HTTP', () => {
-  it('answers health with its checks', async () => {
+describe('the HTTP API for operators', () => {
+  it('answers health probes with the results of its checks', async () => {
     const { call, checks } = setUp();
     checks.readiness = [
       { name: 'recovered', ok: true, detail: 'yes' },
@@ -351,7 +351,7 @@ describe('operations over HTTP', () => {
     });
   });
 
-  it('has a default frame limit with room for a key and two values', () => {
+  it('has a default frame limit that is large enough for a key and two values', () => {
     expect(DEFAULT_LIMITS.frameBytes).toBeGreaterThan(
       2 * DEFAULT_LIMITS.valueBytes + DEFAULT_LIMITS.keyBytes,
     );

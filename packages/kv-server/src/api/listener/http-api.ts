@@ -53,7 +53,7 @@ export interface HttpApiOptions {
   readonly clock?: Clock;
 }
 
-/** OpenAPI documents, cached by the set of enabled routes: generating one is slow. */
+/** OpenAPI documents, cached by the set of enabled routes, because generating a document is slow. */
 const descriptions = new Map<string, string>();
 
 /** The HTTP API as a Hono application. */

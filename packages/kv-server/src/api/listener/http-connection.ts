@@ -48,7 +48,10 @@ export class HttpConnection implements TrackedConnection {
     return this.#webSocket !== null;
   }
 
-  /** Whether no HTTP request waits for its response, and none has for `quietMs`. A stream that has begun does not count. */
+  /**
+   * Whether no HTTP request is waiting for its response, and none has been waiting within the last `quietMs`. A
+   * streamed response that has begun does not count as waiting.
+   */
   isDrained(quietMs: number): boolean {
     return this.#response?.headersSent ?? this.#clock.monotonicNow() - this.#idleSince >= quietMs;
   }

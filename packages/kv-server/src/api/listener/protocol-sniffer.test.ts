@@ -10,9 +10,9 @@ import { handToHttp, sniffProtocol } from './protocol-sniffer.ts';
 const open: { close(): void }[] = [];
 afterEach(() => open.splice(0).forEach((each) => each.close()));
 
-/** A connection, at both of its ends. */
+/** Opens a connection, and returns both of its ends. */
 async function pair(): Promise<{ client: Socket; server: Socket }> {
-  // As servers of HTTP have it.
+  // These options match the HTTP server.
   const listener = createServer({ allowHalfOpen: true, pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(listener, 'listening');
   const client = connect((listener.address() as AddressInfo).port, '127.0.0.1');
@@ -34,7 +34,7 @@ describe('the first bytes of a connection', () => {
     expect(read.toString()).toBe(text);
   });
 
-  it('are handed to HTTP, which reads no more of a body than is asked for', async () => {
+  it('are handed to the HTTP server, which then reads no more of a body than the handler asks for', async () => {
     const { client, server } = await pair();
     const http = createHttpServer();
     const body = Buffer.alloc(8 * 1_048_576, 'x');

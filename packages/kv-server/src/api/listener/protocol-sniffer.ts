@@ -6,9 +6,7 @@ import { PREFACE } from '../grpc/http2/frames.ts';
 
 /** Two bytes of the preface are not enough: HTTP/1.1 methods such as PROPFIND also start with "PR". */
 const SNIFFED_BYTES = 3;
-/**
- * An HTTP/2 client sends its preface at once, so a connection that is silent this long is taken for HTTP/1.1.
- */
+/** An HTTP/2 client sends its preface at once, so a connection that is silent for this long is treated as HTTP/1.1. */
 const TIMEOUT_MS = 3_000;
 
 /**
@@ -31,7 +29,7 @@ export function sniffProtocol(socket: Socket, clock: Clock, onProtocol: (isHttp2
     const mayBe = received.subarray(0, length).equals(PREFACE.subarray(0, length));
     if (!mayBe || length === SNIFFED_BYTES) finish(mayBe);
   };
-  // A socket that ends this early is not handed on: its next owner would miss the `end` event.
+  // A socket that ends this early is not handed on, because its next owner would miss the `end` event.
   const leave = (): void => {
     cancel();
     socket.destroy();
@@ -41,9 +39,9 @@ export function sniffProtocol(socket: Socket, clock: Clock, onProtocol: (isHttp2
 }
 
 /**
- * Hands a paused socket to Node's HTTP server (`attach`) and replays the bytes already read. If they stayed
- * in the stream's buffer, the stream would keep refilling although the server has paused it, and a body of
- * any length would be read into memory.
+ * Hands a paused socket to the Node.js HTTP server by calling `attach`, and replays the bytes that were already read.
+ * If those bytes stayed in the stream's buffer, the stream would keep refilling even after the server had paused it. A
+ * body of any length would then be read into memory.
  */
 export function handToHttp(socket: Socket, attach: () => void): void {
   // Resume first, so that the `resume` event precedes an `end` that has already arrived.

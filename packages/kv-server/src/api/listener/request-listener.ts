@@ -2,7 +2,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 
 import { getRequestListener } from '@hono/node-server';
 
-/** As in `@hono/node-server`, whose declarations would need the types of a browser. */
+/**
+ * A copy of the type in `@hono/node-server`. It is not imported, because that package's declarations need the browser's
+ * types.
+ */
 interface Bindings {
   incoming: IncomingMessage;
   outgoing: ServerResponse;
@@ -17,14 +20,15 @@ export function isHealthCheck({ method, url = '' }: IncomingMessage): boolean {
 }
 
 /**
- * Replaces the global `Request` and `Response` with those of `@hono/node-server`, which write a body without making a
- * stream of it. Only for a process of our own. The package offers them only as this side effect.
+ * Replaces the global `Request` and `Response` with the versions from `@hono/node-server`, which write a body without
+ * turning it into a stream. Call it only in a process that we own, never in an embedding program. The package offers
+ * these classes only through this side effect.
  */
 export function useLightResponses(): void {
   getRequestListener(() => undefined, { overrideGlobalObjects: true });
 }
 
-/** Lets `fetch` answer the requests of a server of `node:http`. */
+/** Adapts `fetch` so that it can answer the requests of a `node:http` server. */
 export function requestListener(fetch: Fetch): (request: IncomingMessage, response: ServerResponse) => void {
   const listen = getRequestListener((request, bindings) => fetch(request, bindings as Bindings), {
     // HTTP/1.0 needs no `Host` header.
@@ -33,7 +37,7 @@ export function requestListener(fetch: Fetch): (request: IncomingMessage, respon
     overrideGlobalObjects: false,
   });
   return (request, response) => {
-    // Unless it is given a method and a path, HAProxy checks with `OPTIONS /`.
+    // Unless it is configured with a method and a path, HAProxy sends `OPTIONS /` as its health check.
     if (request.method === 'OPTIONS' && request.headers.origin === undefined && isHealthCheck(request)) {
       request.method = 'GET';
       if (request.url === '/') request.url = '/readyz';

@@ -14,7 +14,7 @@ const linesIn = (text = ''): LiveLine[] =>
 const respond = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 describe('the live feed', () => {
-  it('sends all of a round in one piece, and does not wait for a slow node', async () => {
+  it('sends each polling round in one write, and does not wait for a slow node', async () => {
     const clock = new VirtualClock();
     const asked: number[] = [];
     let answer = (): void => undefined;
@@ -77,7 +77,7 @@ describe('the live feed', () => {
     expect(lastRound.map(({ kind }) => kind)).toEqual(['node', 'messages', 'tick']);
   });
 
-  it('sends a prepared round to a new viewer at once, if it is recent', async () => {
+  it('sends the prepared round to a new viewer at once, if that round is recent', async () => {
     const clock = new VirtualClock();
     let looks = 0;
     const look = (): Promise<NodeReport> => Promise.resolve(lookOf(++looks, []));

@@ -17,7 +17,7 @@ export interface LiveFeedOptions {
 
 /** The interval at which nodes are polled and viewers are updated. */
 const TICK_MS = 250;
-/** A new viewer is sent the last round if that is younger than this. */
+/** A new viewer is sent the last round if that round is more recent than this. */
 const FRESH_MS = 1_000;
 /** The history kept for viewers that join later, across all nodes. */
 const KEPT_EVENTS = 4_000;
@@ -27,7 +27,7 @@ const KEPT_VOTES = 500;
 /** A node's report without its events and messages. */
 export type State = Omit<NodeReport, 'events' | 'messages'>;
 
-/** @internal What `from` sends does not reach `to`. */
+/** @internal A one-way cut: messages from `from` do not reach `to`. */
 export interface CutLink {
   readonly from: string;
   readonly to: string;
@@ -64,13 +64,16 @@ export interface Viewer {
 }
 
 /**
- * @internal Polls all nodes while at least one viewer is connected, and fans each round out to all viewers,
- * so that the load on the nodes does not grow with their number.
+ * @internal Polls all nodes while at least one viewer is connected. Each round is fanned out to all viewers, so that
+ * the load on the nodes does not grow with the number of viewers.
  */
 export class LiveFeed {
   readonly #options: LiveFeedOptions;
   readonly #viewers = new Set<Viewer>();
-  /** For each node, the number of its newest event, and the process start (`boot`) that numbered it. */
+  /**
+   * For each node, the number of its newest event, and the id of the process start (`boot`) in which that number was
+   * assigned.
+   */
   readonly #seen = new Map<string, { boot: number; number: number }>();
   readonly #open = new Set<string>();
   #events: { readonly node: string; readonly seen: SeenEvent }[] = [];
@@ -165,7 +168,8 @@ export class LiveFeed {
           : Math.max(before?.number ?? 0, ...[events, messages].map((all) => all.at(-1)?.number ?? 0)),
       });
       this.#unsent.push({ kind: 'node', node, at: clock.wallNow(), look: state });
-      // `since` counted the events of the previous process, so the next round fetches all events again.
+      // The node has restarted, so `since` referred to the events of its previous process. The next round fetches all
+      // events again.
       if (isRestarted) return;
       if (events.length > 0) this.#addEvents(node, events);
       if (messages.length > 0) this.#addMessages(node, messages);

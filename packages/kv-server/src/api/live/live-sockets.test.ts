@@ -34,7 +34,7 @@ describe('live pages over WebSockets', () => {
     await new Promise((resolve) => server.close(resolve));
   });
 
-  it('get the lines of the feed, until the server stops', async () => {
+  it('receive the lines of the feed until the server stops', async () => {
     feed.note('healed everything');
     const viewer = new WebSocket(url);
     const [data] = (await once(viewer, 'message')) as [Buffer];
@@ -49,7 +49,7 @@ describe('live pages over WebSockets', () => {
     expect(feed.viewers).toBe(0);
   });
 
-  it('are ended when they do not read', async () => {
+  it('are disconnected if they do not read', async () => {
     const viewer = new WebSocket(url);
     await once(viewer, 'message');
     viewer.pause();
@@ -65,7 +65,7 @@ describe('live pages over WebSockets', () => {
     viewer.terminate();
   });
 
-  it('are refused for pages of other origins', async () => {
+  it('are refused if they come from another origin', async () => {
     const viewer = new WebSocket(url, { origin: 'http://example.com' });
     const [error] = (await once(viewer, 'error')) as [Error];
     expect(error.message).toContain('403');

@@ -12,7 +12,7 @@ import { rawResponse } from '../http/raw-response.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 
 const PATH = '/v1/live';
-/** Viewers only listen. */
+/** The limit is small, because viewers only listen. */
 const MAX_MESSAGE_BYTES = 1_024;
 const GOING_AWAY = 1001;
 /** Timeout of the closing handshake. */
@@ -39,7 +39,7 @@ export class LiveSockets {
     return url.split('?')[0] === PATH;
   }
 
-  /** Takes over a connection that asks for a WebSocket, or refuses it in HTTP. */
+  /** Takes over a connection that asks for a WebSocket, or refuses it with an HTTP error. */
   upgrade(
     request: IncomingMessage,
     socket: Duplex,

@@ -64,7 +64,7 @@ async function requestReport(
 /** Maximum number of terms in a report. */
 const MAX_TERMS = 40;
 
-/** Finds the first log index of each recent term by binary search: terms never decrease along the log. */
+/** Finds the first log index of each recent term. A binary search works because terms never decrease along the log. */
 function termsOf(seen: ReturnType<RaftNode<unknown>['inspect']>): NodeReport['terms'] {
   const { view } = seen;
   const terms: [number, number][] = [];

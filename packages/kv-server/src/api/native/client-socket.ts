@@ -1,6 +1,6 @@
 import type { OutgoingReply } from '@seaworthy/client/wire';
 
-/** What a {@link ClientSocket} reports. */
+/** The events that a {@link ClientSocket} reports. */
 export interface ClientSocketHandlers {
   onMessage(data: Uint8Array, isBinary: boolean): void;
   /** The client answered a ping. */
@@ -21,7 +21,7 @@ export interface ClientSocket {
   readonly bufferedAmount: number;
   listen(handlers: ClientSocketHandlers): void;
   send(frame: Uint8Array): void;
-  /** Sends replies as one frame, where the socket can do that at less cost than {@link send}. */
+  /** Sends replies as one frame. A socket implements this if it can do so more cheaply than through {@link send}. */
   sendReplies?(replies: readonly OutgoingReply[]): void;
   /** @internal Tells the client that its requests are making progress, so that it does not give up on this server. */
   reportProgress?(): void;

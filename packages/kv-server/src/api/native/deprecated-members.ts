@@ -1,4 +1,7 @@
-/** The released members of the connection that `NativeApi.upgrade` hands to its callback. They keep working. */
+/**
+ * Deprecated members of the connection that `NativeApi.upgrade` hands to its callback. They were part of a release, so
+ * they keep working.
+ */
 export abstract class DeprecatedMembers {
   abstract readonly isPaused: boolean;
   abstract readonly lastRequestAt: number | null;

@@ -3,7 +3,7 @@ import { encodeRefusal, type ErrorReply } from '@seaworthy/client/wire';
 import { withoutLimit } from '../../machine/refused.ts';
 
 /**
- * Caches the encoding of the last error reply: under overload, thousands of identical ones are sent in a row.
+ * Caches the encoding of the last error reply, because under overload thousands of identical replies are sent in a row.
  */
 export class EncodedRefusals {
   #last: ErrorReply | null = null;
@@ -18,7 +18,10 @@ export class EncodedRefusals {
   }
 }
 
-/** A client of release 0.1.0 mistakes an unknown code for a broken connection, and retries until its timeout. */
+/**
+ * Replaces newer error codes with codes that release 0.1.0 knows. A client of that release mistakes an unknown code for
+ * a broken connection, and retries until its timeout.
+ */
 function withReleasedCode(refusal: ErrorReply): ErrorReply & { readonly exactCode?: ErrorReply['code'] } {
   // The code must not be `permission_denied`, because clients then retry a put with `ttlMs` in another form.
   if (refusal.code === 'refused') return { ...refusal, code: 'invalid_request', exactCode: 'refused' };

@@ -4,9 +4,9 @@ import { describe, expect, it } from 'vitest';
 import { refusal } from '../../service/refusals.ts';
 import { FramePool } from './frame-pool.ts';
 
-describe('memory for frames', () => {
+describe('the frame pool', () => {
   it.each([1, 256, 257, 65_536, 1_048_576])(
-    'of %i bytes is reused, but not before it is returned to the pool',
+    'reuses a buffer of %i bytes, but only after the buffer has been returned',
     (length) => {
       const pool = new FramePool();
       const first = pool.take(length);
@@ -18,7 +18,7 @@ describe('memory for frames', () => {
     },
   );
 
-  it('is kept up to 4 MiB', () => {
+  it('keeps at most 4 MiB of free buffers', () => {
     const pool = new FramePool();
     const takeMany = (): Uint8Array[] => Array.from({ length: 128 }, () => pool.take(65_536));
     const sent = takeMany();

@@ -20,7 +20,7 @@ export class FramePool {
     return Buffer.from(spare ?? Buffer.allocUnsafeSlow(2 ** power).buffer, 0, length);
   };
 
-  /** Returns a frame from {@link take} to the pool. It must not be used afterwards. */
+  /** Gives a frame that came from {@link take} back to the pool. The frame must not be used afterwards. */
   give({ length, buffer }: Uint8Array): void {
     if (length > MAX_SPARE_BYTES / 4) return;
     // Empty a full pool, so that sizes no longer in demand do not occupy it for ever.

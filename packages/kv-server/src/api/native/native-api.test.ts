@@ -45,7 +45,7 @@ afterEach(async () => {
 async function serve(limits = LIMITS, findUrl: FindUrl = () => null) {
   const machine = new KvStateMachine();
   const node = new FakeNode(machine, systemClock);
-  // On a busy machine, the service would find that its writes take too long to accept more.
+  // Stop the clock. Otherwise, on a busy machine, the service would find its writes too slow and refuse further writes.
   const clock = { ...testClock(), monotonicNow: () => 0 };
   const service = new KvService({
     stateMachine: machine,
@@ -145,7 +145,7 @@ describe('the native API', () => {
     expect([...peer.replies.values()].every(({ ok }) => ok)).toBe(true);
   });
 
-  it('answers many requests of one frame in one frame', async () => {
+  it('answers the requests of one frame with a single frame of replies', async () => {
     const { listener } = await serve();
     const peer = await new Peer(listener).welcomed();
     peer.send([7, put('a', '1')], [8, put('b', '2')], [9, get('a')]);
@@ -169,7 +169,7 @@ describe('the native API', () => {
     expect(peer.frames.length).toBeGreaterThan(4);
   });
 
-  it('refuses an unreadable request under its id, and keeps serving', async () => {
+  it("answers an unreadable request with an error for that request's id, and keeps serving", async () => {
     const { listener } = await serve();
     const peer = await new Peer(listener).welcomed();
     const unknown = encodeCommand(put('a', '1'));
@@ -212,7 +212,7 @@ describe('the native API', () => {
     expect(native.connections).toBe(0);
   });
 
-  it('lets a short reply overtake the long ones that the link has not taken', async () => {
+  it('lets a short reply overtake long replies that are still waiting to be sent', async () => {
     const { listener, machine } = await serve({
       ...LIMITS,
       valueBytes: 1_000_000,
@@ -229,20 +229,21 @@ describe('the native API', () => {
     peer.socket.resume();
     await until('all replies', () => peer.replies.size === 42);
     expect([...peer.replies.values()].filter(({ ok }) => !ok)).toEqual([]);
-    // The kernels hold a few megabytes.
+    // Some long replies still come first, because the kernel's socket buffers hold a few megabytes.
     expect([...peer.replies.keys()].indexOf(41)).toBeLessThan(20);
   });
 
-  it('stops reading from a client that does not take its replies, and serves it again when it does', async () => {
+  it('stops reading from a client that does not read its replies, and resumes when the client reads them', async () => {
     const { listener, machine } = await serve({ ...LIMITS, valueBytes: 1_000_000, frameBytes: 4_000_000 });
     const peer = await new Peer(listener).welcomed();
     peer.send([0, { op: 'put', key: text('a'), value: new Uint8Array(1_000_000) }]);
     await until('a reply', () => peer.replies.size === 1);
     peer.socket.pause();
-    // Reads would wait for the link. A refused compare-and-set returns the value at once.
+    // Use a failing compare-and-set, which returns the value at once. A read would wait until the connection has
+    // capacity.
     for (let id = 1; id <= 60; id++)
       peer.send([id, { op: 'cas', key: text('a'), expected: null, value: text('x') }]);
-    // Rounds of another client show that the server had the time to read what it would read.
+    // Round trips of another client prove that the server has had time to read everything that it is willing to read.
     const other = await new Peer(listener).welcomed();
     let rounds = 0;
     const letServerRead = async (): Promise<void> => {
@@ -278,7 +279,7 @@ describe('the native API of a follower', () => {
   };
   const SENT_AWAY = { ok: false, refusal: { code: 'not_leader', leader: 'n2' } };
 
-  it('forwards writes for a client that requests it, until another node leads', async () => {
+  it('forwards writes for a client that asks for forwarding, until the leader changes', async () => {
     const { listener, follow } = await following(advertised);
     const peer = await new Peer(listener).welcomed();
     expect(decodeWelcome(peer.frames[0] as Buffer)).toMatchObject({
@@ -300,7 +301,7 @@ describe('the native API of a follower', () => {
     expect(await write(await new Peer(listener).welcomed(), 1)).toMatchObject({ ok: true });
   });
 
-  it('sends clients that use the advertised address to the leader, however often they come', async () => {
+  it('redirects clients that use the advertised address to the leader, however often they reconnect', async () => {
     let url = '';
     const { listener } = await following(() => url);
     url = `http://localhost:${listener.address.port}`;
@@ -309,7 +310,7 @@ describe('the native API of a follower', () => {
   });
 });
 
-describe('hostile frames', () => {
+describe('hostile input', () => {
   it.each<[string, string | Uint8Array, number, RegExp]>([
     ['text', 'hello', 1003, /binary/],
     ['nothing', new Uint8Array(0), 1002, /nothing/],
@@ -323,7 +324,7 @@ describe('hostile frames', () => {
       1002,
       /beyond/,
     ],
-  ])('%s ends the connection with a reason', async (_name, frame, code, reason) => {
+  ])('a frame that contains %s ends the connection with a reason', async (_name, frame, code, reason) => {
     const { listener, violations } = await serve();
     const peer = await new Peer(listener).welcomed();
     peer.socket.send(frame);
@@ -343,7 +344,7 @@ describe('hostile frames', () => {
     expect((await peer.ended()).code).toBe(1009);
   });
 
-  it('a wrong path, sub-protocol or origin is refused in HTTP', async () => {
+  it('a wrong path, sub-protocol or origin is refused with an HTTP error', async () => {
     const { listener } = await serve();
     const { port } = listener.address;
     const refused = async (

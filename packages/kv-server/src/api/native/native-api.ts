@@ -76,7 +76,7 @@ export class NativeApi {
     this.#scheduleCheck();
   }
 
-  /** @internal The listener counts the connections of all APIs against it. */
+  /** @internal The memory guard, which the listener uses to admit the connections of all APIs. */
   get memoryGuard(): KvService['memoryGuard'] {
     return this.#options.service.memoryGuard;
   }
@@ -92,7 +92,7 @@ export class NativeApi {
     return [...this.#connections.values()].some(({ lastRequestAt }) => (lastRequestAt ?? since) > since);
   }
 
-  /** Takes over a connection that asks for a WebSocket, or refuses it in HTTP. */
+  /** Takes over a connection that asks for a WebSocket, or refuses it with an HTTP error. */
   upgrade(
     request: IncomingMessage,
     socket: Duplex,
@@ -119,9 +119,9 @@ export class NativeApi {
   }
 
   /**
-   * Serves an established connection. `outside`: the client's address if it did not connect to this server's
-   * advertised address, and so may be unable to reach those of the other servers. `caller` defaults to an
-   * anonymous client.
+   * Serves an established connection. `outside` is the client's address if the client did not connect to this server's
+   * advertised address. Such a client may be unable to reach the advertised addresses of the other servers. `caller`
+   * defaults to an anonymous client.
    */
   accept(
     socket: ClientSocket,
@@ -195,7 +195,8 @@ function protocolsOf({ headers }: IncomingMessage): string[] {
 
 function webSocketCallerOf(request: IncomingMessage): Caller {
   const caller = callerOf(request, 'websocket');
-  // A page cannot set this header. If a page's request has it, it holds a password that the browser has remembered.
+  // A web page cannot set the Authorization header of a WebSocket. If a page's request has the header anyway, the
+  // browser has added a remembered password, which must be ignored.
   const header = isOfAllowedOrigin(request) ? undefined : caller.authorization;
   return { ...caller, authorization: authorizationIn(protocolsOf(request)) ?? header };
 }

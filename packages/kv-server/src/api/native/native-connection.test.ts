@@ -98,7 +98,7 @@ function connect(): { clock: VirtualClock; socket: LazySocket } {
   return { clock, socket };
 }
 
-it('disconnects a client that has left more than 64 MiB unread', () => {
+it('the server disconnects a client that has left more than 64 MiB unread', () => {
   const answer = { succeeded: true, revision: 1, current: null, session: 0 };
   const putWith = (unreadBytes: number) => (): void => {
     const { clock, socket } = connect();
@@ -110,7 +110,7 @@ it('disconnects a client that has left more than 64 MiB unread', () => {
   expect(putWith(64 * MIB + 1)).toThrow('the connection was closed');
 });
 
-it('computes no replies while the client does not read, and continues when it does', () => {
+it('the server computes no replies while the client does not read, and continues when the client reads again', () => {
   const { clock, socket } = connect();
   socket.ask({ op: 'put', key, value: new Uint8Array(MIB) });
   clock.runDeferred();
@@ -127,7 +127,7 @@ it('computes no replies while the client does not read, and continues when it do
   expect(socket.isRead).toBe(true);
 });
 
-it('ends the connection, and throws nothing, if a frame of replies cannot be made', () => {
+it('the server closes the connection, without throwing, if it cannot build a frame of replies', () => {
   const { clock, socket } = connect();
   const close = vi.spyOn(socket, 'close').mockReturnValue();
   vi.spyOn(socket, 'send').mockImplementation(() => {

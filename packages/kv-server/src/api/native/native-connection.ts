@@ -42,7 +42,7 @@ export const BUSY_BYTES = 16_777_216;
 export const ABANDON_BYTES = 67_108_864;
 export const SILENCE_MS = 45_000;
 const CLOSE_MS = 2000;
-/** The close timeout of an evicted connection, whose slot is already in use again. */
+/** The close timeout of an evicted connection. It is short, because the connection's slot is already in use again. */
 const EVICTED_CLOSE_MS = 100;
 /** Requests admitted in one tick of the event loop. */
 export const REQUESTS_PER_TICK = 1_024;
@@ -51,27 +51,25 @@ export const REQUESTS_PER_TICK = 1_024;
  * bounds their memory.
  */
 const UNCOUNTED_BYTES = 256;
-/**
- * A connection with at most this many requests in flight is a light client, and is served ahead of heavy
- * ones.
- */
+/** A connection with at most this many requests in flight is a light client, and is served ahead of heavy clients. */
 const LIGHT_CLIENT_REQUESTS = 32;
 /**
- * The in-flight limit advertised to clients; the server accepts more. A request that times out while still
- * queued in the client has certainly not happened, and a deeper pipeline adds no throughput.
+ * The in-flight limit that is advertised to clients, although the server accepts more. It is better for further
+ * requests to queue in the client. A request that times out there has certainly had no effect, and a deeper pipeline
+ * adds no throughput.
  */
 const ADVERTISED_IN_FLIGHT = 1_024;
 /**
- * After this many `busy` replies in one tick, the connection is paused for `BACKOFF_MS`: its next requests
- * would be refused too, at the expense of other clients.
+ * After this many `busy` replies in one tick, the connection is paused for `BACKOFF_MS`. Its next requests would be
+ * refused too, and refusing them would take time from other clients.
  */
 const MANY_REFUSALS = 256;
 const BACKOFF_MS = 100;
 /** Reply bytes sent to one connection in one tick. */
 const REPLY_BYTES_PER_TICK = 1_048_576;
 /**
- * Maximum size of a reply frame, unless a single reply is larger. Larger buffers are mapped from the kernel
- * and returned page by page each time, which costs more than the rest of a read.
+ * The maximum size of a reply frame, unless a single reply is larger. A larger buffer would be mapped from the kernel
+ * and released page by page for each frame, which costs more than all the other work of a read.
  */
 const FRAME_BYTES = 65_536;
 /** Maximum number of requests in a frame, unless the in-flight limit is higher. */
@@ -113,13 +111,13 @@ export class NativeConnection extends DeprecatedMembers {
   /** The client's address without the port. */
   readonly #address: string;
   #traces = new Map<number, TraceContext>();
-  /** Shared by all requests, and replaced only when a field changes. */
+  /** The context that all requests share. It is replaced only when a field changes. */
   #context: RequestContext;
   #outgoing: OutgoingReply[] = [];
   #outgoingBytes = 0;
   /**
-   * The socket's `bufferedAmount`, cached for this tick: querying it for every request would slow reads by a
-   * few per cent.
+   * The socket's `bufferedAmount`, cached for this tick. Querying it for every request would slow reads by a few per
+   * cent.
    */
   #bufferedBytes = 0;
   #flushScheduled = false;
@@ -127,8 +125,8 @@ export class NativeConnection extends DeprecatedMembers {
   /** Bytes of the requests in flight. */
   #requestBytes = 0;
   /**
-   * The leader to which writes are forwarded; null for none. Forwarding ends when the leader changes, as the
-   * client may be able to reach the new one.
+   * The leader to which writes are forwarded, or null if they are not forwarded. Forwarding ends when the leader
+   * changes, because the client may be able to reach the new leader.
    */
   #forwardTo: string | null;
   #closing = false;
@@ -181,7 +179,7 @@ export class NativeConnection extends DeprecatedMembers {
     socket.send(encodeWelcome({ ...welcome, limits: { ...welcome.limits, inFlight } }));
   }
 
-  /** Requests that wait for their answers. */
+  /** The number of requests that are waiting for their answers. */
   get inFlight(): number {
     return this.#inFlight;
   }
@@ -194,7 +192,7 @@ export class NativeConnection extends DeprecatedMembers {
     return this.#pausedSince !== null || this.#queuedParts > 0 || this.#isBackingOff;
   }
 
-  /** When the last requests came; null if none ever did. */
+  /** When the last request arrived, or null if none has arrived. */
   get lastRequestAt(): number | null {
     return this.#lastRequestAt;
   }
@@ -206,7 +204,7 @@ export class NativeConnection extends DeprecatedMembers {
   check(): void {
     const now = this.#options.clock.monotonicNow();
     if (this.#closing) return;
-    // A ping waits behind the replies on a slow link.
+    // On a slow link, a ping waits behind the replies, so progress in reading also counts as a sign of life.
     const progressAt = this.#options.caller.output?.progressAt ?? -Infinity;
     const quietMs = now - Math.max(progressAt, this.#pausedSince ?? this.#lastAliveAt);
     if (this.#pausedSince !== null) {

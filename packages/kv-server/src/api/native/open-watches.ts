@@ -17,7 +17,7 @@ export class OpenWatches {
     if (watch !== null && !isOver) this.#open.set(id, watch);
   }
 
-  /** Ends the watch of a request; says whether there is one. */
+  /** Ends the watch of a request, and returns whether there was such a watch. */
   end(id: number): boolean {
     const watch = this.#open.get(id);
     watch?.end();

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { RecentRedirects } from './recent-redirects.ts';
 
-it('remembers a redirected client for a short time', () => {
+it('the server remembers a redirected client for a short time', () => {
   const clock = new VirtualClock();
   const sentAway = new RecentRedirects(clock);
   expect(sentAway.has('a')).toBe(false);

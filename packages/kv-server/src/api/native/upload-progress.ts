@@ -6,14 +6,14 @@ import type { WebSocket } from 'ws';
 const INTERVAL_MS = 100;
 
 /**
- * Calls `report` periodically while the bytes of an incomplete message arrive. The client cannot see those bytes
- * leave the buffers of its kernel and of proxies, and would mistake the server's silence for a failure.
+ * Calls `report` periodically while the bytes of an incomplete message arrive. The client cannot see its bytes leave
+ * the buffers of its kernel and of proxies. Without the reports, it would mistake the server's silence for a failure.
  */
 export function watchUploads(webSocket: WebSocket, stream: Duplex, clock: Clock, report: () => void): void {
   let isComplete = false;
   let since: number | undefined;
   for (const event of ['message', 'ping', 'pong']) webSocket.on(event, () => (isComplete = true));
-  // The parser's listener comes first, and has emitted what this chunk completes.
+  // The parser's listener runs first, so it has already emitted any message that this chunk completes.
   stream.on('data', () => {
     if (isComplete) {
       isComplete = false;

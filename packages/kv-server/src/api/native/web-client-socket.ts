@@ -26,7 +26,7 @@ export interface WebClient {
   readonly scheduler: Scheduler;
   readonly maxFrameBytes: number;
   readonly clock: Clock;
-  /** Whether the client has asked for long frames in parts. */
+  /** Whether the client has asked to receive long frames in parts. */
   readonly takesParts: boolean;
 }
 
@@ -45,7 +45,8 @@ export function webClientSocket(
   for (const event of ['ping', 'pong'])
     webSocket.on(event, (data: Buffer) => frames.passOver(CONTROL_HEADER_BYTES + data.length));
   answerPings(webSocket, pauses, scheduler);
-  // Any client ignores a pong that it did not ask for (RFC 6455 §5.5.3), but a page cannot see it.
+  // Every client ignores an unsolicited pong (RFC 6455 §5.5.3), so a pong is a safe progress report. A web page cannot
+  // see pongs, so it gets an empty frame part instead.
   const reportProgress = (): void =>
     takesParts ? webSocket.send(Uint8Array.of(FRAME_PART)) : webSocket.pong();
   return {
@@ -61,7 +62,7 @@ export function webClientSocket(
       });
       webSocket.on('pong', () => handlers.onAlive());
       watchUploads(webSocket, stream, clock, () => {
-        // The client's pongs wait behind its upload.
+        // An upload in progress counts as a sign of life, because the client's pongs are queued behind it.
         handlers.onAlive();
         reportProgress();
       });
@@ -87,8 +88,8 @@ export function webClientSocket(
 }
 
 /**
- * Ping flood protection: of a burst of pings, only the first and the latest are answered (RFC 6455 §5.5.3),
- * and the connection is paused until the scheduler resumes it.
+ * Protects against ping floods. In a burst of pings, only the first and the latest are answered (RFC 6455 §5.5.3), and
+ * the connection is paused until the scheduler resumes it.
  */
 function answerPings(webSocket: WebSocket, pauses: Pauses, scheduler: Scheduler): void {
   let isInRow = false;

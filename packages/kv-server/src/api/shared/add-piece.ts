@@ -1,8 +1,8 @@
 const JOINED_BYTES = 1_024;
 
 /**
- * Appends a received chunk. Small chunks are merged, because each costs about 100 bytes of overhead that no
- * limit counts.
+ * Appends a received chunk. Small chunks are merged, because each chunk has about 100 bytes of overhead that no limit
+ * accounts for.
  */
 export function addPiece(pieces: Uint8Array[], piece: Uint8Array): void {
   const last = pieces.at(-1);

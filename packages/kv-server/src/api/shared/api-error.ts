@@ -49,10 +49,11 @@ export class ApiError extends Error {
   readonly details: Readonly<Record<string, unknown>>;
 
   constructor(code: ApiErrorCode, message: string, more: { details?: Record<string, unknown> } = {}) {
-    // The stack is never read, and capturing it takes longer than the reply; thousands may be due at once.
+    // Skip the stack trace. It is never read, capturing it takes longer than sending the reply, and thousands of errors
+    // may be due at once.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
-    // The message may quote what the client sent, and be long.
+    // Truncate the message, which may quote a long request.
     super(message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}…` : message);
     Error.stackTraceLimit = stackTraceLimit;
     this.code = code;

@@ -7,7 +7,7 @@ import { bytesOf, encodeCommandInSteps, encodeTransactionInSteps } from './encod
 const MARK = { session: 7, sequence: 3, floor: 2 };
 const now = (): Promise<void> => Promise.resolve();
 
-it('gives the same bytes as if it was done in one piece', async () => {
+it('encoding in steps gives the same bytes as encoding all at once', async () => {
   const bytes = fc.uint8Array({ minLength: 1, maxLength: 20 });
   const put = fc.record({
     do: fc.constant('put' as const),

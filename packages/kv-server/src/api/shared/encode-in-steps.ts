@@ -16,7 +16,7 @@ import type { Throttle } from './work.ts';
 
 /** Bytes copied in one step. Filling this much newly allocated memory takes a millisecond or more. */
 const PIECE_BYTES = 262_144;
-/** A longer command or value is large: it is encoded and sent in steps. */
+/** A command or value above this size counts as large, and is encoded and sent in steps. */
 export const LARGE_VALUE_BYTES = 65_536;
 const NOTHING = new Uint8Array(0);
 const NO_PARTS: Transaction = { if: [], then: [], else: [] };

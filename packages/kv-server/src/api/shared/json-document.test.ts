@@ -13,14 +13,14 @@ const text = fc.string({
   ),
 });
 
-describe('a large document', () => {
-  it('may have 1,024 blanks in a row, and no more', async () => {
+describe('a large JSON document', () => {
+  it('may have at most 1,024 whitespace characters in a row', async () => {
     const withBlanks = (count: number): string => `["${'x'.repeat(LONG)}",${' '.repeat(count)}1]`;
     expect((await read(withBlanks(1_024))).root).toHaveLength(2);
     await expect(read(withBlanks(1_025))).rejects.toThrow('too much whitespace');
   });
 
-  it('is read as JSON.parse reads it', async () => {
+  it('is parsed to the same value as with JSON.parse', async () => {
     const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme' }).filter((each) => each !== undefined);
     await fc.assert(
       fc.asyncProperty(value, text, fc.constantFrom(undefined, 2), async (short, word, spaces) => {
@@ -56,7 +56,7 @@ describe('a large document', () => {
     expect(steps).toBeGreaterThan(25);
   });
 
-  it('may have long strings of base64 next to text', async () => {
+  it('may mix long base64 strings with long text strings', async () => {
     const bytes = Buffer.alloc(20_000, 255);
     const key = 'k'.repeat(99);
     const document = await read(JSON.stringify({ key, value: bytes.toString('base64'), encoding: 'base64' }));

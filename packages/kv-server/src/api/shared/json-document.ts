@@ -5,12 +5,15 @@ import { runInSteps, type Throttle, type Work } from './work.ts';
 
 /** Up to this size, `JSON.parse` is fast on any input. */
 const SMALL_BYTES = 16_384;
-/** Longer strings can only be keys or values, of which the schemas check only the type. */
+/**
+ * A longer string can only be a key or a value. The schemas check only the type of such strings, so a placeholder can
+ * stand in for them.
+ */
 const SHORT_BYTES = 64;
-/** More JSON values than the largest valid transaction has. */
+/** The limit on JSON values in a document, which is more than the largest valid transaction has. */
 export const MAX_VALUES = 16_384;
 export const MAX_DEPTH = 32;
-/** The same for the etcd API, whose transactions may be wider and deeper. */
+/** The corresponding limits for the etcd API, whose transactions may be wider and deeper. */
 const EXACT_LIMITS = { values: 65_536, depth: 390 } as const;
 const LIMITS = { values: MAX_VALUES, depth: MAX_DEPTH } as const;
 const VALUES_PER_TICK = 1_024;
@@ -49,8 +52,8 @@ export class JsonDocument {
 }
 
 /**
- * Parses JSON, a large body in throttled steps, and may overwrite `body`. Long strings are decoded as base64
- * only if the root object says so in `encoding` or `keyEncoding`. Throws {@link ApiError}.
+ * Parses JSON. A large body is parsed in throttled steps, and `body` may be overwritten. Long strings are decoded as
+ * base64 only if the root object asks for that in `encoding` or `keyEncoding`. Throws {@link ApiError}.
  */
 export async function readDocument(body: Uint8Array, throttle: Throttle): Promise<JsonDocument> {
   if (body.length <= SMALL_BYTES) return new JsonDocument(parseJson(body));
@@ -60,7 +63,8 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
   const isBase64 = encoding === 'base64' || keyEncoding === 'base64';
   const long: LongString[] = [];
   for (const utf8 of reader.long) {
-    // Possibly only the keys or only the values are base64, so a failure is not an error yet.
+    // The document may use base64 only for keys or only for values, so a string that fails to decode is not an error
+    // yet.
     const bytes = isBase64 ? await fromLongBase64('', utf8, throttle).catch(() => null) : null;
     long.push({ utf8, bytes });
   }
@@ -68,10 +72,9 @@ export async function readDocument(body: Uint8Array, throttle: Throttle): Promis
 }
 
 /**
- * Parses JSON for protobuf's JSON mapping: strings get no placeholders, and integers of
- * 16 digits or more become strings, so that 64-bit ids stay exact. Resolves with up to `most` values
- * that follow one another. `scale` multiplies the limit on nested values. Overwrites `body`. Throws
- * {@link ApiError}.
+ * Parses JSON for protobuf's JSON mapping. Long strings are not replaced by placeholders. Integers of 16 digits or more
+ * become strings, so that 64-bit ids stay exact. Resolves with up to `most` consecutive top-level values. `scale`
+ * multiplies the limit on nested values. Overwrites `body`. Throws {@link ApiError}.
  */
 export async function readExactJson(
   body: Uint8Array,

@@ -6,7 +6,7 @@ import { chunksOf, listText, valueMembers } from './json-text.ts';
 
 const now = (): Promise<void> => Promise.resolve();
 
-it('is what JSON.stringify writes, however long the parts are', async () => {
+it('streamed JSON equals the output of JSON.stringify, however long its parts are', async () => {
   const value = fc.string({
     unit: fc.constantFrom('"', '\\', '\n', '\u0001', 'a', 'ü', '€', '😀'),
     minLength: 1,
@@ -23,7 +23,7 @@ it('is what JSON.stringify writes, however long the parts are', async () => {
   );
 });
 
-it('writes bytes that are not UTF-8 in base64, and all bytes if asked to', async () => {
+it('a value is written in base64 if it is not UTF-8, or if base64 is requested', async () => {
   for (const bytes of [Buffer.from([255, 1]), Buffer.alloc(200_000, 254)]) {
     const written = { value: bytes.toString('base64'), encoding: 'base64' };
     expect(await jsonResponse(valueMembers(bytes, 'utf8'), now).json()).toEqual(written);
@@ -33,7 +33,7 @@ it('writes bytes that are not UTF-8 in base64, and all bytes if asked to', async
   expect(await response.json()).toEqual({ value: text.toString('base64'), encoding: 'base64' });
 });
 
-it('yields to the event loop between chunks, from the fourth on', async () => {
+it('streaming JSON yields to the event loop between chunks, from the fourth chunk on', async () => {
   let steps = 0;
   const throttle = async (): Promise<void> => void steps++;
   const items = Array.from({ length: 20_000 }, (_, number) => ({ number }));

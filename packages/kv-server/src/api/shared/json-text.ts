@@ -8,9 +8,14 @@ export type JsonText = Generator<string, void, undefined>;
 
 /** Characters generated before yielding to the event loop. */
 export const CHUNK_CHARACTERS = 65_536;
-/** The throttle has one queue, in which a short answer would wait for a chunk of every long one. */
+/**
+ * The first few chunks bypass the throttle. It has a single queue, in which a short answer would wait for a chunk of
+ * every long answer.
+ */
 const UNTHROTTLED_CHUNKS = 4;
-/** Longer values are encoded in chunks of this size: a multiple of 3, for base64. */
+/**
+ * Longer values are encoded in chunks of this size. It is a multiple of 3, so that the chunks need no base64 padding.
+ */
 const PIECE_BYTES = 49_152;
 
 /** Short items are joined up to this length, because yielding an item costs more than serializing it. */
@@ -76,8 +81,8 @@ function isText(value: unknown): value is JsonText {
 }
 
 /**
- * Whether an object contains {@link JsonText} at any depth. Arrays are not searched: use {@link listText} for
- * those.
+ * Whether an object contains {@link JsonText} at any depth. Arrays are not searched, so use {@link listText} for
+ * arrays.
  */
 function holdsText(value: unknown): value is object {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
@@ -92,7 +97,7 @@ export async function* chunksOf(text: Iterable<string>, throttle: Throttle): Asy
     if (chunk.length < CHUNK_CHARACTERS) continue;
     yield chunk;
     chunk = '';
-    // Generating JSON costs more per byte than reading it.
+    // Charge a multiple of the chunk size, because generating JSON costs more per byte than reading it.
     if (++count >= UNTHROTTLED_CHUNKS) await throttle(4 * CHUNK_CHARACTERS);
   }
   if (chunk !== '') yield chunk;

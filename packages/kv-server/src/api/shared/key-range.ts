@@ -12,8 +12,8 @@ export interface RangeParts {
 const NOTHING = new Uint8Array(0);
 
 /**
- * The keys from `from` on, and before `to`, that begin with `prefix`. Throws {@link ApiError} if `from` comes
- * after `to`.
+ * The range of keys that begin with `prefix`, are at least `from`, and are less than `to`. Throws {@link ApiError} if
+ * `from` comes after `to`.
  */
 export function rangeOf({ prefix = NOTHING, from = NOTHING, to = NOTHING }: RangeParts): KeyRange {
   refuseReversed({ key: from, end: to });

@@ -25,7 +25,7 @@ export function stateMembers(
   return { ...valueMembers(value, encoding), createRevision, modRevision, version };
 }
 
-/** A key with its value and metadata. A response may have thousands, so each is built as a single object. */
+/** A key with its value and metadata. A response may have thousands of keys, so each is built as a single object. */
 function itemMembers(item: KeyItem, form: Form, withValue = true, type?: 'put' | 'delete'): Members {
   const key = fromBytes(item.key, form.keyEncoding);
   const value = withValue ? valueMembers(item.value, form.encoding) : undefined;
@@ -47,7 +47,7 @@ export function itemsText(items: readonly KeyItem[], form: Form, withValues = tr
   return listText(items, (item) => itemMembers(item, form, withValues));
 }
 
-/** A list of keys in one encoding: base64 for all if any key is not valid UTF-8. */
+/** A list of keys that all use the same encoding. If any key is not valid UTF-8, all keys use base64. */
 export function keysMembers(keys: readonly Uint8Array[], form: Form): Members {
   const encoding = form.keyEncoding === 'utf8' && keys.every((key) => isUtf8(key)) ? 'utf8' : 'base64';
   return {

@@ -67,7 +67,7 @@ export function firstOf<Did extends Outcome['did']>(
   return outcome as Extract<Outcome, { did: Did }>;
 }
 
-/** A key as it is, or was at `revision`. Fails with `key_not_found` if it does not exist. */
+/** Reads a key, either now or at `revision`. Fails with `key_not_found` if the key does not exist. */
 export async function readKey(
   execute: Execute,
   key: Uint8Array,
@@ -114,9 +114,9 @@ export async function compact(execute: Execute, since: number): Promise<Members>
 /** Which part of a range is read, and how. */
 export interface PageRequest {
   readonly range: KeyRange;
-  /** 0: as many keys as fit in a response. */
+  /** The maximum number of keys. 0 means as many keys as fit in a response. */
   readonly limit: number;
-  /** 0: the current revision. */
+  /** The revision to read. 0 means the current revision. */
   readonly revision: number;
   readonly reverse: boolean;
   readonly keysOnly: boolean;
@@ -127,7 +127,10 @@ export interface Page {
   /** The revision that was read. */
   readonly revision: number;
   readonly items: readonly KeyItem[];
-  /** Where the next page begins or, in reverse, before which key; null at the end. */
+  /**
+   * The first key of the next page or, in reverse order, the key before which the next page begins. Null after the last
+   * page.
+   */
   readonly next: Uint8Array | null;
 }
 

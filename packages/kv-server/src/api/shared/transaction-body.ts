@@ -55,7 +55,10 @@ const condition = z
   )
   .openapi('Condition', { description: 'True if the comparison holds for every key of `of`.' });
 
-/** The actions of a transaction. The first of these names that an object has determines its type. */
+/**
+ * The schemas of a transaction's actions. An object's type is determined by the first of these names that it has as a
+ * field.
+ */
 const ACTIONS = {
   get: z.strictObject({
     get: keys,

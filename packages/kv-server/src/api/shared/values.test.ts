@@ -5,7 +5,7 @@ import { fromLongBase64, toBytes } from './values.ts';
 
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
-it('takes base64 and nothing else, short or long', async () => {
+it('the decoder accepts only valid base64, in both short and long text', async () => {
   const almost = fc
     .tuple(
       fc.uint8Array({ maxLength: 12 }),

@@ -21,8 +21,8 @@ export function toBytes(name: string, value: string, encoding: Encoding): Uint8A
 }
 
 /**
- * Node skips invalid base64 characters, so the decoded length reveals them. A regular expression would be
- * slow on large input.
+ * Node.js silently skips invalid base64 characters, so they are detected by the decoded length being too short. A
+ * regular expression would be slow on large input.
  */
 function fromBase64(name: string, text: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64');

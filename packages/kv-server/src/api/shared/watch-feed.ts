@@ -16,7 +16,7 @@ import { only, query, type Execute } from './store-calls.ts';
 /** A long poll returns an empty page after this long without a change. */
 const WAIT_MS = 15_000;
 
-/** The most concurrent watches of all clients that do not use the native protocol. */
+/** The maximum number of concurrent watches, across all clients that do not use the native protocol. */
 export const MAX_WATCHERS = 5_000;
 
 export function watchSlots(count: number = MAX_WATCHERS): Semaphore {
@@ -24,7 +24,8 @@ export function watchSlots(count: number = MAX_WATCHERS): Semaphore {
 }
 
 /**
- * Takes a slot for `feed`, and returns the function that releases it and closes the feed. Throws {@link ApiError} at the limit.
+ * Takes a slot for `feed`. Returns the function that releases the slot and closes the feed. Throws {@link ApiError} if
+ * no slot is free.
  */
 export function admitWatch(limiter: Semaphore, { memoryGuard }: KvService, feed: WatchFeed): () => void {
   const leave = memoryGuard.admitsAnother('feed', limiter.taken) ? limiter.enter() : null;
@@ -36,7 +37,10 @@ export function admitWatch(limiter: Semaphore, { memoryGuard }: KvService, feed:
   };
 }
 
-/** All changes from revision `since` through `through`. They are valid until the feed is read again. */
+/**
+ * All changes from revision `since` up to and including revision `through`. They are valid until the feed is read
+ * again.
+ */
 export interface FeedPage {
   readonly since: number;
   readonly through: number;

@@ -2,8 +2,8 @@
 export type Throttle = (bytes: number) => Promise<void>;
 
 /**
- * A long computation, split for cooperative scheduling so that it does not block the event loop. Each `yield`
- * is a point where it may be suspended, and gives the bytes processed since the previous one.
+ * A long computation, split into steps so that it does not block the event loop. Each `yield` is a point at which the
+ * computation may be suspended, and yields the number of bytes processed since the previous `yield`.
  */
 export type Work<Result> = Generator<number, Result, undefined>;
 
@@ -15,7 +15,10 @@ export async function runInSteps<Result>(work: Work<Result>, throttle: Throttle)
   }
 }
 
-/** A throttle that also ends its wait at `signal`, so that an answer for a lost client does not stay in memory until its turn. */
+/**
+ * Wraps a throttle so that its wait also ends when `signal` is aborted. The answer for a disconnected client then does
+ * not stay in memory until its turn comes.
+ */
 export function abortable(throttle: Throttle, signal: AbortSignal): Throttle {
   return (bytes) =>
     new Promise((resolve) => {

@@ -18,9 +18,9 @@ export interface Issued {
 }
 
 export interface Subject {
-  /** The common name: of a user, or of a node. */
+  /** The common name, which is the name of a user or a node. */
   readonly name: string;
-  /** Names and addresses of a server; none for a client. */
+  /** The host names and addresses of a server. Empty for a client. */
   readonly hosts: readonly string[];
 }
 
@@ -32,7 +32,7 @@ export interface Validity {
 
 const COMMON_NAME = '2.5.4.3';
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2';
-/** Clocks of other machines may be behind. */
+/** Certificates are backdated by this much, because the clocks of other machines may be behind. */
 const GRACE_MS = 3_600_000;
 
 /** Creates a self-signed certificate authority. */
@@ -52,8 +52,8 @@ export function createAuthority(name: string, validity: Validity): Issued {
 }
 
 /**
- * Creates a certificate signed by `authority`. With hosts it is for a server, which also authenticates as a
- * client to its peers; without hosts it is for a client.
+ * Creates a certificate signed by `authority`. If there are hosts, the certificate is for a server, which also uses it
+ * to authenticate as a client to its peers. Without hosts, the certificate is for a client.
  */
 export function createCertificate({ name, hosts }: Subject, validity: Validity, authority: Issued): Issued {
   const names = hosts.map((host) =>
@@ -72,7 +72,10 @@ export function createCertificate({ name, hosts }: Subject, validity: Validity, 
   ]);
 }
 
-/** The ASN.1 library misreads an IPv6 address that ends in dotted form, such as `::ffff:10.0.0.1`. */
+/**
+ * Writes an IPv6 address entirely in hexadecimal. The ASN.1 library misreads an address that ends in dotted form, such
+ * as `::ffff:10.0.0.1`.
+ */
 function inHex(address: string): string {
   return isIP(address) === 6 ? new URL(`http://[${address}]`).hostname.slice(1, -1) : address;
 }

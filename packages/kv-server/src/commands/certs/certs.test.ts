@@ -30,7 +30,7 @@ afterEach(() => {
 const read = (...path: string[]): X509Certificate =>
   new X509Certificate(readFileSync(join(directory, ...path)));
 
-it('makes certificates for nodes and clients, which one authority signs', () => {
+it('certs creates certificates for nodes and clients, all signed by one authority', () => {
   expect(
     certs([directory, 'n1=10.0.0.1,*.db.example,fd00::7,64:ff9b::10.0.0.2', 'n2', '--client', 'alice']),
   ).toBe(EXIT.ok);
@@ -48,7 +48,7 @@ it('makes certificates for nodes and clients, which one authority signs', () => 
   expect(Math.round(days)).toBe(398);
 });
 
-it('renews certificates with the existing authority', () => {
+it('certs renews certificates with the existing authority', () => {
   certs([directory, 'n1']);
   const [authority, before] = [read('ca.crt'), read('n1', 'tls.crt')];
   expect(certs([directory, 'n1', '--days', '9999'])).toBe(EXIT.configuration);
@@ -59,7 +59,7 @@ it('renews certificates with the existing authority', () => {
   expect(Date.parse(after.validTo)).toBeLessThanOrEqual(Date.parse(authority.validTo));
 });
 
-it('refuses to replace an authority that is in use', () => {
+it('certs refuses to replace an authority whose key is missing', () => {
   certs([directory]);
   rmSync(join(directory, 'ca.key'));
   expect(certs([directory, 'n1'])).toBe(EXIT.configuration);
@@ -73,7 +73,7 @@ it.each([
   [['DIR', 'n1=1:2'], /expected a host name/],
   [['DIR', 'n1', '--client', 'n1'], /n1 was given twice/],
   [['DIR', '--frobnicate'], /--frobnicate/],
-])('explains what is wrong with %j', (words, reason) => {
+])('certs explains what is wrong with the arguments %j', (words, reason) => {
   expect(certs(words.map((word) => word.replace('DIR', directory)))).toBe(EXIT.configuration);
   expect(printed).toMatch(reason);
 });

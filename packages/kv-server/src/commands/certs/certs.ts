@@ -65,7 +65,7 @@ export function certs(argv: readonly string[]): number {
     for (const subject of subjects) {
       const { certificate, key } = createCertificate(subject, { from: now, to }, authority);
       const folder = join(directory, subject.name);
-      // A server that reloads between the two writes sees a mismatched pair and keeps its old one.
+      // A server that reloads between the two writes sees a mismatched key and certificate, and keeps its old pair.
       save(folder, 'tls.key', key);
       save(folder, 'tls.crt', certificate);
       save(folder, 'ca.crt', authority.certificate);

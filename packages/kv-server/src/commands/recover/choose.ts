@@ -42,7 +42,7 @@ export function isAlone({ members, member, damage, isHalfDone }: Survivor): bool
 /** Which voters have survived. */
 export interface Remainder {
   readonly voters: readonly NodeId[];
-  /** The voters whose directories were given; `whole` lists the undamaged ones. */
+  /** `here` lists the voters whose directories were given. `whole` lists those among them that are undamaged. */
   readonly here: readonly NodeId[];
   readonly whole: readonly NodeId[];
   /** The quorum size: the number of voters that stored each write before it was acknowledged. */

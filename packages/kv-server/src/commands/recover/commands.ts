@@ -3,7 +3,7 @@ import { nameOf, type Survivor } from '@seaworthy/replica/internal';
 const DEFAULT_CLUSTER = 'seaworthy';
 
 /**
- * The shell commands that move the other nodes' old data aside and join them to the cluster made of `best`.
+ * The shell commands that move the other nodes' old data aside and join those nodes to the cluster created from `best`.
  */
 export function commandsToJoin(best: Survivor, survivors: readonly Survivor[]): readonly string[] {
   const address = best.members?.addresses[best.member] ?? best.place?.addresses[best.member] ?? 'HOST:PORT';

@@ -11,7 +11,8 @@ import { at, type Report } from './report.ts';
 
 /*
  * In a pod, no command can run while the server is stopped. So `recover --at-next-start` leaves a request in the data
- * directory, which the server carries out before it opens it. The request holds only for the log that the operator saw.
+ * directory, and the server carries out the request before it opens the directory. The request is valid only for the
+ * log that the operator saw.
  */
 const REQUEST = 'recover-at-next-start';
 
@@ -19,7 +20,7 @@ export async function requestRecovery(survivor: Survivor): Promise<void> {
   await writeFile(join(survivor.directory, REQUEST), stateOf(survivor), { flush: true });
 }
 
-/** Returns whether there was a request. */
+/** Cancels a requested recovery. Returns whether there was a request. */
 export function cancelRecovery(directory: string): boolean {
   const path = join(directory, REQUEST);
   if (!existsSync(path)) return false;
@@ -27,7 +28,10 @@ export function cancelRecovery(directory: string): boolean {
   return true;
 }
 
-/** Carries out the request, if there is one. `outdated`: the log has changed since, so the cluster was not lost. */
+/**
+ * Carries out the requested recovery, if there is one. Returns `outdated` if the log has changed since the request,
+ * which shows that the cluster was not lost.
+ */
 export async function recoverIfRequested(directory: string): Promise<Report | 'outdated' | null> {
   const requested = await readFile(join(directory, REQUEST), 'utf8').catch(() => null);
   if (requested === null) return null;

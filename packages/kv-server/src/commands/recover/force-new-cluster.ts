@@ -14,18 +14,19 @@ import type { Storage } from '@seaworthy/storage-fs';
 import { encodeAccess } from '../../machine/access/changes.ts';
 import { encodeSuccession, successionIn } from '../../machine/entries/succession.ts';
 
-/** The node whose data starts the new cluster, and the entries with which that begins. */
+/** The node whose data starts the new cluster, and the settings for the first entries of that cluster. */
 export interface ServerFounder extends Founder {
   /** Peer addresses of nodes that join with their `--cluster` list. They become unstarted members. */
   readonly awaited?: readonly string[] | undefined;
   /**
-   * Returns the number above which new revisions, lease ids and session ids start; see `floorAt`. Its argument is
-   * an estimate of the highest number in the data. Null if the snapshot already has its floor.
+   * Returns the floor, which is the number above which new revisions, lease ids and session ids start (see `floorAt`).
+   * Its argument is an estimate of the highest number in the data. This field is null if the snapshot already has its
+   * floor.
    */
   readonly floorFor: ((highest: number) => number) | null;
-  /** The revision up to which the data is known to be committed; null if all of it is. */
+  /** The revision up to which the data is known to be committed, or null if all the data is committed. */
   readonly committed: number | null;
-  /** Whether the new cluster turns access control off. Users, roles and tokens stay. */
+  /** Whether the new cluster turns access control off. Users, roles and tokens are kept. */
   readonly disablesAccess?: boolean;
 }
 
@@ -37,8 +38,8 @@ export interface NewCluster {
   /** The last log position kept from the old cluster. */
   readonly kept: LogPosition;
   /**
-   * Whether the data holds numbers above the founder's floor. The clock then no longer keeps two clusters
-   * recovered from the same data from issuing the same numbers.
+   * Whether the data already holds numbers above the floor that the clock gives. In that case, two clusters that are
+   * recovered from the same data may issue the same numbers.
    */
   readonly isAheadOfClock: boolean;
 }
@@ -72,8 +73,8 @@ export async function forceNewCluster(
   await storage.logStore.append({
     hardState: { term: next, votedFor: null },
     entries: [
-      // The succession comes first: a node counts as recovered once it is a voter, and power may fail between
-      // the two.
+      // The succession entry, which raises the revisions and ids, comes before the configuration. A node counts as
+      // recovered once it is a voter, and the power may fail between the two entries.
       ...successions,
       { index, term: next, kind: 'configuration', data },
       ...(founder.disablesAccess === true

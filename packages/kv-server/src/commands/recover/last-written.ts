@@ -5,7 +5,8 @@ import { join } from 'node:path';
 export async function lastWrittenAt(directories: readonly string[]): Promise<number | null> {
   let latest: number | null = null;
   for (const folder of directories.map((directory) => join(directory, 'wal')))
-    // The inspection names a directory that cannot be read, and a running server may delete a segment meanwhile.
+    // Ignore errors here. The inspection reports a directory that cannot be read, and a running server may delete a
+    // segment meanwhile.
     for (const name of await readdir(folder).catch(() => [])) {
       const file = await stat(join(folder, name)).catch(() => null);
       if (file !== null) latest = Math.max(latest ?? 0, file.mtimeMs);

@@ -3,8 +3,8 @@ import { resolve } from 'node:path';
 import { LockHeldError, StorageError, type FileLock, type FileSystem } from '@seaworthy/storage-fs';
 
 /**
- * Locks the directories so that no node writes to them during the comparison. Creates no lock file in a
- * directory that is not a node's.
+ * Locks the directories so that no node writes to them during the comparison. Creates no lock file in a directory that
+ * does not belong to a node.
  */
 export async function lockAll(
   directories: readonly string[],

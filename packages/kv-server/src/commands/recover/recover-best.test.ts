@@ -47,7 +47,7 @@ function open(disk: SimulatedFileSystem, name: string, repair = false): Promise<
   return openStorage({ ...place, fileSystem: disk, random, segmentBytes: 4096, repair });
 }
 
-/** A node of a cluster of three that holds entries of these terms. */
+/** Creates a node of a three-node cluster, whose log holds entries of these terms. */
 async function node(
   disk: SimulatedFileSystem,
   name: string,
@@ -83,7 +83,7 @@ function segmentOf(disk: SimulatedFileSystem, name: string): string {
   return disk.files().find((path) => path.startsWith(`/${name}/wal/0`)) ?? '';
 }
 
-/** Inverts a bit of what a node has stored, at the place where `text` begins. */
+/** Flips one bit in a node's log, at the position where `text` begins. */
 function spoil(disk: SimulatedFileSystem, name: string, text: string): void {
   const segment = segmentOf(disk, name);
   disk.flipBit(segment, Buffer.from(disk.contents(segment)).indexOf(text), 0);
@@ -96,7 +96,7 @@ function positionsOf({ entries }: StoredLog): string {
 }
 
 describe('the choice of the best copy', () => {
-  it('prefers the log that ends in the latest term, then the longest log, in whichever order they are given', async () => {
+  it('prefers the log that ends in the latest term, then the longest log, regardless of the order of the directories', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1, 1, 1]);
     await node(disk, 'n2', [1, 1, 3]);
@@ -114,7 +114,7 @@ describe('the choice of the best copy', () => {
     expect(report.best).toBe('/n1');
     expect(report.why).toContain('/n2, which is damaged, is later');
     expect(report.survivors[1]).toMatchObject({ position: { index: 4, term: 1 } });
-    // Together they may have everything.
+    // Together, the two copies may have every entry.
     expect(report.next[0]?.what).toContain("repair each other's damaged data");
     const alone = await inspectSurvivors(['/n2'], disk);
     expect(alone.missing).toContain('everything after the damage');
@@ -134,7 +134,7 @@ describe('the choice of the best copy', () => {
     );
   });
 
-  it('says that a majority needs no recovery, and which writes may be lost with fewer voters', async () => {
+  it('reports that a majority needs no recovery, and which writes may be lost if fewer voters survive', async () => {
     const disk = new SimulatedFileSystem();
     for (const name of ['n1', 'n2']) await node(disk, name, [1]);
     const two = await inspectSurvivors(['/n1', '/n2'], disk);
@@ -166,7 +166,7 @@ describe('a recovery', () => {
     );
   });
 
-  it('does not change a node that is already the only voter, so that it can be run twice', async () => {
+  it('does not change a node that is already the only voter, so running the command twice is harmless', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await recoverBest(['/n1'], disk, new SeededRandom(7), CLOCK);
@@ -195,8 +195,8 @@ describe('a recovery', () => {
         const { log, place } = await contentsOf(disk, 'n1');
         const isNew = place?.identity !== IDENTITY;
         const hasVote = log.entries.length === 5;
-        // A node that holds the new entry must no longer belong to the old cluster, which could mistake the
-        // entry for its own.
+        // A node that holds the new entry must no longer belong to the old cluster. That cluster could mistake the
+        // entry for one of its own.
         if (log.entries.length > 3) expect(isNew).toBe(true);
         expect(place?.removed).toBe(false);
         seen[hasVote ? 'done' : isNew ? 'between' : 'untouched'] += 1;
@@ -223,7 +223,7 @@ describe('a recovery', () => {
     await recoverBest(['/n1'], disk, new SeededRandom(1), CLOCK);
     expect(positionsOf((await contentsOf(disk, 'n1')).log)).toBe('1:1 2:1 3:1 4:3 5:3*');
 
-    // The record of a term, between two entries.
+    // Damage the record of a term, which lies between two entries.
     const segment = segmentOf(other, 'n1');
     const third = Buffer.from(other.contents(segment)).indexOf('entry 3');
     other.flipBit(segment, third - 45, 0);
@@ -252,7 +252,7 @@ describe('a recovery', () => {
     expect(positionsOf(log)).toBe('10:3 11:3*');
   });
 
-  it('replaces a damaged note, but not a note that a later release wrote', async () => {
+  it('replaces a damaged note file, but refuses a note file that a later release wrote', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await node(disk, 'n2', [1, 1]);

@@ -78,7 +78,7 @@ async function change(
     fileSystem,
     random,
   };
-  // Accept damaged data as it is: no peer is left to repair it from.
+  // Accept damaged data as it is, because no peer is left to repair it from.
   const storage = await openStorage({ ...options, repair: true });
   try {
     const committed = await committedRevision(storage.snapshotStore);
@@ -98,7 +98,7 @@ async function committedRevision(snapshots: SnapshotStore): Promise<number> {
   try {
     return snapshot === null ? 0 : await readRevision(snapshots.read(snapshot));
   } catch (error) {
-    // The server reports such a snapshot when it starts.
+    // Ignore an unreadable snapshot here. The server reports it when it starts.
     if (error instanceof SnapshotError) return 0;
     throw error;
   }

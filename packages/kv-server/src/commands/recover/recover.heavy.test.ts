@@ -74,7 +74,7 @@ describe('a recovery on a machine whose clock is behind the data', () => {
   it.each([
     { where: 'log', puts: 1 },
     { where: 'snapshot', puts: 30 },
-  ])('warns if the $where holds the numbers of an earlier recovery', async ({ puts }) => {
+  ])('warns if the $where holds revisions that an earlier recovery has raised', async ({ puts }) => {
     await cluster.setMembers('n1');
     const recoverOnce = () => run(join(directory, 'n1'), '--yes', '--disable-access');
     const first = await start('n1');
@@ -116,7 +116,7 @@ describe('a cluster that lost two of its three nodes for good', () => {
     for (let count = 0; count < 50; count++) expect(await get(alone, `k${count}`)).toBe(`value ${count}`);
     await put(alone, 'new', 'life');
 
-    // Another one turns up with its old data after all. It cannot reach the new cluster, and does not disturb it.
+    // Another node turns up with its old data after all. It cannot reach the new cluster, and does not disturb it.
     const refused: string[] = [];
     const stray = await start('n2', { onWarning: ({ message }) => refused.push(message) });
     await until('a warning of the stray server', () => refused.length > 0);
@@ -135,7 +135,7 @@ describe('a cluster that lost two of its three nodes for good', () => {
 });
 
 describe('a cluster whose root cannot log in', () => {
-  it('is open again after --disable-access, with its keys and users', async () => {
+  it('is accessible again after --disable-access, and keeps its keys and users', async () => {
     await cluster.setMembers('n1');
     const before = await start('n1');
     await put(before, 'a', '1');
@@ -157,7 +157,7 @@ describe('a cluster whose root cannot log in', () => {
     expect((await run(data, '--disable-access')).out).toContain('--yes --disable-access');
     const { out } = await run(data, '--yes', '--disable-access');
     expect(out).toContain('Access control is off');
-    // Without --password, a user that exists keeps the forgotten one.
+    // Without --password, an existing user would keep the forgotten password.
     expect(out).toContain('seaworthy user set NAME --role root --password');
     const after = await start('n1');
     expect(await get(after, 'a')).toBe('1');
@@ -167,7 +167,7 @@ describe('a cluster whose root cannot log in', () => {
 });
 
 describe('a recovery that was interrupted between its two writes', () => {
-  it('leaves a node that refuses to start, and says how to finish', async () => {
+  it('leaves a node that refuses to start and explains how to finish the recovery', async () => {
     const servers = await cluster.startThree(OPTIONS);
     await put(servers[0] as KvServer, 'a', '1');
     await until('the server to reach revision 1', () => servers[2]?.status()?.revision === 1);
@@ -184,7 +184,7 @@ describe('a recovery that was interrupted between its two writes', () => {
   });
 });
 
-describe('a directory as the first release left it, without a note', () => {
+describe('a directory written by the first release, which has no note file,', () => {
   it('can be recovered, too', async () => {
     const servers = await cluster.startThree(OPTIONS);
     for (let count = 0; count < 30; count++) await put(servers[0] as KvServer, `k${count}`, 'kept');
@@ -216,7 +216,7 @@ describe('directories that cannot be recovered', () => {
     }
   });
 
-  it('a directory that a server uses is refused, and so is one that never had data', async () => {
+  it('a directory that a server is using is refused, and so is a directory that never had data', async () => {
     await cluster.setMembers('n1', 'n2', 'n3');
     await start('n1');
     const path = join(directory, 'n1');

@@ -12,7 +12,7 @@ export interface Report {
   readonly best: string;
   readonly why: string;
   readonly missing: string;
-  /** Null where nothing was changed. */
+  /** The new cluster, or null if nothing was changed. */
   readonly recovered: NewCluster | null;
   /** What to do next, and the commands for it. */
   readonly next: readonly { readonly what: string; readonly commands: readonly string[] }[];
@@ -95,7 +95,10 @@ function beforeDisabling(survivors: readonly Survivor[]): Report['next'] {
   return [{ what, commands: [`${command} --disable-access`] }];
 }
 
-/** Why starting the surviving nodes may work better than a recovery; null if it would not. */
+/**
+ * Explains why starting the surviving nodes may work better than a recovery. Returns null if starting them would not
+ * help.
+ */
 function whyToStartFirst(survivors: readonly Survivor[]): string | null {
   const remainder = remainderOf(survivors);
   const isMajority = remainder !== null && remainder.here.length >= remainder.majority;

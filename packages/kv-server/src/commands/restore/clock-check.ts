@@ -1,15 +1,18 @@
 import { floorAt, SHORT_LIMIT } from '@seaworthy/replica/internal';
 
 const DAY_MS = 86_400_000;
-/** Data that is restored is seldom older than this, whereas a clock with the wrong year is further ahead than this. */
+/** Restored data is seldom older than this. A clock that is set to a later year makes the data look older than this. */
 const MAX_AGE_DAYS = 90;
 
-/** Whether the time of day alone gives revisions more than 14 digits. */
+/** Whether the clock's time alone would give revisions more than 14 digits. */
 export function isClockPastLimit(nowMs: number): boolean {
   return floorAt(nowMs, 0) >= SHORT_LIMIT;
 }
 
-/** The warning of `restore` and `recover` about a clock that seems far ahead of data written at `writtenAtMs`; null if there is none. */
+/**
+ * The warning that `restore` and `recover` print if the clock seems far ahead of data written at `writtenAtMs`. Null if
+ * no warning is needed.
+ */
 export function clockAheadWarning(nowMs: number, writtenAtMs: number): string | null {
   const days = Math.floor((nowMs - writtenAtMs) / DAY_MS);
   const isPastLimit = isClockPastLimit(nowMs);

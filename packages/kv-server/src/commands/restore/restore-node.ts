@@ -19,18 +19,21 @@ import type { Source, SourceOptions } from './source.ts';
 import { explainUnreadable } from './unreadable-file.ts';
 import type { FirstNode, Successor } from './write-successor.ts';
 
-/** Leaves 10^15 revisions before numbers stop being exact: 35 years at a million a second. */
+/**
+ * The highest allowed starting revision. It leaves 10^15 revisions before numbers stop being exact, which lasts 35
+ * years at a million revisions a second.
+ */
 const MAX_FLOOR = 2 ** 53 - 2 ** 50;
 
 /** The folder in a data directory that holds a restore until it is complete. */
 export const UNFINISHED = 'restoring';
 /**
- * The names that the storage accepts in a directory that counts as empty, such as a new volume or the home of a
- * service's user.
+ * The names that the storage tolerates in a directory that counts as empty, such as a new volume or the home directory
+ * of a service account.
  */
 const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found', '.cache']);
 
-/** Options that contradict each other, the file or the directory. */
+/** The options contradict each other, the file or the directory. */
 export class RestoreMistake extends Error {}
 
 export interface RestoredNode extends FirstNode {
@@ -44,7 +47,7 @@ export interface Restored extends Pick<Source, 'summary' | 'details' | 'warnings
   readonly floor: number;
 }
 
-/** Makes a data directory for the first node of a new cluster. Writes nothing unless the whole file is good. */
+/** Creates a data directory for the first node of a new cluster. Writes nothing unless the whole file is valid. */
 export async function restoreNode(
   options: SourceOptions & { readonly node: RestoredNode },
 ): Promise<Restored> {
@@ -61,7 +64,7 @@ export async function restoreNode(
   };
 }
 
-/** Reads and checks a backup or a snapshot of etcd, which it tells apart by their content. */
+/** Reads and checks a Seaworthy backup or an etcd snapshot. The file's content determines which of the two it is. */
 export async function loadSource(options: SourceOptions): Promise<Source> {
   const file = await open(options.file, 'r').catch(explainUnreadable);
   try {
@@ -101,7 +104,7 @@ async function createNode(
 ): Promise<Successor> {
   if (existsSync(directory) && readdirSync(directory).some((entry) => !HARMLESS.has(entry)))
     throw new RestoreMistake(`${directory} has data already; choose another directory, or move it away`);
-  // Stage inside the data directory, which may be a mount point or a link to one.
+  // Stage the restore inside the data directory, because that directory may be a mount point or a link to one.
   const unfinished = join(directory, UNFINISHED);
   await rm(unfinished, { recursive: true, force: true });
   const identity = { clusterId: cluster, nodeId: name };
@@ -112,7 +115,7 @@ async function createNode(
     for (const entry of entries) await rename(join(unfinished, entry), join(directory, entry));
     await fileSystem.syncDirectory(resolve(directory));
   };
-  // The identity file moves last. A server refuses data without one, so it cannot start on a partial restore.
+  // Move the identity file last. A server refuses data without that file, so it cannot start on a partial restore.
   await move(readdirSync(unfinished).filter((entry) => entry !== 'identity'));
   await move(['identity']);
   await rm(unfinished, { recursive: true });

@@ -118,7 +118,7 @@ it("a restore creates a new cluster with everything that existed at the backup's
   expect(identity).not.toBe((await call(old, 'GET', 'members'))['identity']);
 });
 
-it('only one server continues if a backup was restored on all of them and they meet only after they have started', async () => {
+it('if a backup was restored on every server and they meet only after starting, only one server keeps running', async () => {
   const file = join(directory, 'backup');
   const about = { cluster: 'seaworthy', createdAt: 0, revision: 0, keys: 0, release: '' };
   const writer = await BackupWriter.create(file, about, null);
@@ -126,7 +126,7 @@ it('only one server continues if a backup was restored on all of them and they m
   await writer.finish();
   const list = await cluster.setMembers('n1', 'n2', 'n3');
   const failures = new Map<string, string>();
-  // No server finds a rival that prevails at its own start.
+  // In this order, no server finds a rival that takes precedence over it while it is starting.
   for (const name of ['n3', 'n2', 'n1']) {
     const flags = ['--node-id', name, '--data-dir', join(directory, name), '--cluster', list];
     expect(await run(file, ...flags)).toMatchObject({ code: EXIT.ok });
@@ -157,7 +157,7 @@ it('a restore writes nothing if the backup is incomplete or damaged', async () =
   expect(await readdir(directory)).toEqual(['backup']);
 });
 
-it('says which file to give in place of a directory', async () => {
+it('restore explains which file it expects when it is given a directory', async () => {
   expect(await run(directory, '--verify')).toEqual({
     code: EXIT.configuration,
     formatted: expect.stringContaining('member/snap/db') as string,
@@ -167,7 +167,7 @@ it('says which file to give in place of a directory', async () => {
 it.each([
   ['whose header names another revision', 5, 7, EXIT.data],
   ['whose revisions would soon stop being exact', 2 ** 53 - 9, 2 ** 53 - 9, EXIT.configuration],
-])('refuses a backup %s', async (_, actual, revision, code) => {
+])('restore refuses a backup %s', async (_, actual, revision, code) => {
   const [file, machine] = [join(directory, 'backup'), new KvStateMachine()];
   machine.store.skipTo(actual);
   const writer = await BackupWriter.create(

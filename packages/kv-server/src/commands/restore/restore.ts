@@ -82,7 +82,7 @@ after etcd's snapshot, their watches and leases continue.`,
 );
 
 interface RestoreOptions extends SourceOptions {
-  /** Null: the file is only verified. */
+  /** The node to create, or null if the file is only verified. */
   readonly node: RestoredNode | null;
 }
 
@@ -162,8 +162,8 @@ async function readArguments(argv: readonly string[]): Promise<RestoreOptions> {
 }
 
 /**
- * The nodes of the `--cluster` list. The environment variable may be meant for another cluster, so it is ignored if
- * it does not fit. A flag that does not fit is an error.
+ * Reads the nodes of the `--cluster` list. The environment variable may be meant for another cluster, so it is ignored
+ * if it is invalid or does not list this node. With the flag, the same problem is an error.
  */
 function readList(name: NodeId, flag: string | undefined): Pick<RestoredNode, 'names' | 'awaited'> {
   const { data: list } = members().safeParse(flag ?? process.env['SEAWORTHY_CLUSTER']);

@@ -12,7 +12,7 @@ export interface SourceOptions {
   readonly keepsAccess: boolean;
   /** Accepts a database of etcd that has no hash at its end. */
   readonly skipsHashCheck?: boolean;
-  /** etcd's leases cannot be renewed, like those of a backup. */
+  /** Whether to prevent the renewal of etcd's leases, as is always done for the leases of a backup. */
   readonly endsLeases?: boolean;
 }
 
@@ -20,12 +20,12 @@ export interface SourceOptions {
 export interface Source {
   /** Such as "2 keys at revision 4 of the cluster seaworthy". */
   readonly summary: string;
-  /** Further lines about what it holds. */
+  /** Further lines that describe the file's content. */
   readonly details: readonly string[];
   readonly warnings: readonly string[];
-  /** When it was saved, in milliseconds since 1970. */
+  /** When the file was saved, in milliseconds since 1970. */
   readonly writtenAt: number;
-  /** No revision, lease id or session id that it has given out is higher. */
+  /** An upper bound on the revisions, lease ids and session ids that had been issued when the file was saved. */
   readonly highestNumber: number;
   /** The offset that the file's clients add to the store's revisions: 1 for etcd, otherwise 0. */
   readonly revisionOffset: number;

@@ -10,7 +10,7 @@ import { EXIT } from '../exit-codes.ts';
 import { restore } from './restore.ts';
 
 it.each([{ possiblyStale: true }, { possiblyStale: false }, {}])(
-  'restore tells whether a backup with %o is possibly stale',
+  'restore reports whether a backup with %o is possibly stale',
   async (mark) => {
     const directory = await mkdtemp(join(tmpdir(), 'seaworthy-stale-'));
     onTestFinished(() => rm(directory, { recursive: true }));

@@ -1,8 +1,8 @@
 import { statSync } from 'node:fs';
 
 /**
- * Rethrows the error of opening a file, and adds the cause and the remedy if permission was denied. Only its owner can
- * read a backup, and a container or service runs as another user.
+ * Rethrows the error from opening a file. If permission was denied, it adds the cause and the remedy. A backup can be
+ * read only by its owner, whereas a container or service runs as a different user.
  */
 export function explainUnreadable(error: unknown): never {
   const { code, path } = error as NodeJS.ErrnoException;

@@ -15,7 +15,7 @@ import { bytes, editedSnapshot, put, Replica, type EditableRecord } from '../../
 
 type Edit = (records: EditableRecord[]) => void;
 
-/** A state with a record of every type that its level has. */
+/** Builds a state that has a record of every type that exists at the given feature level. */
 function stateAt(level: number): KvStateMachine {
   const replica = new Replica(level);
   const open = encodeCommand({ op: 'open-session' });
@@ -31,7 +31,10 @@ function stateAt(level: number): KvStateMachine {
   return replica.machine;
 }
 
-/** Each record left out and doubled, and each of its numbers and of the fields of the header replaced. */
+/**
+ * Yields edits that omit each record, duplicate each record, and replace each number in a record and each field of the
+ * header.
+ */
 function* editsOf(records: readonly EditableRecord[]): Generator<[string, Edit]> {
   const [{ body: json }] = records as [EditableRecord];
   const header = JSON.parse(json.toString()) as object;
@@ -53,7 +56,7 @@ function* editsOf(records: readonly EditableRecord[]): Generator<[string, Edit]>
 }
 
 it.each([1, 4, NEWEST_LEVEL])(
-  '`backup verify` accepts the states of level %i that can be restored, and no others',
+  '`backup verify` accepts a state of feature level %i if and only if the state can be restored',
   async (level) => {
     const directory = await mkdtemp(join(tmpdir(), 'seaworthy-verify-'));
     onTestFinished(() => rm(directory, { recursive: true }));

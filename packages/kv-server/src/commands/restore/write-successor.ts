@@ -10,7 +10,7 @@ export interface FirstNode {
   readonly name: string;
   /** Names that `--cluster` may list. Default: only `name`. */
   readonly names?: readonly string[] | undefined;
-  /** Peer addresses of the other nodes of that list. Default: none, so that they need `--join`. */
+  /** The peer addresses of the other nodes in that list. Default: none, in which case other nodes need `--join`. */
   readonly awaited?: readonly string[] | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface SuccessorOptions extends FirstNode {
 }
 
 export interface Successor {
-  /** The number at which revisions continue. */
+  /** The floor, which is the number from which new revisions continue. */
   readonly floor: number;
   /**
    * Whether the floor is ahead of the clock, so that two restores of one backup may issue the same numbers.
@@ -32,9 +32,9 @@ export interface Successor {
 }
 
 /**
- * The number at which restored numbers continue. It is above `highest`, and at least `least`. A `least` of 15
- * digits selects the scale of microseconds, which is needed for a backup that was taken before its store got long
- * numbers.
+ * Computes the number from which revisions and ids continue after a restore. It is above `highest`, and at least
+ * `least`. If `least` has 15 digits, the number is derived from the clock in microseconds. That is needed for a backup
+ * that was taken before its store switched to such long numbers.
  */
 export function successorOf(highest: number, least: number, wallMs: number): Successor {
   const byClock = floorAt(wallMs, Math.max(highest, least));
@@ -49,7 +49,7 @@ export async function writeSuccessor(
   { name, names = [name], awaited, keepsAccess, skip, random, clock }: SuccessorOptions,
 ): Promise<Successor> {
   const index = logIndex(Math.max(1, machine.lastIndex));
-  // The succession is the next entry, and its index counts as an issued session id.
+  // The next log entry is the succession, which starts the new cluster. Its index counts as an issued session id.
   const highest = machine.highestNumber + 2;
   const successor = successorOf(highest, machine.revision + skip, clock.wallNow());
   machine.succeed(machine.revision, keepsAccess);

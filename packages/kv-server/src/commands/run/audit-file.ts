@@ -12,7 +12,7 @@ export class AuditFile {
   #descriptor: number;
 
   /**
-   * Throws if the file cannot be opened. `onAgain` gets the number of dropped lines once writing works again.
+   * Throws if the file cannot be opened. `onAgain` is called with the number of dropped lines once writing works again.
    */
   constructor(path: string, onAgain: LogOutput['onAgain']) {
     this.#path = path;

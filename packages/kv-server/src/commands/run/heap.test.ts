@@ -44,7 +44,7 @@ it('the server collects garbage once when it becomes idle after a burst', () => 
   expect(collected).toHaveLength(1);
 });
 
-it('shrinks a large young generation once it is idle, unless the pause would be long', () => {
+it('the server shrinks a large young generation once it is idle, unless the pause would be long', () => {
   const collections = (young: number, objects: number, mibPerCheck: number): number => {
     const clock = new VirtualClock();
     let count = 0;
@@ -92,7 +92,7 @@ it('the server collects garbage sooner as less memory is left, and not at all wh
   expect(after(499, 300)).toBe(3);
 });
 
-it('returns pages whenever the resident memory has grown while it is short', () => {
+it('while memory is short, the server returns pages to the kernel whenever its resident memory has grown', () => {
   const clock = new VirtualClock();
   let [resident, releases] = [0, 0];
   const heap = {
@@ -110,7 +110,7 @@ it('returns pages whenever the resident memory has grown while it is short', () 
   expect([370, 380, 400, 410, 310, 380].map(after)).toEqual([0, 1, 1, 2, 2, 3]);
 });
 
-it('collects under pressure once a second while requests are refused, although memory does not grow', () => {
+it('while it refuses requests for lack of memory, the server collects garbage once a second even if memory does not grow', () => {
   const clock = new VirtualClock();
   let [collections, refusals] = [0, 0];
   const heap = { resident: () => 490 * MIB, used: () => 0, collect: () => void collections++ };
@@ -152,7 +152,7 @@ it('the server checks its memory less often when it is far from its limit', () =
   expect(checksInTenSeconds(300, 500, false)).toBeLessThan(120);
 });
 
-it('frees buffers that are unreachable', async () => {
+it('an idle server frees unreachable buffers', async () => {
   const clock = new VirtualClock();
   const stop = every(clock, CHECK_MS, giveMemoryBack());
   let rush: Buffer[] = [];
@@ -168,7 +168,7 @@ it('frees buffers that are unreachable', async () => {
   stop();
 });
 
-it('collects under the pressure of a lowered limit', () => {
+it('the server collects garbage when a lowered limit makes memory short', () => {
   const clock = new VirtualClock();
   const memory = { limitBytes: 2_000 * MIB };
   let collections = 0;

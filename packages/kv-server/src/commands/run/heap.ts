@@ -15,11 +15,11 @@ import { usedBytes } from '../../util/used-bytes.ts';
  */
 const GROWTH_PERCENT = 400;
 
-/** Sets V8's heap up for a process that works with buffers. */
+/** Tunes V8's heap for a process that works mostly with buffers. */
 export function tuneHeap(): void {
   setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`);
-  // Requests that wait for the disk look long-lived. V8 would pretenure later ones into the old generation,
-  // where they would keep their frames alive.
+  // Requests that wait for the disk look long-lived. V8 would then allocate later requests directly in the old
+  // generation (pretenuring), where they would keep their frames alive.
   setFlagsFromString('--no-allocation-site-pretenuring');
 }
 
@@ -32,9 +32,9 @@ const WORTHWHILE_BYTES = 32 * MIB;
 const QUIET_BYTES = 4 * MIB;
 
 /**
- * Collects garbage when the process goes idle after a burst. V8 collects only on allocation, so the buffers
- * of finished requests would otherwise stay in memory. `used` should leave out what is known to be needed, so that
- * it rises when a store shrinks. Tests replace `collect`.
+ * Returns a check that collects garbage when the process goes idle after a burst. V8 collects only on allocation, so
+ * the buffers of finished requests would otherwise stay in memory. `used` should exclude memory that is known to be
+ * needed, so that its result rises when the store shrinks. Tests replace `collect`.
  */
 export function giveMemoryBack(used = usedBytes, collect = collectGarbage): () => void {
   let [kept, before] = [used(), Infinity];
@@ -50,14 +50,20 @@ export function giveMemoryBack(used = usedBytes, collect = collectGarbage): () =
   };
 }
 
-/** V8 shrinks its young generation only in a collection that follows five seconds of less than 1 MB a second. */
+/**
+ * V8 shrinks its young generation only in a collection that follows five seconds in which less than 1 MB a second was
+ * allocated.
+ */
 const IDLE_CHECKS = 4;
 const IDLE_ALLOCATION_BYTES = MIB;
 const WORTHWHILE_YOUNG_BYTES = 12 * MIB;
 /** A collection takes up to 2 ms per MiB of objects, and must stay far below an election timeout. */
 const MAX_OBJECT_BYTES = 48 * MIB;
 
-/** What {@link shrinkYoungGeneration} reads of V8's heap, in bytes. Keys and values are not among the objects. */
+/**
+ * The sizes in V8's heap that {@link shrinkYoungGeneration} reads, in bytes. `objects` does not include the store's
+ * keys and values.
+ */
 export interface HeapSizes {
   readonly young: number;
   readonly youngUsed: number;
@@ -87,9 +93,12 @@ function heapSizes(): HeapSizes {
 }
 
 const PRESSURE_CHECK_MS = 20;
-/** With less than this share of the memory resident, V8 decides when to collect. */
+/** While the resident memory is below this share of the limit, V8 alone decides when to collect. */
 const PRESSURE_SHARE = 0.6;
-/** With more free memory than this, the process cannot run out before the next infrequent check. */
+/**
+ * With more free memory than this, infrequent checks are enough, because the process cannot run out of memory between
+ * two of them.
+ */
 const AMPLE_BYTES = 1024 * MIB;
 /**
  * Garbage may take this share of the remaining memory. A minimum applies too, because a collection must be worth
@@ -97,12 +106,18 @@ const AMPLE_BYTES = 1024 * MIB;
  */
 const GARBAGE_SHARE = 1 / 4;
 const MIN_GARBAGE_BYTES = 8 * MIB;
-/** Pages are returned whenever the resident memory has grown by this share of the limit, while memory is short. */
+/**
+ * While memory is short, pages are returned to the kernel whenever the resident memory has grown by this share of the
+ * limit.
+ */
 const RELEASE_SHARE = 1 / 20;
-/** Refusals cause a collection no more often than this. */
+/** The minimum interval between collections that are triggered by refused requests. */
 const REFUSING_MS = 1_000;
 
-/** After this long without work or growth, the process checks at the pace of its other periodic tasks. */
+/**
+ * After this long without work or growth, the process checks its memory only as often as it runs its other periodic
+ * tasks.
+ */
 const IDLE_AFTER_MS = 2_000;
 const IDLE_CHECK_MS = 500;
 
@@ -111,7 +126,7 @@ export interface Heap {
   readonly resident: () => number;
   readonly used: () => number;
   readonly collect: () => void;
-  /** Returns the pages that V8 keeps after a collection, which buffers cannot use. */
+  /** Returns to the kernel the pages that V8 keeps after a collection, and that buffers cannot use. */
   readonly release?: () => void;
 }
 
@@ -123,9 +138,11 @@ export function heapOf(headroom: Headroom): Heap {
 }
 
 /**
- * Collects garbage more often as the process nears its limit. V8 does not count buffers against a
- * container's limit, so the kernel could OOM-kill a process whose memory is mostly garbage. It also collects while the count of
- * `refusals` rises: garbage can get requests refused, and refused requests allocate too little to start a collection.
+ * Collects garbage more often as the process nears its memory limit. V8 does not count buffers against a container's
+ * limit, so the kernel could OOM-kill a process whose memory is mostly garbage.
+ *
+ * This also collects while the count of `refusals` is rising. Garbage can cause requests to be refused, and refused
+ * requests allocate too little to trigger a collection.
  */
 export function collectUnderPressure(
   clock: Clock,
@@ -193,13 +210,15 @@ let collector: Collector | undefined;
 function collectGarbage(): void {
   collector ??= exposeCollector();
   collector();
-  // V8 frees buffers in a background thread, which a busy machine delays. The next collection waits for that thread.
+  // V8 frees buffers in a background thread, which may be delayed on a busy machine. A second, minor collection waits
+  // for that thread.
   collector({ type: 'minor' });
 }
 
 /**
- * After `gc()`, Node 24 keeps the freed pages; only the inspector asks V8 to return them. A session within the process
- * opens no port. Node.js may be built or started without the inspector.
+ * After `gc()`, Node.js 24 keeps the freed pages, and only the inspector can ask V8 to return them. An inspector
+ * session within the process opens no port. The inspector may be unavailable, because Node.js can be built or started
+ * without it.
  */
 function releaseMemory(): void {
   import('node:inspector')

@@ -30,7 +30,7 @@ function setUp(argv: string[] = [], heapMebibytes = 256) {
   return { headroom, lines, memoryAt };
 }
 
-it('applies a raised and a lowered limit at once, and logs each change', () => {
+it('the monitor applies a raised or lowered limit at once, and logs each change', () => {
   const { headroom, lines, memoryAt } = setUp();
   const { sample, usableBytes } = headroom;
   expect([512, 700, 700, 400].map(memoryAt)).toEqual([512, 700, 700, 400]);
@@ -39,7 +39,7 @@ it('applies a raised and a lowered limit at once, and logs each change', () => {
   expect(headroom.usableBytes).toBeLessThan(usableBytes);
 });
 
-it('ignores a changed limit if --memory-bytes is set', () => {
+it('the monitor ignores a changed limit if --memory-bytes is set', () => {
   const { lines, memoryAt } = setUp([`--memory-bytes=${512 * MIB}`]);
   expect([memoryAt(400), memoryAt(700), lines]).toEqual([512, 512, []]);
 });
@@ -48,13 +48,13 @@ it.each([
   [128, 768],
   [512, 1_536],
   [2_048, 4_096],
-])('with a heap of %i MiB, takes %i MiB of 4 GiB', (heap, expected) => {
+])('with a heap of %i MiB, the monitor uses %i MiB of a new limit of 4 GiB', (heap, expected) => {
   const { lines, memoryAt } = setUp([], heap);
   expect(memoryAt(4_096)).toBe(expected);
   expect(lines.join().includes('until it restarts')).toBe(expected < 4_096);
 });
 
-it('warns of a fixed quota that no longer fits', () => {
+it('the monitor warns if a fixed quota no longer fits into the memory', () => {
   const { lines, memoryAt } = setUp([`--max-store-bytes=${80 * MIB}`]);
   memoryAt(400);
   expect(lines.at(-1)).toContain('--max-store-bytes allows');

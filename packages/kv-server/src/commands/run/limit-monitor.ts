@@ -1,9 +1,15 @@
 import type { Headroom } from '../../admission/headroom.ts';
 import { memoryWarnings, type ConfigurationResult } from '../../config/configuration.ts';
 
-/** V8 sizes its heap once, to this share of the memory at the start, and ends a process that outgrows it. */
+/**
+ * V8 sizes its heap only once, to this share of the memory that is available at the start. It ends a process that
+ * outgrows the heap.
+ */
 const HEAP_SHARE = 1 / 2;
-/** Leases live in that heap. A quota that is full of them still fits when the memory has grown by this factor. */
+/**
+ * Leases live in V8's heap. Even a quota that is filled with leases still fits into that heap if the memory limit has
+ * grown by up to this factor.
+ */
 const MAX_GROWTH = 1.5;
 
 interface LimitMonitorOptions extends Pick<
@@ -15,7 +21,10 @@ interface LimitMonitorOptions extends Pick<
   readonly logger: Record<'info' | 'warn', (fields: object, message: string) => void>;
 }
 
-/** Applies a memory limit that was changed in place, as by `docker update`, unless `--memory-bytes` is set. */
+/**
+ * Applies a memory limit that was changed while the process runs, for example by `docker update`, unless
+ * `--memory-bytes` is set.
+ */
 export class LimitMonitor {
   readonly #options: LimitMonitorOptions;
   readonly #maxBytes: number;

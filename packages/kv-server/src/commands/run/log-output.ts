@@ -15,7 +15,7 @@ export class LogOutput {
   readonly #write: Write;
   #dropped = 0;
   #reason = '';
-  /** Part of a line was written, without its end. */
+  /** Whether the last line was only partly written. */
   #isBroken = false;
   /** Called when writing works again, with the number of dropped lines and the reason. */
   onAgain: (dropped: number, reason: string) => void = () => undefined;
@@ -49,7 +49,8 @@ export class LogOutput {
 
   #writeAll(bytes: Uint8Array): void {
     let rest = bytes;
-    // Each pause blocks the event loop, so after a dropped line there is no waiting until a write succeeds.
+    // Each pause blocks the event loop. So once a line has been dropped, pauses are skipped until a write succeeds
+    // again.
     const maxAttempts = this.#dropped === 0 ? MAX_ATTEMPTS : 0;
     for (let attempt = 1; rest.length > 0; attempt++) {
       try {

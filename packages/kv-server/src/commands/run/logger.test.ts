@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { LogOutput } from './log-output.ts';
 import { createLogger } from './logger.ts';
 
-/** A disk with room for `room` more bytes. */
+/** A logger on a fake disk that has space for `room` more bytes. */
 function output(format: 'json' | 'pretty' = 'json') {
   const disk = { room: Infinity, text: '', code: 'ENOSPC' };
   const write = (bytes: Uint8Array): number => {
@@ -18,7 +18,7 @@ function output(format: 'json' | 'pretty' = 'json') {
   return { disk, logger: createLogger(names, systemClock, new LogOutput(write)) };
 }
 
-describe('a log', () => {
+describe('the logger', () => {
   it('keeps working when the disk is full, and reports the dropped lines later', () => {
     const { disk, logger } = output();
     logger.info('first');
@@ -36,7 +36,7 @@ describe('a log', () => {
     expect(lines[1]).toHaveLength(20);
   });
 
-  it('whose reader is gone does not stop the server', () => {
+  it('does not stop the server when the reader of its output is gone', () => {
     const { disk, logger } = output('pretty');
     disk.room = 0;
     disk.code = 'EPIPE';

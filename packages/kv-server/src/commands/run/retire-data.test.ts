@@ -14,7 +14,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-/** Opens a data directory, and returns its note before it writes `next`. */
+/** Opens a data directory, replaces its note with `next`, and returns the previous note. */
 async function swapNote(path: string, next: string): Promise<string | null> {
   const options = { clusterId: 'c', nodeId: 'kv-3', segmentBytes: 4096, sync: 'none' } as const;
   const storage = await openStorage({ ...options, directory: path });
@@ -25,14 +25,14 @@ async function swapNote(path: string, next: string): Promise<string | null> {
 }
 
 describe('the files of a retired data directory', () => {
-  it('remain a complete data directory, inside a directory that counts as empty', async () => {
+  it('form a complete data directory inside the original directory, which then counts as empty', async () => {
     await swapNote(directory, 'old');
     const folder = await retireData(directory, { reason: 'removed', identity: 'a', member: 'kv-3' });
     expect(await swapNote(directory, 'new')).toBeNull();
     expect(await swapNote(folder, '')).toBe('old');
   });
 
-  it('are deleted only at a later removal from the same cluster', async () => {
+  it('are deleted only when the node is later removed from the same cluster again', async () => {
     const steps = [
       ['removed', 'a', 'm1'],
       ['recovered', 'a', 'm2'],
@@ -44,7 +44,7 @@ describe('the files of a retired data directory', () => {
     expect(retired.sort()).toEqual(['retired-a-m1', 'retired-a-m2', 'retired-b-m4']);
   });
 
-  it('are refused when half moved, until the move is finished', async () => {
+  it('make the storage refuse the directory while they are only partly moved', async () => {
     await swapNote(directory, 'old');
     await mkdir(join(directory, 'retired-a-kv-3.partial'));
     await rename(join(directory, 'wal'), join(directory, 'retired-a-kv-3.partial', 'wal'));

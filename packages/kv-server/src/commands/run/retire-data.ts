@@ -11,8 +11,8 @@ const IDENTITY = 'identity';
 
 /**
  * Moves the contents of a data directory into a folder within it, because the directory itself may be a mount point.
- * Resolves with that folder, which is a complete data directory. If the cluster has removed the node, the folders of its
- * earlier removals from that cluster are deleted, so that scaling does not fill the volume.
+ * Resolves with that folder, which is a complete data directory. If the cluster has removed the node, the folders left
+ * by earlier removals from the same cluster are deleted. Otherwise repeated scaling up and down would fill the volume.
  */
 export async function retireData(
   directory: string,
@@ -32,7 +32,7 @@ export async function retireData(
 /** Completes a {@link retireData} that was begun, if there is one. */
 export async function finishRetirement(path: string): Promise<void> {
   const directory = resolve(path);
-  // The storage reports a directory that cannot be read.
+  // Ignore an unreadable directory here. The storage reports it later.
   const names = await readdir(directory).catch((): string[] => []);
   const partial = names.find((name) => name.startsWith(RETIRED) && name.endsWith(PARTIAL));
   if (partial === undefined) return;
@@ -46,8 +46,8 @@ export async function finishRetirement(path: string): Promise<void> {
   const lock = await fileSystem.lock(join(directory, 'lock'));
   try {
     for (const name of names) if (!stays(name) && name !== IDENTITY) await move(name);
-    // While the identity file is still here, the storage refuses the directory as incomplete, instead of mistaking
-    // it for a new directory.
+    // Move the identity file last. While that file is still here, the storage refuses the directory as incomplete,
+    // instead of mistaking it for a new directory.
     if (names.includes(IDENTITY)) await move(IDENTITY);
     await rename(target, target.slice(0, -PARTIAL.length));
     await fileSystem.syncDirectory(directory);

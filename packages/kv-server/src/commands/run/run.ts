@@ -65,7 +65,7 @@ const OF_ANOTHER_NODE =
   'If the data belongs to this node, set --node-id to the name under which it was written. The default is the host name, which changes when a container is recreated. Otherwise choose another --data-dir';
 const SIGNAL_NUMBERS = { SIGINT: 2, SIGTERM: 15 } as const;
 
-/** `seaworthy-server run`: one node, until it is told to stop. Resolves with an exit code, or ends the process. */
+/** `seaworthy-server run`: runs one node until it is told to stop. Resolves with an exit code, or ends the process. */
 export async function run(argv: readonly string[]): Promise<number> {
   if (argv.includes('--help')) return say(configurationHelp());
   if (argv.includes('--version')) return say(`${VERSION}\n`);
@@ -143,7 +143,7 @@ class Daemon {
       );
       return exitCodeOf(error);
     }
-    // The pressure checks sample the memory of an idle process too.
+    // This hook also runs in an idle process, because the pressure checks keep sampling the memory.
     this.#headroom.refreshLimit = () => {
       this.#limitMonitor.see(availableMemory());
       this.#server?.reportMemory();
@@ -151,7 +151,10 @@ class Daemon {
     return await ended;
   }
 
-  /** Poll, because no event announces garbage, or a file that `recover` has written. */
+  /**
+   * Starts periodic checks. Polling is needed because there is no event for garbage, nor for a file that `recover` has
+   * written.
+   */
   #startChecks(): void {
     const checkGarbage = giveMemoryBack(() => usedBytes() - (this.#server?.storeBytes ?? 0));
     const checkYoungGeneration = shrinkYoungGeneration();
@@ -163,8 +166,8 @@ class Daemon {
   }
 
   /**
-   * Once one of V8's flags has changed, V8 rejects compile caches, including Node's own. So the heap is tuned only
-   * after the startup code has run, or during a long recovery.
+   * Once any V8 flag has changed, V8 rejects compile caches, including that of Node.js itself. The heap is therefore
+   * tuned only after the startup code has run, or after a timeout if recovery takes long.
    */
   async #tuneAfter(started: Promise<void>): Promise<void> {
     const ready = started.then(() => this.#server?.ready()).catch(() => undefined);
@@ -216,7 +219,7 @@ class Daemon {
       },
       onWarning: (warning) => this.#warn(warning),
       onRemoved: () => {
-        // Do not exit in a pod, which Kubernetes would only start again.
+        // Do not exit in a pod, because Kubernetes would only restart the container.
         if (statefulSet === undefined) void this.#stop(REMOVED);
         else this.#logger.info(REMOVED);
       },
@@ -247,7 +250,11 @@ class Daemon {
       this.#logger.warn(AHEAD_OF_CLOCK);
   }
 
-  /** The log of an idle cluster does not change, so after a crash the request would make a second cluster beside it. */
+  /**
+   * Cancels a requested recovery once the cluster has a leader. The log of an idle cluster does not change, so the
+   * request would otherwise stay valid. After a crash, it would then create a second cluster beside the working
+   * cluster.
+   */
   #dropNeedlessRecovery(): void {
     const hasLeader = (this.#server?.node?.status().leader ?? null) !== null;
     if (hasLeader && cancelRecovery(this.#configuration.dataDirectory))
@@ -264,7 +271,10 @@ class Daemon {
     };
   }
 
-  /** Restarts the server without its data, in this process: Kubernetes would delay a restart of the container. */
+  /**
+   * Restarts the server without its data. The restart happens within this process, because Kubernetes would delay a
+   * restart of the container.
+   */
   async #rejoin(data: ObsoleteData): Promise<void> {
     await this.#server?.stop();
     if (this.#stopping) return;
@@ -294,7 +304,7 @@ class Daemon {
     this.#logger.warn({ component, code, ...(error === undefined ? {} : { err: error }) }, message);
   }
 
-  /** SIGHUP stops a server on a terminal. Otherwise it requests that the audit log be reopened. */
+  /** If the server runs on a terminal, SIGHUP stops it. Otherwise SIGHUP reopens the audit log. */
   #onHangUp(): void {
     if (process.stdout.isTTY) return void this.#stop('SIGHUP');
     try {
@@ -328,8 +338,8 @@ class Daemon {
   }
 
   /**
-   * Only damage that a running node finds calls for a restart. If the start found the damage and could not repair
-   * it, another start would not help.
+   * Exits after a failure. The exit code asks for a restart only if a running node has found repairable damage. If the
+   * damage was found during the start and could not be repaired, another start would not help.
    */
   #onFailure(error: Error): void {
     const voters = this.#server?.node?.status().voters.length ?? 0;

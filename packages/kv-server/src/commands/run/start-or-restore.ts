@@ -23,9 +23,10 @@ const BLANK_FILES = ['identity', 'note', 'wal', 'snapshots', 'lock', 'lock.guard
 type ServerOptions = KvServerOptions & Pick<Configuration, 'clusterId' | 'members' | 'restore'>;
 
 /**
- * Starts a server. With `--restore-from`, the backup is restored only if this node would otherwise form an empty
- * new cluster. At that point, the bootstrap has seen that no founder has data, and has chosen this node. The other
- * nodes wait for it meanwhile, as they would for any founder that does not respond, and then join.
+ * Starts a server. With `--restore-from`, the backup is restored only if this node would otherwise form a new, empty
+ * cluster. By that point, the bootstrap has verified that none of the initial members has data, and has chosen this
+ * node. The other nodes wait during the restore, as they would for any initial member that does not respond, and then
+ * join.
  */
 export async function startOrRestore(
   logger: Pick<Logger, 'info' | 'warn'>,
@@ -45,7 +46,7 @@ export async function startOrRestore(
 
   logger.info({ file }, 'no node has data: restoring the file of --restore-from');
   await whileAlive(options.listenHealth, async () => {
-    // The node serves at once, so nobody could act on a warning.
+    // Fail instead of warning. The node would serve at once, so nobody could act on a warning in time.
     if (isClockPastLimit(systemClock.wallNow()))
       throw new RestoreMistake(
         'the clock of this machine would give revisions more than 14 digits; correct it, or run "seaworthy-server restore"',
@@ -101,7 +102,7 @@ async function startUnlessFirst(options: KvServerOptions): Promise<KvServer | nu
   };
   const server = await startServer({ ...options, onNewCluster, onEvent });
   if (server.hasData) return server;
-  // `onFailure` reports why a server ends before it is ready.
+  // If the server ends before it is ready, `onFailure` reports the cause, so the rejection is ignored here.
   const settled = Promise.race([hasLeader, server.ready().catch(() => undefined)]);
   if (!(await Promise.race([isFirst, settled.then(() => false)]))) return server;
   await server.stop();

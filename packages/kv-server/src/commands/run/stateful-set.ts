@@ -18,7 +18,7 @@ const statefulSet = z.object({
   }),
 });
 
-/** A StatefulSet of Kubernetes in the namespace of this pod. Needs the right to `get` it. */
+/** A Kubernetes StatefulSet in the namespace of this pod. The pod needs permission to `get` it. */
 export class StatefulSet implements Orchestrator {
   readonly #name: string;
   readonly #access: KubernetesAccess;

@@ -29,14 +29,14 @@ export type NodeState =
   | { readonly kind: 'waiting' }
   | { readonly kind: 'silent' }
   | { readonly kind: 'stopping' }
-  /** `exitCode`: null when a signal ended it. */
+  /** `exitCode` is null if a signal ended the process. */
   | { readonly kind: 'ended'; readonly exitCode: number | null };
 
 /** A process that runs one node of a local cluster. */
 export class ChildNode {
   readonly id: string;
   readonly url: string;
-  /** Resolves with its exit code, or with null when a signal ended it. */
+  /** Resolves with the exit code of the process, or with null if a signal ended it. */
   readonly ended: Promise<number | null>;
   /** The size of the log file when the process started. */
   readonly logStart: number;
@@ -80,7 +80,7 @@ export class ChildNode {
     return this.#exitCode !== undefined;
   }
 
-  /** Null as long as it runs, or when a signal ended it. */
+  /** Null while the process runs, or if a signal ended it. */
   get exitCode(): number | null {
     return this.#exitCode ?? null;
   }
@@ -90,7 +90,7 @@ export class ChildNode {
     return this.#isStopping;
   }
 
-  /** Resolves with true when it serves, or with false when it has ended. */
+  /** Resolves with true once the node is serving, or with false if its process ends first. */
   async serves(): Promise<boolean> {
     // Wait for the IPC message instead of probing the port, where another program might answer.
     const serving = new Promise<true>((resolve) => this.#process.once('message', () => resolve(true)));

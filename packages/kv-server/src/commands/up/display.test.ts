@@ -11,7 +11,7 @@ const rows = (last: number): Row[] => [
 ];
 
 describe('Display', () => {
-  it('prints a line whenever something changed', () => {
+  it('prints a line whenever something has changed', () => {
     let text = '';
     const display = new Display((more) => (text += more));
     for (const last of [9, 9, 10]) display.show(rows(last));
@@ -33,7 +33,7 @@ describe('formatTable', () => {
     ]);
   });
 
-  it('leaves columns out that do not fit, and cuts the rest', () => {
+  it('omits columns that do not fit, and truncates the remaining text', () => {
     expect(formatTable(rows(9), 40)[1]).toBe('n1    leader       2  n1         9');
     expect(formatTable(rows(9), 9)).toEqual(['node', 'n1', 'n2', 'n3    exi']);
   });
@@ -60,7 +60,7 @@ describe('formatTable', () => {
     [{ kind: 'stopping' }, 'stops'],
     [{ kind: 'ended', exitCode: 0 }, 'stopped'],
     [{ kind: 'ended', exitCode: null }, 'killed'],
-  ] as const)('says of %o that it %s', (state, expected) => {
+  ] as const)('shows the state %o as "%s"', (state, expected) => {
     expect(formatTable([row('n1', state)], 80)[1]).toBe(`n1    ${expected}`);
   });
 });

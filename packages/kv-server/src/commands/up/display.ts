@@ -1,6 +1,6 @@
 import { formatLine, type Row } from './table.ts';
 
-/** Shows a cluster where there is no terminal: a line whenever something changed. */
+/** Shows a cluster when there is no terminal, by printing a line whenever something changes. */
 export class Display {
   readonly #write: (text: string) => unknown;
   #last = '';

@@ -36,7 +36,7 @@ describe('layOut', () => {
     ]);
   });
 
-  it('shows the latest events if there is little room', () => {
+  it('shows only the latest events if the window is small', () => {
     expect(textsOf({ columns: 24, rows: 9 })).toEqual([
       '  node  role      term',
       '  n1    leader       2',
@@ -79,7 +79,7 @@ describe('layOut', () => {
 });
 
 describe('wrap', () => {
-  it('breaks between words, and in those that are too long', () => {
+  it('breaks lines between words, and inside words that are too long', () => {
     expect(wrap('one two three', 8)).toEqual(['one two', '  three']);
     expect(wrap('abcdefghijkl', 5)).toEqual(['abcde', '  fgh', '  ijk', '  l']);
     expect(wrap('', 5)).toEqual([]);

@@ -3,14 +3,14 @@ import { formatTable, leaderAmong, type Row } from './table.ts';
 /** The contents of the screen. */
 export interface View {
   readonly rows: readonly Row[];
-  /** The node that keys act upon. */
+  /** The selected node, to which key presses apply. */
   readonly chosen: string;
-  /** The pane below the table. If its lines do not fit, the last ones are shown. */
+  /** The title and the lines of the pane below the table. If the lines do not fit, the last lines are shown. */
   readonly title: string;
   readonly lines: readonly string[];
   /** The result of the last key press. */
   readonly note: string;
-  /** The keys, each with a word or two. */
+  /** The key hints, each a key with a word or two of explanation. */
   readonly hints: readonly string[];
 }
 
@@ -26,7 +26,7 @@ export interface Line {
 
 /** In a window with fewer rows, the note and hints get less space. */
 const SHORT = 16;
-/** In an even narrower window, lines are cut off. */
+/** The minimum width of the layout. In a narrower window, lines are cut off. */
 const NARROWEST = 16;
 const MARK = '> ';
 const INDENT = '  ';
@@ -63,7 +63,7 @@ export function layOutText(lines: readonly string[], { columns, rows }: Size): r
   return Array.from({ length: rows }, (_, at) => styled('plain', (wrapped[at] ?? '').slice(0, columns)));
 }
 
-/** The table, or as many rows around the selected one as fit. */
+/** The table or, if it is too long, as many rows around the selected row as fit. */
 function layOutTable({ rows, chosen }: View, columns: number, available: number): Line[] {
   const [headings = '', ...texts] = formatTable(rows, columns - MARK.length);
   const leader = leaderAmong(rows);
@@ -85,7 +85,7 @@ function styled(style: Line['style'], text: string): Line {
   return { text, style };
 }
 
-/** Breaks a text into lines between words, and in them where they are too long. */
+/** Breaks a text into lines between words. A word that is too long for a line is split. */
 export function wrap(text: string, width: number): string[] {
   const lines: string[] = [];
   let line = '';

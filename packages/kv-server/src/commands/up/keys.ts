@@ -18,7 +18,7 @@ export type Pressed =
   | { readonly type: 'choose'; readonly number: number }
   | { readonly type: 'move'; readonly by: 1 | -1 };
 
-/** More keys than this in one read are an accidental paste, and are ignored. */
+/** If one read contains more keys than this, they are treated as an accidental paste and ignored. */
 const MAX_AT_ONCE = 6;
 const CTRL_C = '\u0003';
 const ESCAPE = '\u001b';

@@ -16,7 +16,7 @@ import type { Topology } from './topology.ts';
 
 const TERMINAL_MS = 250;
 const LINES_MS = 1000;
-/** The interval until the cluster has its first leader. */
+/** The polling interval until the cluster has its first leader. */
 const STARTING_MS = 100;
 const INTERRUPTED = 130;
 
@@ -40,7 +40,7 @@ export class LiveCluster {
   #missing: number;
   /** Whether any node has reported that it belongs to a cluster. */
   #hasBegun = false;
-  /** Whether, in addition, every node has listened or exited. */
+  /** Whether `#hasBegun` is true and every node has also started listening or has exited. */
   #hasStarted = false;
   #hasHadLeader = false;
   #failed: ChildNode | null = null;
@@ -57,7 +57,7 @@ export class LiveCluster {
   async run(): Promise<number> {
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
       process.on(signal, () => this.#interrupt());
-    // The terminal or pipe is gone. Every write reports that again, which must not count as a second Ctrl-C.
+    // The terminal or pipe is gone. Every later write reports the same error, which must not count as a second Ctrl-C.
     for (const stream of [process.stdin, process.stdout])
       stream.on('error', () => {
         if (!this.#interrupted) this.#interrupt();
@@ -94,10 +94,12 @@ export class LiveCluster {
       }
       const hasLeader = leaderAmong(rows) !== null;
       this.#hasHadLeader ||= hasLeader;
-      // A majority can serve while the node whose address is announced does not listen yet.
+      // Wait for all nodes. A majority may already be serving while the node whose address is announced below is not
+      // listening yet.
       if (this.#hasBegun && !this.#hasStarted && rows.every(({ state }) => state.kind !== 'starting')) {
         this.#hasStarted = true;
-        // On a terminal, the address would replace the message that explains an exit.
+        // Do not announce the address if a node has exited. On a terminal, the address would replace the message that
+        // explains the exit.
         if (rows.every(({ state }) => state.kind !== 'ended'))
           this.#say(`In a browser: ${rows[0]?.url ?? ''}`);
       }
@@ -234,10 +236,13 @@ function whyEnded(child: ChildNode): string {
   return formatted === null ? `${end}; its log ends with\n${tail}` : `${end}: ${formatted.text}`;
 }
 
-/** A background job that changes the terminal's mode is stopped with SIGTTOU. */
+/**
+ * Whether this process is a background job. Such a job would be stopped with SIGTTOU if it changed the terminal's mode.
+ */
 function isInBackground(): boolean {
   try {
-    // After the name of the program: state, parent, process group, session, terminal, and the group in its foreground.
+    // The fields after the program name are: state, parent, process group, session, terminal, and the terminal's
+    // foreground process group.
     const [, , group, , , foreground] =
       readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)?.split(' ') ?? [];
     return Number(foreground) > 0 && group !== foreground;

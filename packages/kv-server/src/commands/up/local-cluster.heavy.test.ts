@@ -39,7 +39,7 @@ afterEach(async ({ task }) => {
   await rm(directory, { recursive: true });
 });
 
-/** Polls until the table of nodes matches. */
+/** Polls until the table of nodes satisfies `isWanted`. */
 async function untilTable(
   what: string,
   isWanted: (table: string, rows: readonly Row[]) => boolean,
@@ -91,7 +91,7 @@ it('a local cluster adds, stops, starts, kills, wipes and removes nodes, and rem
 
   await cluster.kill('n3');
   await expect(cluster.kill('n3')).rejects.toThrow('n3 is not running');
-  // Three of four have to be left.
+  // Wiping a node requires three of the four nodes to keep running.
   await cluster.kill('n4');
   await expect(cluster.empty('n3')).rejects.toThrow(/requires 3 other/);
   await cluster.startOrStop('n4');

@@ -163,7 +163,7 @@ export class LocalCluster {
 
   /** Moves a node's data aside and restarts it with the same flags. */
   async empty(name: string): Promise<string> {
-    // A busy node may be the one that this node has to recover its data from.
+    // Refuse while any node is busy, because this node may need to recover its data from that node.
     for (const other of this.#busy.keys()) this.#refuseIfBusy(other);
     return await this.#during(name, 'is being wiped', async () => {
       await this.#assertDispensable(name);
@@ -187,8 +187,8 @@ export class LocalCluster {
   }
 
   /**
-   * Stops all nodes. Resolves with whether every node that the user had not already stopped exited with code
-   * 0.
+   * Stops all nodes. Resolves with true if every node exited with code 0. Nodes that the user had already stopped do
+   * not count.
    */
   async stop(): Promise<boolean> {
     this.#isEnding = true;
@@ -224,7 +224,7 @@ export class LocalCluster {
     this.remember();
   }
 
-  /** Renames a node's data directory to `.old`, replacing an earlier one. */
+  /** Renames a node's data directory to end in `.old`, replacing any earlier `.old` directory. */
   #setAside(name: string): void {
     const directory = this.#directoryOf(name);
     if (!existsSync(directory)) return;

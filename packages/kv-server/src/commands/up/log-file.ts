@@ -1,9 +1,12 @@
 import { closeSync, existsSync, fstatSync, openSync, readSync } from 'node:fs';
 
-/** The most to read at once; the screen could not show more. */
+/** The maximum number of bytes to read at once. The screen could not show more. */
 const MAX_BYTES = 262_144;
 
-/** Reads the text appended since `offset`, at most its last `MAX_BYTES`, and returns the new end. */
+/**
+ * Reads the text appended since `offset`, and returns it with the new end offset. Only the last `MAX_BYTES` of that
+ * text are read.
+ */
 export function readFrom(file: string, offset: number): { readonly text: string; readonly end: number } {
   const descriptor = openSync(file, 'r');
   try {

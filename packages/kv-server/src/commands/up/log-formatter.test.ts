@@ -16,7 +16,7 @@ function formatted(...lines: readonly (readonly [node: string, fields: object])[
 }
 
 describe('LogFormatter', () => {
-  it('shows a refused origin, unlike other warnings about clients', () => {
+  it('shows a warning about a refused origin, but hides other warnings about clients', () => {
     const warning = (code: string) =>
       ['n1', { level: 'warn', component: 'clients', code, msg: code }] as const;
     expect(formatted(warning('1002'), warning('origin_refused'))).toEqual(['n1 origin_refused']);
@@ -69,7 +69,7 @@ describe('LogFormatter', () => {
     ]);
   });
 
-  it('shows the messages of a server once, and omits noise', () => {
+  it('shows each server message only once, and omits noise', () => {
     const waits =
       'waits for all initial members (n1, n2) to start the cluster: 127.0.0.1:7501 cannot be reached';
     expect(
@@ -92,7 +92,7 @@ describe('LogFormatter', () => {
     ]);
   });
 
-  it.each(['', 'Error: what?', '{"half', 'null', '{"msg":5}'])('says nothing about %j', (line) => {
+  it.each(['', 'Error: what?', '{"half', 'null', '{"msg":5}'])('ignores the line %j', (line) => {
     expect(new LogFormatter().format('n1', line)).toBe(null);
   });
 });

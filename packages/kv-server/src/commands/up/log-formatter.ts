@@ -32,7 +32,7 @@ export class LogFormatter {
   readonly #events = new EventFormatter();
   readonly #last = new Map<string, string>();
 
-  /** Null for a line that is not worth showing, or that repeats the node's previous one. */
+  /** Formats a log line. Returns null if the line is not worth showing, or if it repeats the node's previous line. */
   format(node: string, line: string): FormattedEvent | null {
     const parsed = parse(line);
     if (parsed === null) return null;

@@ -8,7 +8,7 @@ import { readKeys, type Action } from './keys.ts';
 import { Screen } from './screen.ts';
 import { Terminal, type Input, type Output } from './terminal.ts';
 
-/** A terminal that remembers what it was told last. */
+/** A fake terminal that remembers what was last drawn on it. */
 class FakeTerminal implements Input, Output {
   readonly isTTY = true;
   columns = 80;
@@ -65,7 +65,7 @@ function open(perform: (action: Action, node: string) => Promise<string> = async
 }
 
 describe('Screen', () => {
-  it('draws the whole window, whatever its size becomes', () => {
+  it('fills the whole window, also after a resize', () => {
     const { terminal } = open();
     expect(terminal.lines).toHaveLength(12);
     expect(terminal.lines[1]).toContain('> n1    leader');

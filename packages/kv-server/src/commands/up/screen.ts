@@ -21,7 +21,7 @@ const HELP = [
   `${CHOOSE}  select a node (or use the arrow keys)`,
 ];
 
-/** A cluster on a terminal, with keys that change it. */
+/** Shows a cluster on a terminal, and lets the user change the cluster with single keys. */
 export class Screen {
   readonly #options: ScreenOptions;
   #rows: readonly Row[] = [];

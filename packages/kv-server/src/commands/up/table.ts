@@ -31,7 +31,9 @@ const COLUMNS: readonly Column[] = [
 ];
 const GAP = '  ';
 
-/** The cluster as a table: a line of headings and one for each node, none longer than `width`. */
+/**
+ * Formats the cluster as a table, with a line of headings and one line for each node. No line is longer than `width`.
+ */
 export function formatTable(rows: readonly Row[], width: number): string[] {
   const leader = leaderAmong(rows);
   const names = columnOf(false, ['node', ...rows.map(({ id }) => id)]);
@@ -66,7 +68,7 @@ export function formatLine(rows: readonly Row[]): string {
     .join(' | ');
 }
 
-/** The leader with the highest term; a deposed leader may still report itself as one. */
+/** The leader with the highest term. A deposed leader may still report itself as the leader. */
 export function leaderAmong(rows: readonly Row[]): ServerStatus | null {
   const leaders = rows.flatMap(({ state }) =>
     state.kind === 'status' && state.status.role === 'leader' ? [state.status] : [],
@@ -74,7 +76,7 @@ export function leaderAmong(rows: readonly Row[]): ServerStatus | null {
   return leaders.sort((a, b) => b.term - a.term)[0] ?? null;
 }
 
-/** A node's role; for a non-voter, its progress in catching up. */
+/** A node's role or, for a non-voter, its progress in catching up. */
 function roleOf({ node, role }: ServerStatus, leader: ServerStatus | null): string {
   if (leader === null || leader.voters.includes(node)) return role;
   const peer = leader.peers.find(({ id }) => id === node);

@@ -32,8 +32,8 @@ const STYLES = { plain: '', bold: '\u001b[1m', dim: '\u001b[2m', chosen: '\u001b
 const USUAL: Size = { columns: 80, rows: 24 };
 
 /**
- * Redraws the whole terminal from its first line, so that reflow after a resize does not matter. Each redraw
- * leaves the cursor visible at the bottom and wrapping on, so there is little to restore however the process
+ * Redraws the whole terminal from its first line, so that reflow after a resize does not matter. Each redraw leaves the
+ * cursor visible at the bottom and turns line wrapping back on. There is thus little to restore, however the process
  * ends.
  */
 export class Terminal {
@@ -52,7 +52,7 @@ export class Terminal {
     return { columns: this.#output.columns || USUAL.columns, rows: this.#output.rows || USUAL.rows };
   }
 
-  /** Takes the whole window, and every key if there is a keyboard. */
+  /** Takes over the whole window and, if there is a keyboard, all key presses. */
   open(onKeys: (text: string) => void, onResize: () => void): void {
     this.#isOpen = true;
     // Scroll the existing output into the scrollback.

@@ -21,7 +21,7 @@ function flag(name: string, flags: readonly string[]): string | undefined {
 }
 
 describe('a topology', () => {
-  it('keeps the released format while its nodes are unchanged', () => {
+  it('is saved in the format of release 0.1.0 as long as no node was added or removed', () => {
     expect(formatTopology(topology)).toBe(RELEASED);
     const changed = withoutNode(withNode(topology, 'n4'), 'n1');
     expect(parseTopology(formatTopology(changed))).toEqual(changed);
@@ -39,7 +39,7 @@ describe('a topology', () => {
     expect(freeName({ ...topology, nodes: 15 })).toBe(null);
   });
 
-  it('gives the initial members the same list, and later nodes --join', () => {
+  it('gives all initial members the same --cluster list, and gives later nodes --join', () => {
     const list = 'n1=127.0.0.1:7500,n2=127.0.0.1:7501,n3=127.0.0.1:7502';
     for (const name of namesAt(topology)) {
       expect(flag('--cluster', flagsFor(topology, name))).toBe(list);
@@ -76,7 +76,7 @@ describe('planFor', () => {
     });
   });
 
-  it('removes no node, and explains how to remove one', () => {
+  it('refuses to remove nodes, and explains how the user can remove one', () => {
     const plan = planFor(withNode(topology, 'n4'), {
       nodes: 3,
       basePort: 7400,

@@ -11,7 +11,7 @@ const HOST = '127.0.0.1';
 export interface Topology {
   /** The number of initial members: n1, n2 and so on. */
   readonly nodes: number;
-  /** The port of n1 for clients; n2 has the next one. */
+  /** The client port of n1. Each further node has the next port. */
   readonly basePort: number;
   /** The nodes added later. */
   readonly joined: readonly string[];
@@ -64,7 +64,7 @@ export function freeName(topology: Topology): string | null {
   return namesOf(MAX_NODES).find((name) => !taken.includes(name)) ?? null;
 }
 
-/** Where clients reach a node. */
+/** The address at which clients reach a node. */
 export function clientAddress({ basePort }: Topology, name: string): string {
   return `${HOST}:${basePort + numberOf(name) - 1}`;
 }
@@ -102,7 +102,7 @@ export type Plan =
     }
   | { readonly ok: false; readonly why: string };
 
-/** Adds missing nodes, but never removes any: `--nodes` does not say which to remove. */
+/** Plans to add missing nodes. It never removes nodes, because `--nodes` does not say which nodes to remove. */
 export function planFor(
   found: Topology | null,
   { nodes, basePort, given }: Pick<UpOptions, 'nodes' | 'basePort' | 'given'>,

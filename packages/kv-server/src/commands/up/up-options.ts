@@ -47,7 +47,10 @@ type UpValues = z.output<typeof upSchema>;
 export interface UpOptions {
   readonly nodes: number;
   readonly basePort: number;
-  /** Whether `--nodes` and `--base-port` were given. If not, an existing cluster overrides the defaults. */
+  /**
+   * Whether `--nodes` and `--base-port` were given. If they were not, the values of an existing cluster override the
+   * defaults.
+   */
   readonly given: { readonly nodes: boolean; readonly basePort: boolean };
   readonly dataDirectory: string;
   readonly ephemeral: boolean;

@@ -52,7 +52,10 @@ function prepareDirectory({ ephemeral, dataDirectory }: UpOptions): string {
   return directory;
 }
 
-/** `up` writes its logs into `directory`, and moves and deletes the directories that are named like its nodes. */
+/**
+ * Throws if `directory` holds another program's data. `up` writes its logs into `directory`, and it moves and deletes
+ * the subdirectories that are named like its nodes.
+ */
 async function assertNoOtherProgram(directory: string): Promise<void> {
   const ofNodes = readdirSync(directory).filter((name) => /^n\d+(\.old)?$/.test(name));
   for (const name of ['.', ...ofNodes]) await assertServerDirectory(join(directory, name));

@@ -30,7 +30,10 @@ function delay(from: Socket, to: Socket, opensAt: number): void {
   from.on('error', () => undefined).on('close', () => later(() => to.end()));
 }
 
-/** An address that leads to the machine's peer port with a round trip of 300 ms, and one more to connect. */
+/**
+ * Starts a relay to the machine's peer port, and returns the relay's address. A round trip takes 300 ms, and connecting
+ * takes one more round trip.
+ */
 async function distantAddressOf({ peers }: Machine): Promise<string> {
   const relay = createServer({ noDelay: true }, (near) => {
     const far = connect({ host: '127.0.0.1', port: Number(peers.split(':')[1]), noDelay: true });
@@ -43,7 +46,7 @@ async function distantAddressOf({ peers }: Machine): Promise<string> {
   return `127.0.0.1:${(relay.address() as AddressInfo).port}`;
 }
 
-it("members that are 300 ms apart and use TLS report each other's status, refuse a copy of a running node and replace a member", async () => {
+it("TLS members that are 300 ms apart report each other's status, refuse a copy of a running node, and replace a member", async () => {
   const machines = await processCluster.machines('n1', 'n2', 'n3', 'n4');
   const [n1, n2, n3, n4] = machines;
   const [at1, at2, at3, at4 = ''] = await Promise.all(machines.map(distantAddressOf));

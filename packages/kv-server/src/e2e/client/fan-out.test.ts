@@ -62,7 +62,7 @@ const WATCHES: Record<string, (ports: Ports, count: Count) => void | Promise<voi
 };
 
 it.each(Object.entries(WATCHES))(
-  'a long watch event (%s) waits for room in the budget of unsent bytes, and releases all of it once sent',
+  'a long watch event (%s) waits until the output budget has capacity, and releases all its bytes once it is sent',
   async (_, watch) => {
     const lines = await freePort();
     const server = await startAlone({

@@ -17,7 +17,7 @@ afterEach(async () => {
   await cluster.close();
 });
 
-/** A put of a client that requires a leader. Resolves with gRPC's message, which is empty on success. */
+/** Sends a put that requires a leader. Resolves with gRPC's status message, which is empty on success. */
 function put(session: ClientHttp2Session): Promise<string> {
   const stream = session.request({
     ':method': 'POST',
@@ -36,7 +36,7 @@ function put(session: ClientHttp2Session): Promise<string> {
   });
 }
 
-it('a leader that stops fails no write, even of clients that cannot retry', async () => {
+it('no write fails when the leader stops, even for clients that cannot retry', async () => {
   const servers = await cluster.startThree({ heartbeatMs: 100, electionTimeoutMs: 2000 });
   const leader = await cluster.leader();
   await using native = await connect({ endpoints: leader.clientUrl, session: false, timeoutMs: 60_000 });

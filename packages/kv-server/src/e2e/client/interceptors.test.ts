@@ -89,7 +89,7 @@ it('a client interceptor sees the result or the error of a call', async () => {
   expect(error).toMatchObject({ code: 'not_a_number' });
 });
 
-it('a client interceptor sees a transaction function once, and each of its reads and commits with their keys', async () => {
+it('a client interceptor sees a transaction function once, and also sees each of its reads and commits with their keys', async () => {
   let runs = 0;
   await kv.transaction(async (tx) => {
     await tx.get('read');
@@ -100,7 +100,7 @@ it('a client interceptor sees a transaction function once, and each of its reads
   expect(seen).toEqual(['transaction', ...attempt, ...attempt]);
 });
 
-it('a client interceptor sees a retried write once, and the write succeeds although the server refuses the retry', async () => {
+it('an applied write succeeds even if the server refuses its retry, and a client interceptor sees the write only once', async () => {
   onServer = (_, next) => {
     onServer = ({ refuse }) => refuse('no');
     cluster.cutOff(kv);

@@ -10,7 +10,7 @@ import { startAlone } from '../../testing/server-cluster.ts';
 
 const KEYS = 50;
 
-it('a watch gets all previous values of a deletion of 75 MB, in fragments', async () => {
+it('a watch receives all previous values of a 75 MB deletion, split into fragments', async () => {
   const server = await startAlone({
     memoryBytes: 2 ** 33,
     settings: { ...DEFAULT_SETTINGS, historyBytes: 2 ** 28 },
@@ -52,7 +52,7 @@ it('a watch gets all previous values of a deletion of 75 MB, in fragments', asyn
   expect(events).toBe(KEYS);
 });
 
-it('the store deletes more than 10,000 keys in parts if their previous values are too large for a native watch', async () => {
+it('the store splits a deletion of over 10,000 keys if the previous values would be too large for a native watch', async () => {
   const server = await startAlone({
     memoryBytes: 2 ** 33,
     settings: { ...DEFAULT_SETTINGS, historyBytes: 2 ** 28 },

@@ -38,7 +38,7 @@ it.each<[string, () => AsyncIterable<unknown>]>([
   await watches(0);
 
   const again = open()[Symbol.asyncIterator]();
-  // A stream cannot carry the null of an election without a leader.
+  // Consume the first item. An election without a leader yields null, which a stream cannot carry.
   void again.next();
   const stream = Readable.from({ [Symbol.asyncIterator]: () => again }).resume();
   await watches(1);
@@ -46,7 +46,7 @@ it.each<[string, () => AsyncIterable<unknown>]>([
   await watches(0);
 });
 
-it('a watch whose loop was left while it waited continues in the next loop without missing a change', async () => {
+it('a watch misses no change if one loop over it is exited while waiting and another loop is started', async () => {
   const watch = await kv.watch({ key: 'k' }).ready();
   const first = watch[Symbol.asyncIterator]();
   void first.next();

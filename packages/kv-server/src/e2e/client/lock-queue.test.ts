@@ -65,7 +65,7 @@ it.each([1, 3])(
     const leases = await Promise.all(Array.from({ length: 12 }, () => kv.lease(LONG)));
     const queue: { key: Promise<string> | string; isHolder?: boolean }[] = [];
     await kv.putMany({ 'q/0': '', 'q/data': '' });
-    // Other clients join late with old leases, or in etcd's spelling, which sorts after all native keys.
+    // Other clients join late with old leases. Some use etcd's key format, which sorts after all native keys.
     for (const [at, { id }] of leases.reverse().entries()) {
       const key = `q/${id.toString(16).padStart(at % 3 === 0 ? 0 : 14, '0')}`;
       await kv.put(key, `permits=${permits}`, { lease: id });

@@ -5,7 +5,7 @@ import { startTestCluster } from '../../test-cluster/index.ts';
 
 const client = { timeoutMs: 60_000 };
 
-it('a mirror of a prefix survives an outage with a compaction, and ends when its user loses the right to read', async () => {
+it('a mirror of a prefix survives an outage during which the history is compacted, and ends when its user loses read access', async () => {
   await using cluster = await startTestCluster({ nodes: 3, accessControl: true, client });
   const root = cluster.client;
   const app = await cluster.connect(await cluster.createUser('app', [{ prefix: 'f/', access: 'read' }]));
@@ -26,7 +26,7 @@ it('a mirror of a prefix survives an outage with a compaction, and ends when its
   await root.delete('f/old');
   const { revision } = await root.put('f/new', '4');
   await root.compact(revision);
-  // Both remaining nodes have compacted once each of them has a later write.
+  // Each of the two remaining nodes is known to have compacted once it has applied this later write.
   await root.put('elsewhere', '5');
   for (const endpoint of await reachable())
     await until('the compaction', async () => {

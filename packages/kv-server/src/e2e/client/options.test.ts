@@ -47,7 +47,7 @@ it("an error from the first read of a transaction has the key and the caller's s
   expect(error?.key).toBe(key);
 });
 
-it("a registration's update takes a timeout and a signal", async () => {
+it("a registration's update accepts a timeout and a signal", async () => {
   await using client = await cluster.connect();
   const registration = await client.register('service', 'first', HOUR);
   const refused = registration.update('never', { signal: AbortSignal.abort() });

@@ -54,7 +54,7 @@ describe('a server that allows another origin', () => {
     return response.resume();
   }
 
-  /** How a read ends over a WebSocket that is opened like this. */
+  /** Opens a WebSocket with these protocols and options, and returns the outcome of a read over it. */
   async function readOver(protocols: string[], options: ClientOptions): Promise<unknown> {
     const connectSocket: ConnectSocket = (url, handlers) => {
       const socket = new WebSocket(url, [NATIVE_PROTOCOL, ...protocols], { ca, ...options });

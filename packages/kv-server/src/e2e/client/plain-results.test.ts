@@ -20,7 +20,7 @@ async function listed(keys: Keyspace, options: ListOptions = {}): Promise<KeyVal
   return items;
 }
 
-/** A key of the lock `job` with `value`, as each call returns it. */
+/** Reads the key of the lock `job`, which has `value`, through every kind of call, and returns each result. */
 async function readEveryWay(keys: Keyspace, value: string): Promise<Record<string, WrittenValue>> {
   await using lock = await keys.lock('job', { value, ttlMs: 600_000 });
   const holder = await keys.holderOf('job');
@@ -67,7 +67,8 @@ describe('the result of a read', () => {
         expect(shown, way).toContain('yes');
         expect(shown, way).not.toMatch(/Uint8Array|"0":/);
       }
-      // A view would keep its page alive, and a clone of it would hold the other keys.
+      // The bytes must be a copy. A view would keep its whole page alive, and a clone of the view would include the
+      // other keys.
       for (const bytes of [item.keyBytes, item.value])
         expect(bytes.buffer.byteLength, way).toBe(bytes.length);
     }
@@ -76,7 +77,7 @@ describe('the result of a read', () => {
     expect(ways['casByValue']).not.toHaveProperty('lease');
   });
 
-  it('loses no bytes that are not UTF-8', async () => {
+  it('preserves bytes that are not UTF-8', async () => {
     const keys = cluster.client.scope('binary/');
     await keys.put(Uint8Array.of(0xfe), Uint8Array.of(0xff, 0));
     await keys.put('\uFFFD', '\uFFFD');
@@ -96,7 +97,7 @@ describe('the result of a read', () => {
     expect(JSON.stringify(results)).toContain('"keys":["leased"]');
   });
 
-  it('keeps a byte order mark in its text, and parses JSON after it', async () => {
+  it('keeps a byte order mark in its text, and still parses the JSON that follows the mark', async () => {
     const keys = cluster.client.scope('bom/');
     await keys.put('\uFEFFa', '\uFEFF[1]');
     for (const item of [await keys.get('\uFEFFa'), ...(await listed(keys, { raw: true }))])

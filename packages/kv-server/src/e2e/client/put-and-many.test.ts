@@ -7,7 +7,7 @@ import { startTestCluster, type TestCluster } from '../../test-cluster/index.ts'
 const HOUR = { ttlMs: 3_600_000 };
 
 let cluster: TestCluster;
-/** A scope of a user who has rights on that prefix only. */
+/** A scope for a user who has permissions only on that scope's prefix. */
 let app: Keyspace;
 let user: Client;
 beforeAll(async () => {
@@ -57,7 +57,7 @@ describe('put with ttlMs', () => {
     expect(await app.get('rider')).not.toBeNull();
   });
 
-  it('sets an expiry that a later put or cas removes, and that append and increment keep', async () => {
+  it('sets an expiry that a later put or cas removes, but that append and increment keep', async () => {
     await app.putMany({ put: '1', cas: '1', append: '1', increment: '1' }, HOUR);
     await Promise.all([app.put('put', '2'), app.cas('cas', '1', '2')]);
     await Promise.all([app.append('append', '2'), app.increment('increment')]);
@@ -104,7 +104,7 @@ describe('put with ttlMs', () => {
   );
 });
 
-it('put with ifAbsent lets one caller win, and shows the others its value', async () => {
+it("put with ifAbsent lets one caller win, and returns the winner's value to the other callers", async () => {
   const names = ['a', 'b', 'c'];
   const results = await Promise.all(names.map((name) => app.put('once', name, { ...HOUR, ifAbsent: true })));
   const winner = results.findIndex(({ succeeded }) => succeeded);

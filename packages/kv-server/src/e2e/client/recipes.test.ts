@@ -4,14 +4,14 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
 import { startTestCluster, type TestCluster } from '../../test-cluster/index.ts';
 
-/** No lease expires by itself, however busy the machine is. */
+/** A TTL so long that no lease expires by itself, however busy the machine is. */
 const LONG = { ttlMs: 600_000 };
 const PATIENT = { timeoutMs: 60_000 };
 
 let cluster: TestCluster;
 let root: Client;
 let token: string;
-/** A user with rights on a prefix only. */
+/** A user with permissions on one prefix only. */
 let user: Client;
 let prefix: string;
 let kv: Keyspace;
@@ -81,7 +81,7 @@ describe('withLock', () => {
 });
 
 describe('a semaphore', () => {
-  it('admits as many holders as it has permits, in order of arrival, whichever holder leaves', async () => {
+  it('admits as many holders as it has permits, and admits waiters in order of arrival when any holder leaves', async () => {
     const semaphore = kv.semaphore('pool', { permits: 2, ...LONG });
     const [oldest, second] = [await semaphore.acquire(), await semaphore.acquire()];
     expect(await semaphore.tryAcquire()).toBeNull();
@@ -109,7 +109,7 @@ describe('a semaphore', () => {
     await expect(larger.acquire()).rejects.toThrow('in use as a lock');
   });
 
-  it('does not overtake a waiter with a different number of permits, which would become a holder if the oldest left', async () => {
+  it('does not overtake a waiter that has a different number of permits, because that waiter may still become a holder', async () => {
     const semaphore = kv.semaphore('pool', { permits: 3, ...LONG });
     await using _ = await semaphore.acquire();
     await using lease = await kv.lease(LONG);
@@ -229,11 +229,11 @@ describe('a registration', () => {
     },
   );
 
-  it("yields to a newer registration of the same key, and neither deletes the other's key", async () => {
+  it("yields to a newer registration of the same key, and neither registration deletes the other's key", async () => {
     const older = await kv.register('me', 'older', LONG);
     const newer = await kv.register('me', 'newer', LONG);
     await until('the older one to yield', () => !older.registered);
-    // Wait for another registration to come back twice. That takes longer than the backoff after which the older
+    // Wait until another registration has been restored twice. That takes longer than the backoff after which the older
     // registration could try to take its key back.
     await using _other = await kv.register('other', 'back', LONG);
     for (let round = 0; round < 2; round++) {

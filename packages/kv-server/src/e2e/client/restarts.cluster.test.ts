@@ -31,7 +31,7 @@ afterAll(async () => {
   await processCluster.close();
 });
 
-it('a cluster that is restored with a --cluster list starts with that list', async () => {
+it('a cluster that is restored with a --cluster list starts with the members in that list', async () => {
   const [first] = nodes;
   const backup = join(processCluster.directory, 'backup');
   await first.start().ready();
@@ -68,7 +68,7 @@ it('a running node that reads damaged data exits with 75, and repairs the data a
   const [n1, n2, n3] = nodes;
   await n3.stop();
   await client.put('damaged', VALUE);
-  // These push the entry out of the log's memory.
+  // These writes push the entry out of the part of the log that is kept in memory.
   for (let count = 0; count < 8; count++) await client.put('filler', 'x'.repeat(300_000));
   const { leader } = await findLeader(n1, n2);
   const other = leader === n1 ? n2 : n1;

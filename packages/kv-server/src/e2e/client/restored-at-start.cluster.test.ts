@@ -29,13 +29,13 @@ async function writeBackup(file: string): Promise<void> {
   }
 }
 
-it('--restore-from starts a new cluster, and never replaces an existing one', async () => {
+it('--restore-from starts a new cluster, and never replaces an existing cluster', async () => {
   const file = join(processCluster.directory, 'backup');
   const nodes = await processCluster.machines('n1', 'n2');
   const [n1, n2] = nodes;
   const flags = [...cluster(...nodes), '--restore-from', file];
 
-  // No empty cluster starts in the place of a damaged backup.
+  // If the backup is damaged, the nodes must not start an empty cluster instead.
   await writeFile(file, 'no backup');
   for (const node of nodes) node.start(...flags);
   expect(await n1.program.exited()).toBe(65);
@@ -51,7 +51,8 @@ it('--restore-from starts a new cluster, and never replaces an existing one', as
   const kv = await connect({ endpoints: [n2.url], timeoutMs: 60_000 });
   try {
     expect((await kv.get('a'))?.text).toBe('of the backup');
-    // A node names the members only once it knows that they are committed, and n1 asks n2 for them below.
+    // n1 asks n2 for the member list below, and a node reports a member list only once it knows that the list is
+    // committed.
     await kv.put('b', 'after the promotion');
     await until('n2 to apply a write that follows its promotion', () =>
       fetch(`${n2.url}/v1/kv/b?consistency=serializable`).then(({ ok }) => ok),
@@ -68,7 +69,7 @@ it('--restore-from starts a new cluster, and never replaces an existing one', as
   expect(n1.log).not.toContain('restoring');
 });
 
-it("--restore-end-leases keeps the leases of etcd's snapshot from being renewed", async () => {
+it('--restore-end-leases prevents the leases in an etcd snapshot from being renewed', async () => {
   const file = join(processCluster.directory, 'etcd.db');
   const zipped = await readFile(new URL('../../commands/restore/etcd/etcd-3.4.test.db.gz', import.meta.url));
   await writeFile(file, gunzipSync(zipped));

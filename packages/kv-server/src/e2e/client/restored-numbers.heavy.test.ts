@@ -14,7 +14,7 @@ import { restore } from '../../commands/restore/restore.ts';
 import { ServerCluster } from '../../testing/server-cluster.ts';
 
 const DAY_MS = 86_400_000;
-/** What the upgrade notes give for an older backup of a store with long revisions. */
+/** The flags that the upgrade notes prescribe for restoring an older backup of a store that now has long revisions. */
 const LONG = ['--skip-revisions', '100000000000000'];
 
 let cluster: ServerCluster;
@@ -34,7 +34,7 @@ afterEach(async () => {
 
 const pathOf = (name: string): string => join(cluster.directory, name);
 
-/** Runs a command a second after the last one, and returns its warnings. */
+/** Advances the clock by a second, runs a command, and returns its warnings. */
 async function run(command: typeof restore, ...argv: readonly string[]): Promise<string> {
   nowMs += 1_000;
   const out = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
@@ -53,7 +53,7 @@ interface Used {
   readonly numbers: readonly number[];
 }
 
-/** Starts a node, has it give out numbers, backs it up and stops it. */
+/** Starts a node, makes it issue revisions and ids, backs it up, and stops it. */
 async function use(name: string): Promise<Used> {
   const server = await cluster.start(name);
   await server.ready();
@@ -90,7 +90,10 @@ async function etcdSnapshot(): Promise<string> {
   return pathOf('etcd.db');
 }
 
-/** Expects each cluster's numbers above those of the one before, and all between the bounds. */
+/**
+ * Expects the numbers of each cluster to be above those of the previous cluster, and all numbers to lie between the
+ * bounds.
+ */
 function expectGrowing(clusters: readonly Used[], above: number, below: number): void {
   let highest = above;
   for (const { numbers } of clusters) {
@@ -116,7 +119,8 @@ it('revisions and ids keep growing, and stay within 14 digits, across any restor
 it('revisions of 16 digits keep growing, also when an older backup is restored as the upgrade guide says', async () => {
   const original = await use('n0');
   const long = await restored(original.backup, ...LONG);
-  // This is the store that earlier releases made: it went on at the time of day in microseconds.
+  // This simulates a store restored by an earlier release, whose revisions continued from the current time in
+  // microseconds.
   expect(long.numbers[0]).toBe(nowMs * 1_000 + 1);
   const later = [
     await restored(long.backup),
@@ -160,7 +164,7 @@ describe('a clock that is far ahead', () => {
     expect(await warningOn('2056-10-01')).toMatch(/shows 2056-10-01.*more than 14 digits/);
   });
 
-  it('makes --restore-from fail, because that node would serve at once', async () => {
+  it('makes --restore-from fail, because the node would serve before anyone could react to a warning', async () => {
     const { backup } = await use('n0');
     nowMs = Date.parse('2099-01-01');
     const listenPeers = { host: '127.0.0.1', port: await freePort() };

@@ -78,7 +78,7 @@ describe('a server interceptor that checks values', () => {
     ['a transaction function', () => kv.transaction((tx) => tx.put(key, bad))],
     ['an election', () => kv.election('config').campaign(bad)],
     ['a registration', () => kv.register(key, bad)],
-  ])('refuses %s of the client library, which does not retry it', async (_, write) => {
+  ])('refuses %s from the client library, and the library does not retry it', async (_, write) => {
     await expect(write()).rejects.toMatchObject({ ...REFUSED, message: 'no' });
     expect(calls.filter(({ operations }) => operations.some(({ value }) => value))).toHaveLength(1);
     expect(await kv.count({ prefix: 'config' })).toBe(0);
@@ -110,13 +110,13 @@ describe('a server interceptor that checks values', () => {
   });
 });
 
-it('sees a put that keeps its value as the operation touch', async () => {
+it('a server interceptor sees a put that keeps the old value as a "touch" operation', async () => {
   await kv.put('kept', '1');
   await http('POST', '/v3/kv/put', { key: base64('kept'), ignore_value: true });
   expect(calls.at(-1)?.operations).toMatchObject([{ name: 'touch', key: 'kept', value: undefined }]);
 });
 
-it('cannot change what is written, or what the next interceptor sees', async () => {
+it('a server interceptor cannot change what is written, or what the next interceptor sees', async () => {
   current = (call, next) => {
     for (const { value, keyBytes } of call.operations)
       for (const bytes of [value, keyBytes]) bytes?.fill(120);
@@ -216,7 +216,7 @@ describe('pipelined writes', () => {
           values.map((value) => ({ op: 'append', key, value })),
         ),
     ],
-  ])('keep their order in the %s protocol, although they are allowed in reverse', async (key, write) => {
+  ])('keep their order in the %s protocol, even if an interceptor approves them in reverse order', async (key, write) => {
     const waiting: (() => void)[] = [];
     current = (_, next) => new Promise<void>((resolve) => waiting.push(resolve)).then(next);
     const written = write(key.toUpperCase());

@@ -11,10 +11,10 @@ import { startTestCluster } from '../../test-cluster/index.ts';
 const BYTES_PER_MS = 125;
 const DELAY_MS = 150;
 const SEGMENT_BYTES = 4096;
-/** It needs 8 s, which is more than the default timeout. */
+/** A value that takes 8 s to transfer, which is more than the default timeout. */
 const LONG = 'x'.repeat(1e6);
 
-/** Passes bytes on at 1 Mbit/s. Like a router with a large buffer, it takes them at once. */
+/** Relays bytes at 1 Mbit/s. Like a router with a large buffer, it accepts them from the sender at once. */
 function throttle(from: Socket, to: Socket): void {
   const segments: Buffer[] = [];
   let freeAt = 0;
@@ -29,7 +29,7 @@ function throttle(from: Socket, to: Socket): void {
   });
 }
 
-/** A socket that, as in a browser, shows only whole messages. */
+/** A socket that reports only whole messages, as in a browser. */
 const pageSocket: ClientOptions['connectSocket'] = (url, handlers) => {
   const socket = new WebSocket(url, [NATIVE_PROTOCOL, PARTS_PROTOCOL]);
   socket.on('message', (data: Buffer) => handlers.onMessage(new Uint8Array(data)));

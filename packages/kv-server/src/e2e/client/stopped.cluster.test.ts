@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { startAlone } from '../../testing/server-cluster.ts';
 
-it('a stopped server leaves no timer that would delay the end of its program', async () => {
+it('a stopped server leaves no timer that would delay the exit of the process', async () => {
   /** Where each pending timer was set. */
   const pending = new Set<Error>();
   const clock: Clock = {
@@ -13,7 +13,7 @@ it('a stopped server leaves no timer that would delay the end of its program', a
     defer: (run) => systemClock.defer(run),
     schedule: (delayMs, run) => {
       const origin = new Error(`a timer of ${delayMs} ms`);
-      // A short one delays nobody.
+      // Ignore short timers, which do not delay the exit noticeably.
       if (delayMs > 500) pending.add(origin);
       const cancel = systemClock.schedule(delayMs, () => {
         pending.delete(origin);

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startTestCluster, type TestCluster } from '../../test-cluster/index.ts';
 
 let cluster: TestCluster;
-/** A user with rights on a prefix only. */
+/** A user with permissions on one prefix only. */
 let app: Keyspace;
 let scopes = 0;
 
@@ -62,7 +62,7 @@ describe('tx.list', () => {
     ['an insertion before the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'g', '', 2],
     ['changes beyond the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'e', 'd', 1],
   ])(
-    'reruns the transaction only if the listed keys are affected, after %s',
+    'reruns the transaction after %s only if the listed keys are affected',
     async (_, options, put, deleted, expected) => {
       const kv = await scopeWith('cdf');
       const puts = Array.from(put, (key) => ({ put: key, value: 'new' }));
@@ -120,7 +120,7 @@ it('the condition lock.held is true in every scope until the lock is released', 
   for (const owner of places) {
     const lock = await owner.lock('job');
     expect(JSON.stringify(lock.held)).toBe(JSON.stringify({ of: lock.key, createRevision: lock.token }));
-    // The user has no right to read a lock of the root.
+    // The user has no permission to read a lock that root has taken.
     const users = owner === cluster.client ? [owner, owner.scope('x/')] : places;
     const write = (value: string) => (tx: Draft) => {
       tx.check(lock.held);
@@ -141,7 +141,7 @@ it('the condition lock.held is true in every scope until the lock is released', 
   }
 });
 
-it("a copy of lock.held with another `of` refers to that key in the transaction's scope", async () => {
+it("a copy of lock.held whose `of` is changed refers to that key within the transaction's scope", async () => {
   await using lock = await app.lock('job');
   const moved = { ...lock.held, of: `app/${lock.key}` };
   expect((await cluster.client.transaction({ if: [moved] })).succeeded).toBe(true);

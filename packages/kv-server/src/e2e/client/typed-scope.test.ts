@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { startTestCluster, type TestCluster } from '../../test-cluster/index.ts';
 
 let cluster: TestCluster;
-/** The client of a user with rights on `app/` only. */
+/** The client of a user with permissions on `app/` only. */
 let client: Client;
 let scopes = 0;
 beforeAll(async () => {
@@ -182,7 +182,7 @@ describe('a value that JSON or the schema would change', () => {
     [z.object({ mail: z.string().optional() }), { mail: undefined }, {}],
     [z.string().transform((text) => new URL(text)), 'http://a/', new URL('http://a/')],
     [z.null(), null, null],
-  ])('is stored if the schema restores it: %#', async (schema, value, read) => {
+  ])('is stored if the schema converts it back on reading: %#', async (schema, value, read) => {
     const scope = newScope().scope('', { schema });
     await scope.put('k', value);
     expect((await scope.get('k'))?.value).toStrictEqual(read);

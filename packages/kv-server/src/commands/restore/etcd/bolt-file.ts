@@ -22,21 +22,25 @@ const ELEMENT_BYTES = 16;
 const BUCKET_FLAG = 1;
 /** A bucket's value: its root page (0 if its only page follows inline), and a sequence number. */
 const BUCKET_HEADER_BYTES = 16;
-/** Every branch has two children or more, so no file has a deeper tree. */
+/** Every branch has at least two children, so no valid file has a deeper tree. */
 const MAX_DEPTH = 64;
-/** Bounds what a damaged length can allocate; far more than etcd can be told to accept in practice. */
+/**
+ * Limits the memory that a damaged length field can make the reader allocate. It is far more than etcd can be
+ * configured to accept in practice.
+ */
 const MAX_ENTRY_BYTES = 268_435_456;
 
 /**
- * Reads the buckets of a bbolt file, etcd's database. It holds one entry, one page for each level of the tree
- * and one bit for each page of the file. Pages have no checksums, so every offset and page number is checked.
+ * Reads the buckets of a bbolt file, which is etcd's database. The reader keeps in memory only one entry, one page for
+ * each level of the tree, and one bit for each page of the file. Pages have no checksums, so every offset and page
+ * number is checked.
  */
 export class BoltFile {
   readonly #descriptor: number;
   readonly #meta: BoltMeta;
   readonly #buckets = new Map<string, Buffer>();
 
-  /** The file must have all `meta.pages`. */
+  /** The file must be at least `meta.pages` pages long. */
   constructor(descriptor: number, meta: BoltMeta) {
     this.#descriptor = descriptor;
     this.#meta = meta;
@@ -48,7 +52,7 @@ export class BoltFile {
     return this.#buckets.has(bucket);
   }
 
-  /** The entries of a bucket, from the highest key to the lowest; none if there is no such bucket. */
+  /** Yields the entries of a bucket, from the highest key to the lowest. Yields nothing if there is no such bucket. */
   *descending(bucket: string): Generator<BoltEntry, void, undefined> {
     const value = this.#buckets.get(bucket);
     if (value === undefined) return;
@@ -84,7 +88,8 @@ export class BoltFile {
       const at = PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
       const element = node.read(at, ELEMENT_BYTES);
       const offset = element.readUInt32LE(type === BRANCH ? 0 : 4);
-      // The first key follows the last element, which shows a damaged count that would hide entries.
+      // The first key must directly follow the last element. This check detects a damaged count, which would otherwise
+      // hide entries.
       if (index === 0 && offset !== count * ELEMENT_BYTES)
         throw damaged(`${node.name} does not have the ${count} entries that it counts`);
       if (type === BRANCH) {

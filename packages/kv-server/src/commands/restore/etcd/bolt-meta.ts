@@ -2,7 +2,7 @@ import { readSync } from 'node:fs';
 
 import { fnv1a } from '../../../util/fnv1a.ts';
 
-/** The root of one committed transaction of a bbolt file. Pages 0 and 1 hold the last two. */
+/** The root of one committed transaction of a bbolt file. Pages 0 and 1 hold the roots of the last two transactions. */
 export interface BoltMeta {
   readonly pageBytes: number;
   /** The page of the bucket that holds all other buckets. */
@@ -16,17 +16,17 @@ export const PAGE_HEADER_BYTES = 16;
 
 const MAGIC = 0xed0c_daed;
 const VERSION = 2;
-/** Offsets behind the page header. All numbers are little-endian. */
+/** The offsets of the fields, counted from the end of the page header. All numbers are little-endian. */
 const AT = { version: 4, pageBytes: 8, root: 16, pages: 40, transaction: 48, checksum: 56, end: 64 } as const;
 /** A file has the page size of the machine that created it. */
 const PAGE_SIZES: readonly number[] = [1_024, 2_048, 4_096, 8_192, 16_384, 32_768, 65_536];
 
-/** Whether a file is bbolt's, even if one of its meta pages is damaged. */
+/** Whether a file is a bbolt database, even if one of its meta pages is damaged. */
 export function isBoltFile(descriptor: number): boolean {
   return bodyAt(descriptor, 0).readUInt32LE(0) === MAGIC || readMetas(descriptor).length > 0;
 }
 
-/** The meta pages whose checksums are right, the newest first. */
+/** The meta pages with valid checksums, newest first. */
 export function readMetas(descriptor: number): readonly BoltMeta[] {
   const first = metaAt(descriptor, 0);
   const second = (first === null ? PAGE_SIZES : [first.pageBytes])
@@ -52,7 +52,7 @@ function metaAt(descriptor: number, position: number): BoltMeta | null {
   };
 }
 
-/** Zeros where the file has ended. */
+/** Reads the body of a meta page. Bytes beyond the end of the file are zero. */
 function bodyAt(descriptor: number, position: number): Buffer {
   const body = Buffer.alloc(AT.end);
   readSync(descriptor, body, 0, body.length, position + PAGE_HEADER_BYTES);

@@ -7,7 +7,7 @@ import { quoted, type Findings } from './findings.ts';
 
 export interface KeyTotals {
   readonly leasedKeys: number;
-  /** What keys and leases count against the default quota. */
+  /** The bytes that the keys and leases count against the default quota. */
   readonly quotaBytes: number;
 }
 

@@ -1,4 +1,4 @@
-/** A snapshot of etcd that is damaged, or that holds what a Seaworthy store cannot. */
+/** An etcd snapshot is damaged, or holds data that a Seaworthy store cannot represent. */
 export class EtcdSnapshotError extends Error {
   override readonly name = 'EtcdSnapshotError';
 }

@@ -10,7 +10,10 @@ import { ServerCluster } from '../../../testing/server-cluster.ts';
 import { restoreNode, type Restored } from '../restore-node.ts';
 import { base64, GatewayClient } from './gateway-client.test.support.ts';
 
-/** Debian: `etcd-server` and `etcd-client`. Put another release first on `PATH` to test its files. */
+/**
+ * On Debian, the packages are `etcd-server` and `etcd-client`. To test the files of another etcd release, put that
+ * release first on `PATH`.
+ */
 const isInstalled =
   spawnSync('etcd', ['--version']).status === 0 && spawnSync('etcdctl', ['version']).status === 0;
 
@@ -65,7 +68,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     return String((await etcd.call('lease/grant', { TTL: 600, ID }))['ID']);
   }
 
-  /** Resolves to the last revision. */
+  /** Makes random changes, and resolves to the last revision. */
   async function changeKeys(random: SeededRandom, leases: readonly string[]): Promise<number> {
     const below = (end: number): number => random.uint32() % end;
     for (let count = 0; count < 20; count++) {
@@ -92,7 +95,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     }));
   }
 
-  it('gives the same answers as etcd, on three nodes and after another restore', async () => {
+  it('restores to a three-node cluster that answers like etcd, even after a second restore', async () => {
     const random = new SeededRandom(40);
     const leases = [await grant(), await grant('7'), await grant('-7'), await grant(String(2n ** 63n - 1n))];
     const compacted = await changeKeys(random, leases);
@@ -124,7 +127,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     const ahead = await etcd.put('lost', '');
 
     const { floor } = await restore(file, 'n1');
-    // The others start from a snapshot that this node has taken itself.
+    // The other nodes start from a snapshot that this node has taken itself.
     const first = await cluster.start('n1', { snapshotEveryEntries: 1 });
     await until('a snapshot', () => (first.status()?.snapshot ?? 0) > 1);
     const { peerAddress } = first;
@@ -147,7 +150,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     expect(await again.put('new', '')).toBeGreaterThan(floor);
   });
 
-  it("keeps the order of an election's candidates, from the database of a stopped etcd", async () => {
+  it("keeps the order of an election's candidates when it is restored from the database of a stopped etcd", async () => {
     const [leader, second, third] = [await grant(), await grant('9'), await grant('8')];
     for (const lease of [leader, second, third])
       await etcd.put(`chief/${BigInt(lease).toString(16)}`, lease, lease);
@@ -167,7 +170,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     }
   });
 
-  it('is refused for a value that is too large, and has no history once that is deleted', async () => {
+  it('is refused if a value is too large, and is restored without history once that value is deleted', async () => {
     await etcd.put('huge', 'x'.repeat(4_200_000));
     await expect(restore(await save(etcdUrl), 'n1')).rejects.toThrow(/cannot be restored[^]*"huge"/);
     await etcd.call('kv/deleterange', { key: base64('huge') });

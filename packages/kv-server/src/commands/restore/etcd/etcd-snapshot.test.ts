@@ -14,9 +14,19 @@ import { EtcdSnapshotError } from './etcd-snapshot-error.ts';
 import { base64, GatewayClient } from './gateway-client.test.support.ts';
 
 /*
- * Saved from etcd 3.4 with `--bcrypt-cost 4`. Revisions: 2 put gone, 3 put a, 4 delete gone, 5 put a, compacted
- * here; 6 put lock/1 with LEASE, 7 put large (overflow pages), 8 and 9 put 60 keys under many/ each, 10 put a,
- * 11 delete many/010. Users: root, ann (reads many/) and cert (no password); authentication is on.
+ * This snapshot was saved from etcd 3.4 with `--bcrypt-cost 4`. Its revisions are:
+ *
+ * - 2: put `gone`
+ * - 3: put `a`
+ * - 4: delete `gone`
+ * - 5: put `a`; the history is compacted here
+ * - 6: put `lock/1` with LEASE
+ * - 7: put `large`, which needs overflow pages
+ * - 8 and 9: put 60 keys under `many/` each
+ * - 10: put `a`
+ * - 11: delete `many/010`
+ *
+ * The users are `root`, `ann` (who may read `many/`) and `cert` (who has no password). Authentication is on.
  */
 const SNAPSHOT = gunzipSync(readFileSync(new URL('etcd-3.4.test.db.gz', import.meta.url)));
 const DATABASE = SNAPSHOT.subarray(0, -32);
@@ -88,14 +98,15 @@ it("a restore keeps etcd's keys, history, leases and users", async () => {
   await expect(ann.put('many/011', '')).rejects.toThrow('permission denied');
 });
 
-it('ends leases and leaves out users on request', async () => {
+it('a restore ends the leases and leaves out the users if it is asked to', async () => {
   await restore(SNAPSHOT, { endsLeases: true, keepsAccess: false });
   const client = new GatewayClient(await start());
   await expect(client.put('new', '', LEASE)).rejects.toThrow('lease not found');
   expect(await client.keys()).toHaveLength(122);
 });
 
-// A later lease of that id would own the key only on replicas that have read a snapshot since.
+// If the key kept its lease id, a later lease with that id would own the key only on those replicas that had loaded a
+// snapshot in the meantime.
 it('a restore warns about a key whose lease is gone, and attaches it to no lease', async () => {
   // The start of the field `lease` in the key's record: its tag, and the lowest 14 bits of the id.
   const [low, next] = [0n, 7n].map((shift) => 0x80 | Number((BigInt(LEASE) >> shift) & 0x7fn)) as [
@@ -112,7 +123,7 @@ it('a restore warns about a key whose lease is gone, and attaches it to no lease
   expect((await root.keys())[2]).not.toHaveProperty('lease');
 });
 
-it('lets the event loop answer probes while it reads and checks keys', async () => {
+it('a restore lets the event loop answer probes while it reads and checks keys', async () => {
   let now = 0;
   vi.spyOn(systemClock, 'monotonicNow').mockImplementation(() => (now += 1_000));
   const pauses = vi.spyOn(systemClock, 'defer');
@@ -121,12 +132,12 @@ it('lets the event loop answer probes while it reads and checks keys', async () 
   expect(pauses.mock.calls.length).toBeGreaterThan(3 * 122);
 });
 
-it('takes a database without a hash only on request, and warns', async () => {
+it('a restore accepts a database without a hash only if it is asked to, and then warns', async () => {
   await expect(load(DATABASE, false)).rejects.toThrow('--skip-hash-check');
   expect((await load(DATABASE)).warnings).toEqual([expect.stringContaining('no SHA-256')]);
 });
 
-it('reads the other meta page if one is damaged, and warns', async () => {
+it('a restore falls back to the other meta page if one is damaged, and warns', async () => {
   const [first, second] = [8 * 20, 8 * (PAGE_BYTES + 32)];
   for (const bit of [8 * 16, first, second])
     expect((await load(flipped(DATABASE, bit))).warnings.at(-1)).toContain('one meta page');
@@ -144,14 +155,14 @@ it.each([
   ['refers to page 99', (page: Buffer) => page.writeUInt32LE(99, 24)],
   ['overflows', (page: Buffer) => page.writeUInt32LE(2 ** 32 - 1, 12)],
   ['entries that it counts', (page: Buffer) => page.writeUInt16LE(page.readUInt16LE(10) - 1, 10)],
-])('refuses a damaged branch: %s', async (message, damage) => {
+])('a restore refuses a damaged branch page, with an error that says "%s"', async (message, damage) => {
   const copy = Buffer.from(DATABASE);
   for (let at = 0; at < copy.length; at += PAGE_BYTES)
     if (copy.readUInt16LE(at + 8) === 1) damage(copy.subarray(at));
   await expect(load(copy)).rejects.toThrow(message);
 });
 
-it('refuses every snapshot that is cut off or has a flipped bit', async () => {
+it('a restore refuses every snapshot that is truncated or has a flipped bit', async () => {
   const random = new SeededRandom(1);
   for (let run = 0; run < 20; run++) {
     const cut = SNAPSHOT.subarray(0, 20 + (random.uint32() % (SNAPSHOT.length - 20)));
@@ -161,7 +172,7 @@ it('refuses every snapshot that is cut off or has a flipped bit', async () => {
   }
 });
 
-it('reads or refuses a database with a flipped bit near the start of a page', async () => {
+it('a flipped bit near the start of a page never causes any error other than EtcdSnapshotError', async () => {
   const random = new SeededRandom(2);
   let refused = 0;
   for (let run = 0; run < 60; run++) {

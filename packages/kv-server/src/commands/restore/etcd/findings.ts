@@ -15,7 +15,7 @@ export class Findings {
     return linesOf(this.#warnings);
   }
 
-  /** `name`: the key, lease or user that it applies to. */
+  /** Records a warning. `name` is the key, lease or user that the warning applies to. */
   warn(what: string, name?: string): void {
     add(this.#warnings, what, name);
   }
@@ -33,7 +33,7 @@ export class Findings {
   }
 }
 
-/** A key or name for a terminal: short, and without control characters. */
+/** Formats a key or name for a terminal, shortened and without control characters. */
 export function quoted(name: Uint8Array): string {
   const text = JSON.stringify(Buffer.from(name.subarray(0, MAX_NAME_BYTES)).toString('utf8'));
   return text.replace(/\p{Cc}/gu, '\ufffd') + (name.length > MAX_NAME_BYTES ? '…' : '');

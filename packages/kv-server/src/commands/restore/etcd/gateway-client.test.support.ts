@@ -14,7 +14,7 @@ export function base64(text: string): string {
 
 export const ALL_KEYS = { key: base64('\0'), range_end: base64('\0') };
 
-/** Calls etcd's JSON gateway, on etcd or on a server. */
+/** A client of etcd's JSON gateway, which works with both etcd and a Seaworthy server. */
 export class GatewayClient {
   readonly #url: string;
   #headers: Record<string, string> = {};
@@ -29,7 +29,7 @@ export class GatewayClient {
     return this;
   }
 
-  /** Rejects with the message of an error. */
+  /** Makes a call. If the server answers with an error, rejects with that error's message. */
   async call(path: string, body: object = {}): Promise<Json> {
     const response = await until(`an answer other than 503 to ${path}`, async () => {
       const attempt = await this.#post(path, body);

@@ -26,7 +26,7 @@ const INDEX = 1;
 
 interface EtcdState {
   readonly store: KeyValueStore;
-  /** In the order of their ids. */
+  /** The leases, in the order of their ids. */
   readonly leases: readonly CapturedLease[];
   readonly access: Access;
 }
@@ -72,8 +72,8 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
 }
 
 /**
- * Yield to the event loop. A server may restore at its start, and reading millions of keys takes longer than its
- * liveness probe waits.
+ * Runs `work` in slices that yield to the event loop. A server may restore at its start, and reading millions of keys
+ * takes longer than a liveness probe waits.
  */
 async function inSlices<Value>(work: Generator<void, Value, undefined>): Promise<Value> {
   return (await runInSlices(work, systemClock, systemClock))?.value as Value;
@@ -84,17 +84,19 @@ function originOf(database: BoltFile): string {
   return version === null ? 'etcd' : `etcd ${version[0]}`;
 }
 
-/** An alarm is stored as its key: the member's id, then its type, of which CORRUPT is 2. */
+/**
+ * An alarm is stored entirely in its key, which holds the member's id followed by the alarm's type. CORRUPT is type 2.
+ */
 function checkAlarms(database: BoltFile, findings: Findings): void {
   for (const { key } of database.descending('alarm'))
     if (key.at(-1) === 2) findings.warn('etcd had raised the alarm CORRUPT: its members hold different data');
 }
 
 /**
- * Revisions continue at a floor that is derived from the clock, as after a succession, because etcd may have taken
- * more writes after the snapshot. The history is kept, and the revisions between the history and the floor form a
- * gap. A watch that resumes within the history gets every change. A watch that was ahead of the snapshot gets
- * `compacted`.
+ * New revisions continue from a floor, a starting number that is derived from the clock, because etcd may have accepted
+ * more writes after the snapshot. The same is done when a backup is restored. The history is kept, and the revisions
+ * between the history and the floor form a gap. A watch that resumes within the history gets every change. A watch that
+ * was ahead of the snapshot gets `compacted`.
  */
 async function writeNode(
   storage: Storage,

@@ -10,7 +10,7 @@ import type { Findings } from './findings.ts';
 const HASH_BYTES = 32;
 const BLOCK_BYTES = 512;
 const CHUNK_BYTES = 1_048_576;
-/** Every etcd creates these at its first start. */
+/** Every etcd creates these buckets at its first start. */
 const BUCKETS: readonly string[] = ['key', 'meta', 'lease', 'auth', 'authUsers', 'authRoles'];
 
 /** Checks the hash and the meta pages of etcd's database, and opens it. Throws {@link EtcdSnapshotError}. */

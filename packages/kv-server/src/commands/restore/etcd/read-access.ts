@@ -14,7 +14,10 @@ import { decodeRecord, storedRole, storedUser } from './records.ts';
 
 const UNFIT = 'users and roles (--drop-access leaves out all of them)';
 
-/** etcd's users and roles, and whether authentication is on. They pass the checks that requests pass. */
+/**
+ * Reads etcd's users and roles, and whether authentication is on. The users and roles must pass the same checks as
+ * those created by requests.
+ */
 export function readAccess(database: BoltFile, findings: Findings): Access {
   const access = new Access();
   const apply = (subject: string, change: Parameters<Access['apply']>[0], obstacle: string | null): void => {

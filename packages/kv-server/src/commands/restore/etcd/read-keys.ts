@@ -15,7 +15,7 @@ import { decodeRecord, isTombstone, revisionIn } from './records.ts';
 /** etcd's keys and their latest changes. Revisions are in the store's numbering, one below etcd's. */
 export interface EtcdKeys {
   readonly store: KeyValueStore;
-  /** The keys that are too large for any server, which the store lacks. */
+  /** The keys that are too large for any server, and are therefore missing from the store. */
   readonly oversized: readonly string[];
   /**
    * The keys whose lease no longer exists in etcd. They get no lease in the store, so that a new lease with that id
@@ -24,18 +24,19 @@ export interface EtcdKeys {
   readonly orphaned: readonly string[];
 }
 
-/** The maximum size of a key with its value. No read could return a larger one. */
+/** The maximum size of a key with its value. No read could return a larger record. */
 export const MAX_RECORD_BYTES = 4_194_304;
 
 /**
  * Reads the bucket `key`, which holds every change since the last compaction in the order of revisions. Yields after
- * each change. `leases`: the numbers of those that exist.
+ * each change. `leases` holds the numbers of the leases that exist.
  */
 export function* readKeys(
   database: BoltFile,
   leases: ReadonlySet<number>,
 ): Generator<void, EtcdKeys, undefined> {
-  // etcd allows histories that the store does not, such as two changes of a key at one revision.
+  // etcd allows histories that the store cannot represent, such as two changes of a key at one revision. In that case,
+  // read again without any history.
   return (
     (yield* read(database, leases, INITIAL_HISTORY.historyBytes)) ??
     ((yield* read(database, leases, 0)) as EtcdKeys)
@@ -43,9 +44,9 @@ export function* readKeys(
 }
 
 /**
- * Goes from the newest change to the oldest. The newest `historyBytes` of changes become the history. Among the
- * older changes, the newest of each key is that key's state before the history. Returns null if the store cannot
- * hold that history.
+ * Reads the changes from newest to oldest. The newest `historyBytes` of changes become the history. Among the older
+ * changes, the newest change of each key gives that key's state before the history begins. Returns null if the store
+ * cannot hold that history.
  */
 function* read(
   database: BoltFile,
@@ -91,14 +92,15 @@ function* read(
         continue;
       }
       since = record.modRevision;
-      // The history has all changes of a revision or none.
+      // The history must contain either all changes of a revision or none of them.
       const partial = history.splice(history.findLastIndex((later) => later.modRevision > since) + 1);
       partial.forEach(addUnlessReplaced);
     }
     addUnlessReplaced(record);
   }
   store.keepHistory(since);
-  // A key that is too large may have been replaced or deleted within the history.
+  // An oversized key may have been replaced or deleted within the history. Give up the history, so that the second
+  // attempt sees only the current keys.
   if (oversized.length > 0 && history.length > 0) return null;
   for (const change of history.reverse()) {
     if (!store.replay(change)) return null;
@@ -107,7 +109,9 @@ function* read(
   return { store, oversized, orphaned };
 }
 
-/** A compaction that was scheduled may already have removed changes. */
+/**
+ * The compacted revision. A compaction that was only scheduled counts too, because it may already have removed changes.
+ */
 function compactedRevision(database: BoltFile): number {
   const revisions = ['scheduledCompactRev', 'finishedCompactRev'].map((name) => {
     const value = database.get('meta', name);

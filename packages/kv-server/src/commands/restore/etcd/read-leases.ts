@@ -10,8 +10,9 @@ import { decodeRecord, storedLease } from './records.ts';
 const MAX_SECONDS = 9_000_000_000;
 
 /**
- * The leases in the order of their numbers. Each gets its full TTL from the first start on, even if etcd has noted a
- * shorter remainder: its holder may have renewed it since, and relies on that.
+ * Reads the leases, in the order of their numbers. Each lease gets its full TTL, counted from the first start, even if
+ * etcd has recorded a shorter remaining time. The holder may have renewed the lease since the snapshot, and would rely
+ * on that renewal.
  */
 export function readLeases(
   database: BoltFile,

@@ -12,7 +12,10 @@ import {
 import { GrpcError } from '../../../api/grpc/status.ts';
 import { damaged } from './etcd-snapshot-error.ts';
 
-/* The values of etcd's buckets `lease`, `authUsers` and `authRoles`. Those of `key` are the API's `KeyValue`. */
+/*
+ * The formats of the values in etcd's buckets `lease`, `authUsers` and `authRoles`. The values in the bucket `key` use
+ * the API's `KeyValue`.
+ */
 
 export const storedLease = new MessageType({ id: int64(1), seconds: int64(2) });
 
@@ -38,7 +41,10 @@ export function decodeRecord<All extends Fields>(
   }
 }
 
-/** A main revision and a position within it, each of 8 bytes, big-endian, with `_` between them. */
+/**
+ * An encoded revision is a main revision and a position within it, with `_` between them. Each number takes 8 bytes and
+ * is big-endian.
+ */
 const REVISION_BYTES = 17;
 
 /** The main revision in a key of the bucket `key`, or in a value of `meta`. */
