@@ -1,6 +1,6 @@
-// A workload says what the clients do and what makes the outcome right: a generator, checkers, and optionally initial
-// and final operations. The built-in ones are values of this same type. Each has a folder here and a line in
-// `workloads.ts`.
+// A workload defines what the clients do and how the outcome is judged. It consists of a generator, checkers, and
+// optionally initial and final operations. The built-in workloads have this same type. Each of them has a folder here
+// and a line in `workloads.ts`.
 import { ISOLATION_LEVELS, type IsolationLevel } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
@@ -24,22 +24,31 @@ export type SingleKeyWorkloadName = 'kv' | 'register';
 /** Workloads of ordered keys, whose histories are checked by their revisions. */
 export type OrderedKeysWorkloadName = 'txn' | 'watch' | 'lease' | 'lock';
 
-/** An operation is performed once. A function is called once, with all keys that the workload has used. */
+/**
+ * The operations at the end of a run. A given operation is performed once. A given function is called once, with all
+ * keys that the workload has used.
+ */
 export type FinalOperations =
   | Operation
   | readonly Operation[]
   | ((used: { readonly keys: readonly string[] }) => Operation | readonly Operation[] | StatefulGenerator)
   | StatefulGenerator;
 
-/** How the runner sees, between faults, that a system has done a job that it accepted. A job is an acknowledged write. */
+/**
+ * How the runner finds out, between faults, whether the system has finished a job that it accepted. Every acknowledged
+ * write counts as a job.
+ */
 export interface Done {
-  /** The read that shows it. A function gives one for each job, or undefined for a write that needs no further work. */
+  /**
+   * The read that shows whether a job is done. If this is a function, it returns the read for each job, or undefined
+   * for a write that needs no further work.
+   */
   readonly ask: Operation | ((job: CompletedOperation) => Operation | undefined);
   /** Whether the result of that read shows the job as done. */
   readonly when: (result: Json, job: CompletedOperation) => boolean;
 }
 
-/** What the clients do, and what makes the outcome right. */
+/** What the clients do, and how the outcome is judged. */
 export interface Workload {
   /** Letters, digits, dots and dashes. */
   readonly name: string;
@@ -48,34 +57,49 @@ export interface Workload {
   readonly generator: OperationGenerator;
   /** Performed after all faults are repaired, each until it succeeds. */
   readonly final?: FinalOperations;
-  /** How long the system may take to settle before the final reads, and its nodes may answer them differently. Default 15,000. */
+  /**
+   * How long the system may take to settle before the final reads. Its nodes may also answer those reads differently
+   * for this long. Default 15,000.
+   */
   readonly convergenceMs?: number;
   /** How the runner sees that a job is done, or `'acknowledged'` if the system does no work in the background. */
   readonly done?: Done | 'acknowledged';
-  /** With several, `invalid` beats `unknown`, which beats `valid`. */
+  /**
+   * One or more checkers. If their verdicts differ, `invalid` takes precedence over `unknown`, and `unknown` over
+   * `valid`.
+   */
   readonly checker: Checkers;
   /** The functions that change nothing, so that a timeout counts as `fail`. Default: `read` and `get`. */
   readonly reads?: readonly string[];
   /**
-   * By function: the result which says that a write changed nothing, such as `{ cas: false }`. Such a write does not show that the
-   * system is available. Default: `false` if the function also answers `true`, and `null` if it also answers a call without argument
-   * with a value.
+   * For each function, the result which means that a write changed nothing, such as `{ cas: false }`. Such a write is
+   * no evidence that the system is available.
+   *
+   * By default, `false` counts as a refusal if the function also returns `true` at times. `null` counts as a refusal if
+   * the function also returns a value at times when it is called without an argument.
    */
   readonly refusals?: Readonly<Record<string, null | boolean | number | string>>;
   /**
-   * By function: converts the value of an `ok` outcome (null if there is none) to the one that is recorded. A
-   * conversion that throws ends the run with `bad_client`; its message says what was expected.
+   * For each function, a converter from the value of an `ok` outcome (null if the outcome has no value) to the value
+   * that is recorded. If a converter throws, the run ends with `bad_client`, and the error's message says what was
+   * expected.
    */
   readonly results?: Readonly<Record<string, (value: Json, operation: Operation) => Json>>;
-  /** The isolation level that its transactions need. Clients learn it, so as to ask the database for it. */
+  /**
+   * The isolation level that the workload's transactions need. It is passed to the clients, so that they can request it
+   * from the database.
+   */
   readonly isolation?: IsolationLevel;
   /** The label of an operation in the report. */
   readonly describe?: (operation: CompletedOperation) => string;
   /** For a built-in workload: the options from which `analyze` recreates it. */
   readonly options?: Readonly<Record<string, Json>>;
-  /** For a built-in workload: its checkers for the rules of a run, each named after its rule. */
+  /** For a built-in workload: the checkers that enforce the rules of a run. Each checker is named after its rule. */
   readonly rules?: readonly Checker[];
-  /** @internal Set if the final operations and `rules` compare the nodes, so that the runner does not. */
+  /**
+   * @internal Set if the final operations and `rules` already compare the nodes. The runner then skips its own
+   * comparison.
+   */
   readonly readsEveryNode?: boolean;
   /** Set for `kv` and `register`, whose operations a `TestClient` can perform too. */
   readonly storeModel?: SingleKeyWorkloadName;
@@ -84,11 +108,15 @@ export interface Workload {
 /** The part of a workload that client processes perform. */
 export interface ClientActivity extends Omit<Workload, 'checker'> {
   /**
-   * Set if its operations carry a `request`, in place of a `value` that its name defines. Makes the completion from what the client
-   * has `returned`, whose `common` fields are validated already. Throws `bad_client`.
+   * Set if the activity's operations carry a `request` instead of the `value` that the operation's name defines. Builds
+   * the completion from the client's result, `returned`. The `common` fields of that result have already been
+   * validated. Throws `bad_client`.
    */
   readonly completeRequest?: (operation: Operation, common: Completion, returned: unknown) => Completion;
-  /** Asked in rounds after the final operations, until it has nothing for any process. Its operations are not retried. */
+  /**
+   * A generator that runs after the final operations. It is polled in rounds until it has no operation left for any
+   * process. Its operations are not retried.
+   */
   readonly drain?: OperationGenerator;
 }
 

@@ -109,14 +109,18 @@ class MemorySystem {
   }
 }
 
-/** `infoShare`: the share of operations that throw, having taken effect, taking effect later, or never. */
+/**
+ * `infoShare` is the share of operations that throw. Such an operation has already taken effect, takes effect later, or
+ * never takes effect.
+ */
 function clientOf(system: MemorySystem, infoShare: number): Client {
   const random = new SeededRandom(5);
   const delayed: Operation[] = [];
   let count = 0;
   return () => ({
     async invoke(operation) {
-      // Lost answers to the final dequeues would leave no queue without an excuse.
+      // The final dequeues always get their answers. Otherwise a lost answer could excuse a missing element in any
+      // queue.
       const isDrain = ++count > OPERATIONS && operation.f === 'dequeue';
       const fate =
         random.chance(infoShare) && !isDrain ? random.pick(['done', 'delayed', 'dropped']) : 'answered';
@@ -159,7 +163,7 @@ async function run(workload: Workload, bug?: Bug, infoShare = 0) {
 }
 
 describe('a built-in workload', () => {
-  it.each(Object.entries(ALL))('%s passes a correct system whose answers get lost', async (_, workload) => {
+  it.each(Object.entries(ALL))('%s judges a correct system valid even if some of its answers are lost', async (_, workload) => {
     const { events, results } = await run(workload, undefined, 0.15);
     expect(events.filter(({ type }) => type === 'info')).not.toEqual([]);
     for (const result of results) expect(result).toMatchObject({ verdict: 'valid', violations: [] });
@@ -197,7 +201,7 @@ describe('a built-in workload', () => {
   });
 
   it.each(['set', 'queue', 'counter', 'log', 'bank'] as const)(
-    '%s is unknown without its final reads',
+    '%s gives the verdict unknown if the final reads are missing',
     async (name) => {
       const { events } = await run(ALL[name]);
       const cut = events.filter(({ final }) => final !== true);
@@ -224,7 +228,7 @@ describe('a built-in workload', () => {
     expect(await judge(workload, events.slice(0, 4))).toMatchObject([{ verdict: 'unknown' }]);
   });
 
-  it('lets a lock expire only with leaseMs', async () => {
+  it('allows a lock to expire only if leaseMs is set', async () => {
     const acquire = { workload: 'lock', f: 'acquire', key: 'l' };
     const events = [0, 1].flatMap((process) =>
       (['invoke', 'ok'] as const).map((type, at) => ({
@@ -262,7 +266,7 @@ describe('a built-in workload', () => {
     ['set', { f: 'add', key: 's', value: 1 }],
     ['counter', { f: 'add', key: 'c', value: -1 }],
   ] as const)(
-    '%s refuses operations of another generator that it would misjudge',
+    '%s rejects operations from a custom generator if it would misjudge them',
     async (name, generator) => {
       const client = clientOf(new MemorySystem(name), 0);
       await expect(runWorkload({ ...ALL[name], generator }, client, 2)).rejects.toMatchObject({
@@ -271,7 +275,7 @@ describe('a built-in workload', () => {
     },
   );
 
-  it('register gives the operations of its generator class for a seed', async () => {
+  it('register produces the same operations as its generator class does for the same seed', async () => {
     const client = clientOf(new MemorySystem('register'), 0);
     const { events } = await runWorkload(workloads.register(), client, 20);
     const expected = makeStoreGenerator('register', { seed: 3, repeatChance: 0.85, matchChance: 0.8 });

@@ -25,7 +25,10 @@ interface Node {
   readonly process: NodeProcess;
 }
 
-/** Three servers as processes of this machine, which are restored and recovered by the commands that an operator types. */
+/**
+ * A cluster of three server processes on this machine. It is restored and recovered with the same commands that an
+ * operator would type.
+ */
 export class ProcessCluster {
   readonly #run: RunContext;
   readonly #directory: string;
@@ -49,7 +52,7 @@ export class ProcessCluster {
     });
   }
 
-  /** `directory` is for what the servers store and log. */
+  /** The servers keep their data and logs in `directory`. */
   static async create(run: RunContext, directory: string): Promise<ProcessCluster> {
     return new ProcessCluster(run, directory, await freePorts(2 * NAMES.length));
   }
@@ -69,7 +72,9 @@ export class ProcessCluster {
     await rm(join(this.#directory, 'data'), { recursive: true, force: true, maxRetries: 5 });
   }
 
-  /** Backups are taken at `address`, with the token of root. */
+  /**
+   * Returns the operations that back up and rebuild this cluster. Backups are taken at `address`, using root's token.
+   */
   rebuilder(address: string, token: string | null, onNewCluster: () => void): Rebuilds {
     const backup = join(this.#directory, 'data', 'backup');
     const copy = join(this.#directory, 'data', 'survivor');
@@ -112,8 +117,8 @@ export class ProcessCluster {
   }
 
   /**
-   * Waits until all nodes are voters. Otherwise a busy machine could replace a cluster before clients have
-   * used it, and `recover` leaves a single voter unchanged.
+   * Waits until all nodes are voters. Without this wait, a busy machine could replace a cluster before the clients have
+   * used it. Also, `recover` changes nothing in a cluster that has only one voter.
    */
   async #untilAllVote(address: string, token: string | null): Promise<void> {
     await using client = createClient({ endpoints: address, token: token ?? undefined });

@@ -20,7 +20,7 @@ const POLL_MS = 100;
 
 export interface FeaturesOptions {
   readonly seed: number;
-  /** For the data and logs of the servers, and the trace of the clients. */
+  /** The directory for the servers' data and logs, and for the clients' trace. */
   readonly directory: string;
   readonly signal: AbortSignal;
   /** Called with the trace line of each operator event. */
@@ -58,7 +58,10 @@ function chooseEvents(random: SeededRandom): {
   return { events, endMs };
 }
 
-/** Plays the simulator's scenario of features, with its clients and checks, on real processes behind a balancer. */
+/**
+ * Runs the simulator's feature scenario, with the same clients and checks, against real processes behind a load
+ * balancer.
+ */
 export async function runFeatures({
   seed,
   directory,
@@ -126,7 +129,7 @@ export async function runFeatures({
   }
 }
 
-/** The real clock, whose timers end with `signal`: the loops of the clients stop at their next wait. */
+/** A real clock whose timers are cancelled when `signal` aborts. The clients' loops then stop at their next wait. */
 function clockUntil(signal: AbortSignal): Clock {
   const open = new Set<() => void>();
   signal.addEventListener('abort', () => open.forEach((cancel) => cancel()));

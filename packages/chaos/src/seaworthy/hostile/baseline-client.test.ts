@@ -43,7 +43,7 @@ describe('the baseline client', () => {
     client.start();
   });
 
-  /** Lets time pass, and promises settle on the way. */
+  /** Advances the virtual clock, and lets promises settle as it does so. */
   async function pass(milliseconds: number): Promise<void> {
     const end = clock.monotonicNow() + milliseconds;
     await clock.advanceUntil(() => clock.monotonicNow() >= end, 60_000, 1);
@@ -60,7 +60,7 @@ describe('the baseline client', () => {
     expect(troubles).toEqual([]);
   });
 
-  it('keeps sending while no response comes, and counts a latency in the interval of its request', async () => {
+  it('keeps sending while responses are delayed, and counts each latency in the interval in which its request was sent', async () => {
     await pass(100);
     const before = client.takeInterval();
     store.delayMs = 500;

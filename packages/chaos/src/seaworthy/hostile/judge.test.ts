@@ -53,7 +53,7 @@ const good: HostileResults = {
   interrupted: false,
 };
 
-/** The answer to the kind of `step`. */
+/** Returns `step` with a single kind of client, which has received the response `what`. */
 const heard = (what: string, longestMs: number): StepResult => ({
   ...step,
   kinds: [{ name: 'large-puts', answer: { did: {}, cpuMs: 1, heard: { [what]: { count: 3, longestMs } } } }],
@@ -126,7 +126,7 @@ describe('the verdict', () => {
     expect(reasons[0]).toMatch(reason);
   });
 
-  it('is lenient with few requests, and with a short run', () => {
+  it('applies looser latency limits if there were few requests, or if the run was short', () => {
     expect(judgeHostile({ ...good, steps: [{ ...step, polite: waits(900, 100) }] })).toEqual([]);
     const together = { ...step, kinds: [...step.kinds, ...step.kinds] };
     const slow = { ...together, polite: waits(900, 300) };

@@ -9,13 +9,16 @@ const MIB = 1_048_576;
 const MOST_MS = 250;
 /** The limit is higher by this factor for a single step, and in a short run. */
 const TOLERANCE = 2;
-/** With fewer requests, a handful of them would decide the 99th percentile. */
+/**
+ * The minimum number of requests for judging latencies. With fewer, a handful of requests would decide the 99th
+ * percentile.
+ */
 const ENOUGH_REQUESTS = 500;
 /** If other programs use a larger share of the CPU, latencies cannot be attributed to the servers. */
 const MOST_OF_OTHERS = 0.25;
 /**
- * The allowed growth of resident memory: stored data, the log in memory, and what V8 and the allocator
- * retain.
+ * The allowed growth of resident memory. It covers the stored data, the in-memory log, and the memory that V8 and the
+ * allocator retain.
  */
 const MORE_BYTES = 384 * MIB;
 /**
@@ -50,8 +53,9 @@ export function isTimely({ others }: LatencyStats): boolean {
 }
 
 /**
- * In a short run, cold servers meet several kinds at once, and a single disk stall is more than 1 % of the time. Such a
- * run is therefore judged by its second-worst step.
+ * Judges the latencies of the whole run. In a short run, servers that have not warmed up face several kinds of clients
+ * at once, and a single disk stall takes more than 1 % of the time. Such a run is therefore judged by its second-worst
+ * step.
  */
 function judgeAll({ steps, beside, alone }: HostileResults): string[] {
   const isShort = steps.length > 0 && steps.every(({ kinds }) => kinds.length > 1);

@@ -8,7 +8,7 @@ export interface ServerPorts {
   readonly peers: number;
 }
 
-/** The environment of the clients of one kind. */
+/** The context in which the clients of one kind run. */
 export interface KindContext {
   readonly leader: ServerPorts;
   readonly followers: readonly ServerPorts[];

@@ -32,7 +32,7 @@ describe('the plan of an overload test', () => {
     expect(planHostile(40_000, 7)).not.toEqual(planHostile(40_000, 8));
   });
 
-  it('takes only the requested kinds', () => {
+  it('includes only the requested kinds', () => {
     expect(planHostile(MINUTE_MS, 1, ['sessions']).steps).toEqual([['sessions']]);
   });
 });

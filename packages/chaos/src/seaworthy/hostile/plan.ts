@@ -7,7 +7,7 @@ import { KIND_NAMES, type KindName } from './kinds/index.ts';
 const STARTING_MS = 4_000;
 const ENDING_MS = 4_000;
 const LEAST_STEP_MS = 3_200;
-/** The number of steps at the end in which several kinds come together. */
+/** The number of steps at the end in which several kinds of clients run together. */
 const MIXED_STEPS = 3;
 const MIXED_KINDS = 4;
 
@@ -16,13 +16,13 @@ export interface HostilePlan {
   readonly aloneMs: number;
   /** When the last step is to end, counted from the start. */
   readonly stepsEndMs: number;
-  /** Which kinds come at the same time. */
+  /** For each step, the kinds of clients that run together. */
   readonly steps: readonly (readonly KindName[])[];
 }
 
 /**
- * Divides the time among the kinds: one after the other, then some together. Where there is too little time for that, all of them
- * come in groups.
+ * Divides the time among the kinds of clients. Each kind first runs alone, and then some kinds run together. If there
+ * is too little time for that, all kinds run in groups.
  */
 export function planHostile(
   timeLimitMs: number,

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { cpus } from 'node:os';
 
-/** Linux counts the time of processes in hundredths of a second, whatever its kernel does. */
+/** Linux reports the CPU time of a process in hundredths of a second, regardless of the kernel's own tick rate. */
 const MS_PER_TICK = 10;
 const USER_TIME = 11;
 
@@ -14,7 +14,10 @@ export interface ProcessorTimes {
   readonly ownMs: number;
 }
 
-/** `ownMs`: the CPU time of this run's processes that have exited or report it themselves. */
+/**
+ * Takes a sample of CPU time. `ownMs` is the CPU time of those processes of this run that have exited, or that report
+ * their time themselves.
+ */
 export async function readProcessors(pids: readonly number[], ownMs: number): Promise<ProcessorTimes> {
   const used = await Promise.all(pids.map(usedBy));
   const { user, system } = process.cpuUsage();

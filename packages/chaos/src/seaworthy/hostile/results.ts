@@ -35,7 +35,10 @@ export interface ServerResult {
   /** How the process exited; null if it still runs. */
   readonly ended: string | null;
   readonly ready: boolean;
-  /** With the baseline client alone, and after the final cool-down; null without `/proc`. */
+  /**
+   * The resource usage while the baseline client ran alone (`before`), and after the final cool-down (`after`). Null on
+   * a system without `/proc`.
+   */
   readonly before: ResourceUsage | null;
   readonly after: ResourceUsage | null;
   readonly log: LogFindings;

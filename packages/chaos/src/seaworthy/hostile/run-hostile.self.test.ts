@@ -24,7 +24,7 @@ describe('a run', () => {
     await rm(directory, { recursive: true });
   });
 
-  it('measures the baseline client alone and beside others, and loses no key', async () => {
+  it('measures the baseline client both alone and alongside misbehaving clients, and loses no key', async () => {
     const results = await runHostile(options);
     expect(results.alone.waits.requests).toBeGreaterThan(0);
     expect(results.steps.map(({ kinds }) => kinds.map(({ name }) => name))).toEqual(PLAN.steps);

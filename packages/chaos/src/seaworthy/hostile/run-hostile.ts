@@ -203,7 +203,7 @@ class HostileRun {
     return await Promise.all(this.#servers.map(resourceUsageOf));
   }
 
-  /** Followers may be a moment behind. */
+  /** Whether all servers reach the same state. The comparison is repeated, because followers may lag for a moment. */
   async #haveConverged(): Promise<boolean> {
     const areEqual = async (): Promise<boolean> => {
       const digests = this.#servers.map(({ clientUrl }) =>

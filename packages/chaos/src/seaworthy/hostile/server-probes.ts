@@ -10,7 +10,10 @@ export interface ResourceUsage {
   readonly residentBytes: number;
   /** The peak resident memory. */
   readonly peakBytes: number;
-  /** The memory used by objects and buffers, without keys and values. The allocator retains more. */
+  /**
+   * The memory used by objects and buffers, not counting the stored keys and values. The allocator may retain more than
+   * this.
+   */
   readonly workingBytes: number;
   readonly descriptors: number;
 }
@@ -41,7 +44,7 @@ export interface CurrentLeader {
   readonly leader: string;
 }
 
-/** Rejects where the server does not answer, or knows no leader. */
+/** Rejects if the server does not answer, or does not know a leader. */
 export async function leaderSeenBy({ clientUrl, id }: Server): Promise<CurrentLeader> {
   const { term, leader } = await httpStatus(clientUrl, AbortSignal.timeout(RESPONSE_TIMEOUT_MS));
   if (leader === undefined) throw new Error(`${id} knows no leader`);

@@ -22,7 +22,7 @@ const FLAGS = [
   ...['--snapshot-every-entries', '50000'],
 ];
 
-/** A server of the group: a process of this computer. */
+/** One server of the group, which runs as a process on this computer. */
 export interface Server {
   readonly id: string;
   readonly clientUrl: string;
@@ -43,7 +43,7 @@ export class ServerGroup {
     this.#dataDirectory = dataDirectory;
   }
 
-  /** `directory` is for what they store and log. Resolves when their processes run. */
+  /** Starts the servers, which keep their data and logs in `directory`. Resolves when their processes are running. */
   static async start(directory: string): Promise<ServerGroup> {
     await mkdir(join(directory, 'data'), { recursive: true });
     const ports = await freePorts(3 * IDS.length);
@@ -72,14 +72,17 @@ export class ServerGroup {
     return group;
   }
 
-  /** Ends all, and deletes what they stored; their logs remain. */
+  /** Stops all servers and deletes their data. Their logs remain. */
   async stop(): Promise<void> {
     await Promise.all(this.servers.map((server) => server.process.kill()));
     await rm(this.#dataDirectory, { recursive: true, force: true });
   }
 }
 
-/** Node raises its soft limit of descriptors to the hard one, so both limits are set. */
+/**
+ * Applies the resource limits to a command. Node raises its soft limit on file descriptors to the hard limit, so both
+ * must be set.
+ */
 function limited({ argv, env }: NodeCommand): NodeCommand {
   return {
     argv: ['/bin/sh', '-c', 'ulimit -n "$0" && exec "$@"', String(LIMITS.descriptors), ...argv],

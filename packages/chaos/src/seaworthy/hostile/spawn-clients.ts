@@ -7,7 +7,10 @@ import type { HostileAnswer, HostileJob } from './job.ts';
 const WORKER = fileURLToPath(
   new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './worker.js', import.meta.url),
 );
-/** After their time, the clients may wait for pending responses, each for at most ten seconds. */
+/**
+ * The extra time allowed after the clients' step has ended. They may still wait up to ten seconds for each pending
+ * response.
+ */
 const LAST_ANSWERS_MS = 20_000;
 
 /**

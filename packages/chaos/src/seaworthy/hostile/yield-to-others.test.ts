@@ -11,7 +11,7 @@ it('yielding to other processes keeps a priority that is already lower', async (
     setPriority(19);
     yieldToOthers();
     process.stdout.write(String(getPriority()));`;
-  // A session of its own, because the function also sets the priority of its session.
+  // The child runs in its own session, because `yieldToOthers` also sets the priority of the whole session.
   const child = spawn(process.execPath, [...NODE_FLAGS, '--input-type=module', '-e', program], {
     detached: true,
   });

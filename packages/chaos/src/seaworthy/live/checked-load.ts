@@ -46,7 +46,7 @@ export class CheckedLoad {
   readonly #seed: number;
   #checker: StreamChecker = createChecker(kv);
   #source: OperationSource;
-  /** How often the verdict was reset, and when last; null if never. */
+  /** How often the verdict has been reset, and the time of the last reset (null if there was none). */
   #resets = 0;
   #since: number | null = null;
   /** For each process, when its current operation began and which checker it belongs to. */
@@ -68,7 +68,7 @@ export class CheckedLoad {
           observe: (operation) => this.#source.observe?.(operation),
         }),
       },
-      // The load has no end, so the keys for final reads would pile up.
+      // No final operations: this load never ends, so the keys remembered for final reads would pile up.
       final: [],
     };
     this.#run = new WorkloadRunner({

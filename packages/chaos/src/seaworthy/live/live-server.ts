@@ -20,11 +20,11 @@ export interface LiveServerOptions {
 }
 
 const MAX_BODY_BYTES = 65_536;
-/** Requests for a certain node: `/node/n3/v1/…`. */
+/** Matches requests that are addressed to a specific node, such as `/node/n3/v1/…`. */
 const OF_NODE = /^\/node\/([^/]+)(\/.*)$/;
 /**
- * With this header, a node's error comes with status 200. The lesson provokes errors, and a browser would log
- * each other status as a failure of the page.
+ * If a request has this header, an error from the node is returned with status 200. The lesson provokes errors on
+ * purpose, and a browser would log any other status as a failure of the page.
  */
 const EXPECTS_ERRORS = 'x-expect-errors';
 const MAX_UNSENT_BYTES = 4 * 1_048_576;
@@ -119,7 +119,7 @@ async function injectFault(
   sendJson(response, 200, nemesis.state);
 }
 
-/** The client URL of the named node, or else of the running node with the fewest cut links. */
+/** The client URL of the named node. Without a name, the URL of the running node with the fewest cut links. */
 function nodeFor({ environment, nemesis }: LiveServerOptions, name: string | undefined): string {
   const { stopped, frozen, cut } = nemesis.state;
   const isDown = (id: string): boolean => stopped.includes(id) || frozen.includes(id);
@@ -133,7 +133,8 @@ function nodeFor({ environment, nemesis }: LiveServerOptions, name: string | und
 
 /** Forwards a request to a node, and its response back. */
 function proxy(clientRequest: IncomingMessage, response: ServerResponse, node: string, path: string): void {
-  // The path is an option, not resolved as a link: `//host/x` would lead to another host.
+  // Pass the path as a request option instead of resolving it as a URL, because `//host/x` would resolve to another
+  // host.
   const target = new URL(node);
   const statusOf = (status: number): number => (EXPECTS_ERRORS in clientRequest.headers ? 200 : status);
   const outgoing = request(

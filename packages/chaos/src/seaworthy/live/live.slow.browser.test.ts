@@ -51,7 +51,9 @@ describeInBrowser('the live page with faults', (browser) => {
     page.evaluate(
       `[...document.querySelectorAll('${selector}')].map((each) => each.getBoundingClientRect()).map((box) => [box.left, box.right])`,
     );
-  /** Expects four nodes to the left of the cut and one to its right. Returns where the cut is. */
+  /**
+   * Expects four nodes to the left of the partition line and one node to its right. Returns the position of the line.
+   */
   const expectFourAndOne = async (): Promise<number> => {
     const [[cut]] = (await spansOf('.divider.cut')) as [[number, number]];
     expect((await spansOf('.node')).filter(([, right]) => right < cut)).toHaveLength(4);
@@ -141,7 +143,7 @@ describeInBrowser('the live page with faults', (browser) => {
     );
     expect(await fitsTheScreen()).toBe(true);
     expect(await axeViolations(page)).toEqual([]);
-    // The picture is first scaled with the window, and laid out again a frame later.
+    // The picture is first scaled along with the window. Its layout is recomputed one frame later.
     const widthOfPicture = (): Promise<number> =>
       page.evaluate(`document.querySelector('.cluster-picture > svg').viewBox.baseVal.width`);
     const desktopWidth = await widthOfPicture();

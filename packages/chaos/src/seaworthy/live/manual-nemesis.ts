@@ -169,7 +169,7 @@ export class ManualNemesis {
         if (this.#cancel !== null)
           this.#scheduleRandomFault(isFaultActive ? QUIET_MS : FAULT_MS, !isFaultActive);
       };
-      // A fault that failed to apply is healed all the same.
+      // Continue even if the fault could not be applied; the next step heals it anyway.
       void this.apply(next).then(goOn, goOn);
     });
   }

@@ -32,7 +32,10 @@ const peers = new Map(
 );
 const node = new NaiveNode(id, [...peers.keys()], sendToPeer);
 
-/** One connection per message: a stream that a partition tore would take later messages down with it. */
+/**
+ * Uses a new connection for each message. If messages shared a stream, a partition that broke the stream would lose
+ * later messages too.
+ */
 async function sendToPeer(peer: string, path: string, body: unknown): Promise<unknown> {
   return await new Promise((resolve, reject) => {
     const outgoing = request(

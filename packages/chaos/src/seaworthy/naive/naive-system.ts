@@ -3,10 +3,10 @@ import { fileURLToPath } from 'node:url';
 import type { SystemUnderTest } from '../../runner/environment/system.ts';
 import { httpStatus } from '../system/status.ts';
 
-/** The built program, whether this module runs from its source or from the build. */
+/** The path of the built program. It is the same whether this module runs from source or from the build. */
 const PROGRAM = fileURLToPath(new URL('../../../dist/seaworthy/naive/naive-server.js', import.meta.url));
 
-/** The deliberately wrong store of `NaiveNode`, which a run with partitions must find invalid. */
+/** The deliberately wrong store that `NaiveNode` implements. A run with partitions must judge it invalid. */
 export function naiveSystem(): SystemUnderTest {
   return {
     name: 'naive-replication',

@@ -25,9 +25,11 @@ async function listen(onConnection: (socket: Socket) => void): Promise<string> {
 interface Site {
   readonly directory: string;
   readonly servers: readonly [leader: KvServer, KvServer, KvServer];
-  /** Hands each connection to the next server, also to one that is down. */
+  /**
+   * The address of a load balancer that passes each connection to the next server in turn, even if that server is down.
+   */
   readonly balancer: string;
-  /** Where a server listens. Its advertised address leads nowhere. */
+  /** The URL at which a server really listens. Its advertised address is unreachable. */
   readonly urlOf: (server: KvServer) => string;
   readonly open: (options?: Partial<ClientOptions>) => Client;
 }
@@ -93,7 +95,7 @@ async function loseMajority({ servers: [leader, second, survivor], urlOf }: Site
 }
 
 describe('through a balancer, when the advertised addresses are unreachable', () => {
-  it('a backup is whole and current, also one that was interrupted', async () => {
+  it('a backup is complete and current, even if it was interrupted and resumed', async () => {
     const { directory, open } = await startSite();
     const [client, file] = [open(), join(directory, 'backup')];
     const interruption = new AbortController();
@@ -107,7 +109,7 @@ describe('through a balancer, when the advertised addresses are unreachable', ()
     expect(await client.backup(file)).toMatchObject({ revision: 21, possiblyStale: false });
   });
 
-  it('a possibly stale backup that was interrupted is not continued as a current one', async () => {
+  it('an interrupted, possibly stale backup is not resumed as a current backup', async () => {
     const { directory, open } = await startSite();
     const [client, file] = [open(), join(directory, 'backup')];
     const interruption = new AbortController();
@@ -124,7 +126,7 @@ describe('through a balancer, when the advertised addresses are unreachable', ()
     });
   });
 
-  it('a server that does not hold a backup lets the client try again; the holder knows when it has ended', async () => {
+  it('a server that does not hold a backup tells the client to retry, and the server that held it reports not_found once it has ended', async () => {
     const { servers, urlOf } = await startSite();
     const send = async (server: KvServer, method: string, path: string): Promise<Record<string, unknown>> =>
       (await (await fetch(`${urlOf(server)}/v1/backups${path}`, { method })).json()) as Record<
@@ -145,7 +147,7 @@ describe('through a balancer, when the advertised addresses are unreachable', ()
     expect(await send(servers[0], 'POST', '?consistency=stale')).toMatchObject({ code: 'invalid_request' });
   });
 
-  it('the doctor finds a healthy cluster healthy, and reports only the node that is down', async () => {
+  it('the doctor reports a healthy cluster as healthy, and blames only the node that is down', async () => {
     const { servers, open } = await startSite();
     const client = open();
     const examine = async (): Promise<string[]> =>
@@ -181,14 +183,14 @@ describe('through a balancer, when the advertised addresses are unreachable', ()
 });
 
 describe('without a majority', () => {
-  it('a leader that has not noticed the loss refuses a request for a current backup', async () => {
+  it('a leader that has not yet noticed the loss of its majority refuses a request for a current backup', async () => {
     const { servers, urlOf } = await startSite();
     await Promise.all([servers[1].stop(), servers[2].stop()]);
     const response = await fetch(`${urlOf(servers[0])}/v1/backups`, { method: 'POST' });
     expect(await response.json()).toMatchObject({ retryable: true });
   });
 
-  it('a survivor gives only root a backup, which is marked as possibly stale', async () => {
+  it('a surviving node serves a backup only to root, and marks it as possibly stale', async () => {
     const slot = await startSite();
     const { access } = slot.open();
     await access.setUser(ROOT.user, { password: ROOT.password, roles: ['root'] });
@@ -206,7 +208,7 @@ describe('without a majority', () => {
   });
 
   it.skipIf(spawnSync('etcdctl', ['version']).status !== 0)(
-    'etcdctl saves a snapshot, which is marked then and only then',
+    'etcdctl saves a snapshot, which is marked as possibly stale only after the majority is lost',
     async () => {
       const slot = await startSite();
       const file = join(slot.directory, 'snapshot');

@@ -1,7 +1,9 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
-/** One address on this machine that hands each TCP connection to the next node, also to one that is down. */
+/**
+ * A load balancer on this machine. It passes each TCP connection to the next node in turn, even if that node is down.
+ */
 export class Balancer {
   readonly #server: Server;
   readonly #targets: readonly URL[];

@@ -5,9 +5,9 @@ import { connect } from 'node:tls';
 import { runServerCommand } from '../system/server.ts';
 
 const RESPONSE_TIMEOUT_MS = 1000;
-/** A name in every node's certificate, by which peers verify the node at any address. */
+/** A name that every node's certificate contains. Peers verify a node against this name, whatever its address. */
 export const PEER_NAME = 'nodes.seaworthy';
-/** The user of the client certificate that has all permissions. */
+/** The user named in the client certificate that has all permissions. */
 export const ADMIN = 'admin';
 
 /** The certificates of a cluster, as `seaworthy-server certs` makes them. */

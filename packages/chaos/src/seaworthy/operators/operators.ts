@@ -19,12 +19,12 @@ import { ADMIN, Certificates, PEER_NAME, shownAt } from './certificates.ts';
 import { RolloutClient } from './rollout-client.ts';
 import { CLIENTS, encrypted, TlsUpgradeConnector } from './tls-upgrade-connector.ts';
 
-/** The mount point, in containers, of the folder with the certificates and the older release. */
+/** Where containers mount the folder that holds the certificates and the older release. */
 const FOLDER_THERE = '/operators';
 const OLDER = 'older.mjs';
 /** No workload uses this key. */
 const BEFORE_BACKUP = 'operators/before-backup';
-/** Faults may delay a task, but they end within this time. */
+/** The time limit for retrying a task. Faults may delay a task, but every fault ends within this time. */
 const TIMEOUT_MS = 60_000;
 const POLL_MS = 200;
 const PAUSE_MS = 1000;
@@ -36,20 +36,20 @@ const MAX_REPORTED = 5;
 type RolloutStage = 'as it began' | 'taking both' | 'encrypted';
 
 export interface OperatorsOptions {
-  /** The system that all nodes run in the end; it must reach its nodes through `connector`. */
+  /** The system that all nodes run after the upgrade. It must connect to its nodes through `connector`. */
   readonly system: SystemUnderTest;
   readonly connector: TlsUpgradeConnector;
-  /** The program of an older release, in one file, with which the cluster begins. Default: that of `system`. */
+  /** The single-file program of an older release, on which the cluster starts. Default: the program of `system`. */
   readonly older?: string | undefined;
   /** The time limit of the run. */
   readonly timeLimitMs: number;
 }
 
 /**
- * A nemesis that performs routine operations under client load and possibly other faults: a rolling restart,
- * which is an upgrade if the cluster began with an older release; turning on TLS and access control; then
- * certificate renewals and changes of users, roles and tokens until the end. Once there are users it also
- * takes backups through a load balancer.
+ * A nemesis that performs routine operations under client load, and possibly alongside other faults. It begins with a
+ * rolling restart, which is an upgrade if the cluster started on an older release. Next it turns on TLS and access
+ * control. For the rest of the run it renews certificates and changes users, roles and tokens. Once users exist, it
+ * also takes backups through a load balancer.
  */
 export class Operators implements Nemesis {
   readonly names = ['operators'];
@@ -88,7 +88,7 @@ export class Operators implements Nemesis {
     };
   }
 
-  /** Makes certificates in a folder of the run, and the system that reads them. */
+  /** Creates certificates in a folder of the run, and returns a system that uses them. */
   async prepare(directory: string, nodes: readonly string[]): Promise<SystemUnderTest> {
     this.#folder = join(directory, 'operators');
     await mkdir(this.#folder);
@@ -191,7 +191,7 @@ export class Operators implements Nemesis {
     }
   }
 
-  /** Reaching the time limit is no interruption: the planned tasks are still completed. */
+  /** Reaching the time limit does not count as an interruption, so the planned tasks are still completed. */
   #isInterrupted({ signal, elapsedMs }: NemesisContext): boolean {
     return signal.aborted && elapsedMs() < this.#timeLimitMs;
   }
@@ -223,9 +223,7 @@ export class Operators implements Nemesis {
     await this.#changeToken(access);
   }
 
-  /**
-   * Rotates the clients' token. The previous one is deleted after a pause, when no client uses it any more.
-   */
+  /** Rotates the clients' token. The previous token is deleted after a pause, when no client uses it any more. */
   async #changeToken(access: Client['access']): Promise<void> {
     const former = this.#formerToken;
     const { id, token } = await retryUntilDeadline(() => access.createToken(CLIENTS.user));
@@ -293,7 +291,8 @@ export class Operators implements Nemesis {
 
   async #backUp(client: Client): Promise<void> {
     const file = join(this.#folder, 'backup');
-    // An attempt that resumes an interrupted backup also began after this write.
+    // The backup must contain this write. That holds even if a retry resumes an interrupted backup, because the
+    // interrupted attempt also began after this write.
     const { revision } = await retryUntilDeadline(() => client.put(BEFORE_BACKUP, ''));
     await retryUntilDeadline(() => client.backup(file));
     const fault = await findBackupProblem(file, revision);
@@ -352,7 +351,7 @@ async function replaceIn(environment: Environment, node: string): Promise<void> 
   await environment.replace(node);
 }
 
-/** Retries an action that a fault may have made fail. */
+/** Retries an action, which may fail because of a fault. */
 async function retryUntilDeadline<Result>(act: () => Promise<Result>): Promise<Result> {
   return await retry(act, { timeoutMs: TIMEOUT_MS, intervalMs: POLL_MS });
 }

@@ -8,7 +8,7 @@ import { HttpClient } from '../system/http-client.ts';
 import { LibraryClient } from '../system/library-client.ts';
 import { CLIENTS, encrypted, type TlsUpgradeConnector } from './tls-upgrade-connector.ts';
 
-/** A request to a single node has a shorter timeout than one to the cluster. */
+/** The timeout of a request to a single node. It is shorter than the timeout of a request to the whole cluster. */
 const ONE_NODE_MS = 10_000;
 /** Errors that clients must never see during a correct rollout. */
 const PERMANENT_ERRORS =
@@ -17,16 +17,16 @@ const AUTH_ERRORS = /^(?:unauthenticated|permission_denied)\b/;
 
 export interface RolloutClientOptions {
   readonly connector: TlsUpgradeConnector;
-  /** The authority of the certificates that servers will have. */
+  /** The certificate authority that signs the servers' certificates once TLS is on. */
   readonly ca: string;
   /** Called for each request that failed although its client retried until the timeout. */
   readonly onFailure: (what: string) => void;
 }
 
 /**
- * A client that keeps working while operators replace nodes and turn on TLS and authentication. A client that
- * follows the leader retries, and reconnects like a restarted program when it must use TLS and log in. The
- * other clients talk to single nodes, which may refuse requests.
+ * A client that keeps working while operators replace nodes and turn on TLS and authentication. If it follows the
+ * leader, it retries its requests, and reconnects like a restarted program once TLS and a login are required. With any
+ * other routing it talks to single nodes, which may refuse its requests.
  */
 export class RolloutClient implements TestClient {
   readonly #options: RolloutClientOptions;
@@ -38,7 +38,7 @@ export class RolloutClient implements TestClient {
     this.#options = options;
   }
 
-  /** Whether the client uses TLS if it should by now. */
+  /** False if the client must still reconnect because the cluster has switched to TLS. */
   get isUpToDate(): boolean {
     return (
       !(this.#client instanceof LibraryClient) || this.#isEncrypted === this.#options.connector.isEncrypted

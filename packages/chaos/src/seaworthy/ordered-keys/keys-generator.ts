@@ -12,7 +12,7 @@ export interface SharedState {
   revision: number;
   /** The watch on all keys has received every change up to here, so earlier revisions may be compacted. */
   watchedThrough: number;
-  /** Numbers for values, each used once. */
+  /** A counter that makes each written value unique. */
   tokens: number;
 }
 
@@ -39,7 +39,7 @@ function nameOfRange(range: KeysRange): string {
   return `${range.from ?? ''}..${range.to ?? ''}`;
 }
 
-/** A completion as it is recorded. */
+/** Converts a completion to the form that is recorded in the history. */
 export function completionOf(completion: KeysCompletion): Completion {
   const { answer } = completion;
   const revision =

@@ -11,8 +11,8 @@ import { WatchGenerator } from './watch-generator.ts';
 export interface KeysWorkloadOptions extends Partial<TxnOptions> {
   readonly seed: number;
   /**
-   * The workload of each process, from `first` on. The first one watches all keys, which yields the change
-   * log.
+   * The workload of each process, starting with process number `first`. That first process watches all keys, and its
+   * events form the change log.
    */
   readonly roles: readonly OrderedKeysWorkloadName[];
   readonly first: number;

@@ -12,7 +12,10 @@ interface Held {
 }
 
 const PREFIX = 'x/lease/';
-/** Long enough to be renewed in time without faults; short enough that a few expire in each run. */
+/**
+ * These TTLs are long enough for a lease to be renewed in time when there are no faults, and short enough for a few
+ * leases to expire in each run.
+ */
 const TTLS_MS = [1_500, 2_500, 4_000] as const;
 
 /** Grants leases, attaches keys, renews them for a while, and then abandons or revokes them. */
@@ -42,9 +45,10 @@ export class LeaseGenerator implements KeysGenerator {
     if (roll < 0.06) return this.#txn('lease', { then: [{ get: one }, { lease, keys: true }] });
     if (roll < 0.1) return this.#txn('lease', { then: [{ revoke: lease }] });
     if (roll < 0.15) return this.#txn('lease', { then: [{ append: one, value: value() }] });
-    // A key that is put without its lease stays.
+    // A put without a lease detaches the key, which must then outlive the lease.
     if (roll < 0.2) return this.#txn('lease', { then: [{ put: other, value: value() }] });
-    // These are refused, as they change a key twice, and must leave the lease and its keys as they were.
+    // The next two transactions change a key twice, so the store must refuse them and leave the lease and its keys
+    // unchanged.
     const twice = [{ put: one, value: value() }, { increment: one }];
     if (roll < 0.23) return this.#txn('lease', { then: [{ grant: 60_000 }, { renew: lease }, ...twice] });
     if (roll < 0.26) return this.#txn('lease', { then: [{ revoke: lease }, ...twice] });

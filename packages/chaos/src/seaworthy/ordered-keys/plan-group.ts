@@ -5,18 +5,24 @@ import type { OrderedKeysWorkloadName } from '../../runner/workloads/workload.ts
 import { warn } from '../../util/unknown-names.ts';
 import { orderedKeysWorkload } from './ordered-keys-workload.ts';
 
-/** Processes for each workload of ordered keys that runs beside another one. */
+/** The number of processes that each workload of ordered keys gets when it runs alongside the main workload. */
 const EXTRA_PROCESSES: Readonly<Record<OrderedKeysWorkloadName, number>> = {
   txn: 2,
   watch: 1,
   lease: 1,
   lock: 2,
 };
-/** Operations per second of each. */
+/** The operations per second of each of these processes. */
 const RATE = 6;
-/** The share of the planned operations that must succeed is low for locks, whose clients wait most of the time. */
+/**
+ * The share of the planned lock operations that must succeed. It is low, because lock clients spend most of their time
+ * waiting.
+ */
 const MIN_SHARE_OF_LOCKS = 1 / 40;
-/** About an hour of the workloads that run beside the main one. */
+/**
+ * With more planned operations than this, the run warns that the check will be slow. The workloads that run alongside
+ * the main one reach this number in about an hour.
+ */
 const MANY_OPERATIONS = 160_000;
 
 /** The processes of an experiment that use ordered keys, if there are any. */

@@ -7,7 +7,8 @@ import type { Clocks } from './checker/leases.ts';
 
 /** Checks the operations on ordered keys of a run, if it has any. */
 export const orderedKeysChecker: RunChecker = ({ history, view }) => {
-  // A long history is read from its files, which is not worth it if all events are of the main workload.
+  // Return early if all events belong to the main workload. A long history would otherwise be read from its files for
+  // nothing.
   if (view.events.all === view.events.main) return { reports: [], fields: {} };
   // By default, servers compact revisions older than five minutes.
   const mayHaveCompacted = view.last.time > 240e9;

@@ -24,7 +24,7 @@ const NUMBERS = ['x/n/0', 'x/n/1', 'x/n/2'] as const;
 /** Increments vary widely, so that a counter's value shows which of them were applied. */
 const MOST_ADDED = 10_000;
 /**
- * The number of keys in a bulk transaction: two of them overflow a block of the server's sorted key index.
+ * The number of keys in a bulk transaction. Two such transactions overflow one block of the server's sorted key index.
  */
 const MANY = 300;
 /** Historical reads go back at most this many revisions. */
@@ -40,13 +40,13 @@ export interface TxnOptions {
 }
 
 /**
- * Transactions of all kinds on few keys, so that they often conflict; and range reads, also at past
- * revisions.
+ * Generates transactions of all kinds on a small set of keys, so that they often conflict. It also generates range
+ * reads, some of them at past revisions.
  */
 export class TxnGenerator implements KeysGenerator {
   readonly #shared: SharedState;
   readonly #options: TxnOptions;
-  /** The last version read of each key. */
+  /** For each key, the version that was read last. */
   readonly #seen = new Map<string, Item>();
 
   constructor(shared: SharedState, options: TxnOptions) {
@@ -150,7 +150,7 @@ export class TxnGenerator implements KeysGenerator {
     );
   }
 
-  /** Changes of different keys. */
+  /** Generates up to `count` writes, each to a different key. */
   #writes(random: SeededRandom, count: number): readonly KeysAction[] {
     const keys = new Set(Array.from({ length: count }, () => this.#key(random)));
     return [...keys].map((key): KeysAction => {

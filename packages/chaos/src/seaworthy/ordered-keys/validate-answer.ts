@@ -51,7 +51,10 @@ const ANSWER_SCHEMAS: Readonly<Record<KeysRequest['do'], z.ZodType>> = {
   unlock: z.object({ did: z.literal('unlock') }),
 };
 
-/** Adds the answer that a client has `returned` to the `common` fields of its completion. Throws `bad_client`. */
+/**
+ * Validates the answer in the client's result, `returned`, and adds it to the `common` fields of the completion. Throws
+ * `bad_client`.
+ */
 export function validateAnswer(
   invocation: KeysInvocation,
   common: Completion,

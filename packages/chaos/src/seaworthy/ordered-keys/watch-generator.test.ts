@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { WatchGenerator } from './watch-generator.ts';
 
-it('the generator resumes with a new watch if the last one ended because no server served it', () => {
+it('the generator resumes with a new watch if the previous watch ended because no server would serve it', () => {
   const random = new SeededRandom(1);
   const generator = new WatchGenerator({ revision: 0, watchedThrough: 0, tokens: 0 }, 0);
   const poll = generator.next(0, random);

@@ -28,8 +28,8 @@ const RANGES: readonly KeysRange[] = [
 const BACK = 60;
 
 /**
- * Watches of all kinds, some from past revisions, that are closed and resumed. The first process watches all
- * keys from revision 1.
+ * Generates watches of all kinds, which are closed and resumed from time to time. Some of them start at past revisions.
+ * The first process watches all keys from revision 1.
  */
 export class WatchGenerator implements KeysGenerator {
   readonly #shared: SharedState;
@@ -60,7 +60,8 @@ export class WatchGenerator implements KeysGenerator {
         this.#shared.watchedThrough = Math.max(this.#shared.watchedThrough, watching.through);
       else if (--watching.left <= 0) this.#resume(process, watching.watch, watching.through + 1);
     } else if (type !== 'ok' && since !== undefined) this.#resume(process, watching.watch, since);
-    // The client library ends a watch that no server has served for long, and leaves it to the program to begin another.
+    // The client library ends a watch that no server has served for a long time. The application must then start a new
+    // watch.
     else if (error?.startsWith('unavailable:') === true)
       this.#resume(process, watching.watch, watching.through + 1);
   }

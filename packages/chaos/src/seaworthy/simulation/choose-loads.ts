@@ -4,7 +4,10 @@ import type { ClusterPlan } from '../../simulator/engine/plan.ts';
 import type { KeysLoad, Limits, Load, Plan } from './plan.ts';
 import { chooseQuietWork } from './quiet/choose-quiet-work.ts';
 
-/** The store's part of a plan: tight limits, slow disk reads, clients that pipeline and cancel calls, ordered keys and the quiet phase. */
+/**
+ * Draws the store-specific part of a plan: tight limits, slow disk reads, clients that pipeline and cancel calls,
+ * ordered keys and the quiet phase.
+ */
 export function chooseLoads(
   random: SeededRandom,
   plan: ClusterPlan,
@@ -54,7 +57,8 @@ function chooseHistory(random: SeededRandom, { bulk }: KeysLoad): Pick<Limits, '
 }
 
 /**
- * No very long values on a link that reorders: each of their many messages would be retransmitted repeatedly.
+ * Avoids very long values on a link that reorders messages. Such a value is split into many messages, and each of them
+ * would be retransmitted repeatedly.
  */
 function chooseLoad(random: SeededRandom, isUnordered: boolean): Load {
   return {

@@ -31,6 +31,7 @@ function chooseSpecialPlan(seed: number): Plan | null {
 
 /** Draws a plan without `features`, `slowClients`, episodes, `accessLoad`, `transactionLoad` and sites. */
 export function chooseOrdinaryPlan(seed: number, overrides: Partial<Plan>): Plan {
-  // The general plan has no `limits` of its own: they are drawn by `chooseLoads` or given, and so are the store's.
+  // The cast is safe, because the general plan draws no `limits` itself. They come from `chooseLoads` or from the
+  // overrides, and so have the store's type.
   return chooseClusterPlan(seed, overrides, chooseLoads) as Plan;
 }

@@ -17,7 +17,7 @@ describe('plans for one node', () => {
     expect(spared.map(({ seed }) => seed)).toEqual([]);
   });
 
-  it('fill its disk and fail its syncs, and have no faults that need a peer', () => {
+  it('include a full disk and failing syncs, but no faults that need a peer', () => {
     const types = new Set(plans.flatMap(({ faults }) => faults.map(({ type }) => type)));
     expect([...types]).toEqual(expect.arrayContaining(['disk-full', 'sync-failure']));
     expect(['partition', 'transfer'].filter((type) => types.has(type as never))).toEqual([]);

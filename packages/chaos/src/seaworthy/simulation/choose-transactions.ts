@@ -3,8 +3,8 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { TransactionLoad } from './plan.ts';
 
 /**
- * The transactions of a seed's plan; two seeds in three have some. Uses its own random source, so that the rest of the
- * plan is unaffected.
+ * Draws the transaction load of a seed's plan. Two seeds in three get one. Uses its own random source, so that the rest
+ * of the plan is unaffected.
  */
 export function chooseTransactionLoad(seed: number): TransactionLoad | undefined {
   const random = new SeededRandom(seed ^ 0xad7a);

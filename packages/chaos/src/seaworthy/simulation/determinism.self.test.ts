@@ -27,11 +27,11 @@ afterAll(async () => {
   await rm(store, { recursive: true });
 });
 
-/** The command in a process of its own. */
+/** Runs the command in a separate process. */
 async function seaworthyChaos(...args: string[]): Promise<{ code: number | null; out: string; err: string }> {
   const all = [...CLI, 'run', '--env', 'sim', '--store', store, '--duration', `${DURATION_MS}ms`, ...args];
   const command = new TestProcess(process.execPath, all, { cwd: PACKAGE });
-  // The command only computes, so a busy machine slows it down by any factor.
+  // The command is CPU-bound, so a busy machine can slow it down by any factor.
   return { code: await command.exited({ timeoutMs: 540_000 }), out: command.stdout, err: command.stderr };
 }
 
@@ -50,7 +50,7 @@ describe('a simulation', () => {
     expect(second.exercised).toEqual(first.exercised);
   });
 
-  it('is the same within a worker, in this process, and a second time', async () => {
+  it('gives the same result in a worker, in this process, and when it is repeated', async () => {
     const pool = new WorkerPool({ size: 2 });
     for (const seed of SEEDS) {
       const plan = choosePlan(seed, { durationMs: DURATION_MS });
@@ -68,7 +68,7 @@ describe('a simulation', () => {
     expect(hashes.size).toBe(SEEDS.length);
   });
 
-  it('writes the trace that matches its hash to a file and to standard output', async () => {
+  it('writes its trace to a file or to standard output, and the trace matches the reported hash', async () => {
     const { traceHash } = await simulate(choosePlan(6, { durationMs: DURATION_MS }));
     const path = join(store, 'trace.txt');
     const toFile = await seaworthyChaos('--seeds', '6', '--trace', path);

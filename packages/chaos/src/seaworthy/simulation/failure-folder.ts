@@ -11,11 +11,14 @@ export interface StoredFailure {
   readonly originalFile: string;
   /** The trace of the shrunk plan; null if the plan could not be run again. */
   readonly traceFile: string | null;
-  /** Whether that second run had the same trace as the first; null if there was no second run. */
+  /**
+   * Whether the run that wrote the trace file had the same trace as the earlier run of that plan. Null if the plan
+   * could not be run again.
+   */
   readonly repeats: boolean | null;
 }
 
-/** The folder of one failing seed, within that of the run. */
+/** The folder of one failing seed, inside the folder of the whole run. */
 export class FailureFolder {
   readonly #path: string;
 

@@ -1,5 +1,5 @@
-// Regression tests for the bugs that simulations found and that need a whole cluster. `tools/detection/seaworthy/regressions` undoes each
-// fix, and requires its test to fail.
+// Regression tests for bugs that simulations found, and that need a whole cluster to reproduce.
+// `tools/detection/seaworthy/regressions` undoes each fix, and requires the corresponding test to fail.
 import { encodeCommand, encodeWatch, type Reply } from '@seaworthy/client/wire';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
@@ -24,7 +24,7 @@ async function firstReplyToWatch(run: ScriptedRun, { process }: StoreNode): Prom
 }
 
 describe('a server', () => {
-  it('stops when it was removed as a learner while it was cut off', async () => {
+  it('stops once it learns that it was removed as a learner during a partition', async () => {
     const run = await ScriptedRun.start({ spares: 1, changedBy: 'operators' });
     await run.join(2, 'learner');
     await run.settle();
@@ -35,7 +35,7 @@ describe('a server', () => {
     await run.until('n2 stops', () => run.node(2).state === 'refused');
   });
 
-  it('stops when it was removed before it received an entry', async () => {
+  it('stops if it was removed before it received its first entry', async () => {
     const run = await ScriptedRun.start({ spares: 1, changedBy: 'operators' });
     await run.join(2, 'learner');
     await run.until('n2 is admitted', () => run.node(2).id !== 'n2');
@@ -105,7 +105,7 @@ describe('a server', () => {
 });
 
 describe('simulated operators', () => {
-  it('point a joining node at the leader when the members that it knows have left', async () => {
+  it('point a joining node at the leader if all members that the node knows have left', async () => {
     const run = await ScriptedRun.start({ spares: 2, changedBy: 'operators' });
     await run.isolate(3);
     await run.join(3, 'voter');
@@ -117,7 +117,7 @@ describe('simulated operators', () => {
     await run.until('n3 catches up', () => run.hasCaughtUp(run.node(3)));
   });
 
-  it('remove a leftover member although there was no leader at their first attempt', async () => {
+  it('remove a leftover member even if there was no leader at their first attempt', async () => {
     const run = await ScriptedRun.start({ spares: 1, changedBy: 'operators' });
     await run.inject({ type: 'membership', add: [], addLearners: [2], remove: [] });
     await run.until('n2 is added', () => run.members.includes('n2') && run.hasCaughtUp(run.node(1)));
@@ -126,7 +126,7 @@ describe('simulated operators', () => {
     await run.until('n2 is removed', () => run.members.join() === 'n1');
   });
 
-  it('let the only founder join the others when its disk is emptied', async () => {
+  it('make the sole founding node rejoin the others after its disk is emptied', async () => {
     const run = await ScriptedRun.start({ spares: 2, changedBy: 'operators' });
     for (const node of [2, 3]) {
       await run.join(node, 'voter');
@@ -179,14 +179,14 @@ describe('a simulated node', () => {
     node.start();
     await run.settle();
     node.crash(null);
-    // The copy stands for damage that drops the last writes without a trace.
+    // The older copy simulates damage that drops the last writes without a trace.
     node.replaceDisk(older);
     node.damaged = true;
     node.start();
     await run.until('n3 is lost', () => node.state === 'lost');
   });
 
-  it('starts again after a shutdown that gave up on a slow disk', async () => {
+  it('restarts after a shutdown that timed out on a slow disk', async () => {
     const run = await ScriptedRun.start();
     const node = run.node(1);
     node.diskFactor = 1e9;
@@ -196,7 +196,7 @@ describe('a simulated node', () => {
     await run.settle();
   });
 
-  it('may lack a damaged snapshot that an interrupted start has set aside', async () => {
+  it('recovers if an interrupted start has already set its damaged snapshot aside', async () => {
     const run = await ScriptedRun.start({ size: 3 });
     const node = run.node(3);
     await run.inject({ type: 'snapshot', node: 3 });

@@ -4,8 +4,11 @@ import { syncBuiltinESMExports } from 'node:module';
 export const LEAST_COST = { N: 2, r: 1, p: 1 } as const;
 
 /**
- * Makes `scrypt` cheap and keeps it on this thread; Node's own runs on another one, outside of virtual time. Returns the function that
- * undoes it. Call both while no other built-in module is patched, since the named exports of all of them are updated.
+ * Replaces `scrypt` with a cheap version that runs on this thread. Node's own version runs on another thread, outside
+ * of virtual time. Returns a function that undoes the replacement.
+ *
+ * Call both functions only while no other built-in module is patched, because they update the named exports of all
+ * built-in modules.
  */
 export function installInstantScrypt(): () => void {
   const before = crypto.scrypt;

@@ -1,5 +1,6 @@
-// Under light load, CPU time follows the number of events. Three servers run here with their real listeners, links and
-// storage, so the counts include all background work except that of the daemon's own process.
+// Under light load, CPU time depends on the number of events, so these tests count events. Three servers run here with
+// their real listeners, links and storage. The counts therefore include all background work, except the work of the
+// daemon process itself.
 import type { Socket } from 'node:net';
 
 import { createClient, type Client } from '@seaworthy/client';
@@ -53,7 +54,7 @@ function countTimersAndFiles({ loop, disk }: StoreNode): void {
   const open = disk.open.bind(disk);
   disk.open = async (path, mode) => {
     const file = await open(path, mode);
-    // A real file of this mode is synced by the write.
+    // Do not count this sync. For a real file in this mode, the write itself performs the sync.
     if (mode === 'synced') onCall(file, 'datasync', () => events.diskCalls--);
     return file;
   };
@@ -66,7 +67,7 @@ function total(): Events {
   };
 }
 
-/** The mean number of events in one of `count` steps. */
+/** Runs `step` `count` times, and returns the mean number of events per step. */
 async function perStep(count: number, step: () => Promise<void>): Promise<Events> {
   const before = total();
   for (let done = 0; done < count; done++) await step();
@@ -82,7 +83,7 @@ async function perRequest(request: () => Promise<unknown>): Promise<Events> {
     await run.world.pass(1000 / RATE);
     expect(isAnswered, 'the request is answered').toBe(true);
   };
-  // The change from one load to another is not counted.
+  // Warm up first, so that the transition from the previous load is not counted.
   await perStep(3 * RATE, step);
   return perStep(SECONDS * RATE, step);
 }
@@ -116,7 +117,7 @@ function expectWithin(
 ): void {
   expect(run.world.violation).toBeNull();
   expect.soft(counted).toMatchObject({ connections: 0, replacedFiles: 0 });
-  // The lower limits are what Raft itself needs. They fail if the counting misses events.
+  // The lower limits are the numbers of events that Raft itself needs. These assertions fail if the test misses events.
   for (const [name, [least, budget]] of Object.entries(ranges)) {
     expect.soft(counted[name as keyof Events], name).toBeGreaterThanOrEqual(least);
     expect.soft(counted[name as keyof Events], name).toBeLessThanOrEqual(budget);
@@ -125,7 +126,7 @@ function expectWithin(
 
 it('a put stays within its budget of events', async () => {
   const counted = await perRequest(() => client.put('key', 'v'.repeat(256)));
-  // Each node syncs its log, and then writes the watermark that vouches for it.
+  // Each node syncs its log, and then writes the watermark that records how far the log is durable.
   expectWithin(counted, { frames: [4, 5.5], timers: [0, 2], diskCalls: [3, 6.5] });
 });
 
@@ -134,9 +135,9 @@ it('a get stays within its budget of events', async () => {
   expectWithin(counted, { frames: [2, 4], timers: [0, 2], diskCalls: [0, 0.2] });
 });
 
-it('an idle second stays within its budget of events', async () => {
+it('one second of idling stays within its budget of events', async () => {
   await run.pass(5_000);
   const counted = await perStep(SECONDS, () => run.world.pass(1000));
-  // Heartbeats take 40 frames, the keepalives between the followers 4, and the readiness probes 6.
+  // Heartbeats account for 40 frames, the keepalives between the followers for 4, and the readiness probes for 6.
   expectWithin(counted, { frames: [40, 51], timers: [10, 26], diskCalls: [0, 3] });
 });

@@ -8,7 +8,10 @@ import { choosePlan } from './choose-plan.ts';
 import type { Plan } from './plan.ts';
 import { simulate } from './simulate.ts';
 
-/** Every part of a run references its plan, so a collected plan shows that the run was freed. */
+/**
+ * Every part of a run references the run's plan. So if the plan has been garbage-collected, the whole run has been
+ * freed.
+ */
 async function run(hasConnections: boolean): Promise<WeakRef<Plan>> {
   const plan = choosePlan(27, { durationMs: 8_000, size: 3, hasConnections });
   expect((await simulate(plan)).exercised.keysOperations).toBeGreaterThan(0);

@@ -85,7 +85,8 @@ const settings = z.strictObject({
   sessionTtlMs: z.int().min(1),
   maxSessions: z.int().min(1),
   maxSessionAnswers: z.int().min(1),
-  // The model of `accessLoad` does not know the size of answers, so only `limits` lowers the limits on that.
+  // The model behind `accessLoad` does not track the size of answers, so this limit must stay high here. Only `limits`
+  // may lower it.
   maxSessionAnswerBytes: z.int().min(1_000_000),
   historyMs: z.int().min(0).exactOptional(),
   historyBytes: z.int().min(0).exactOptional(),
@@ -149,7 +150,10 @@ const plan = clusterPlan
     error: 'cannot be combined with "features"',
   }) satisfies z.ZodType<Plan>;
 
-/** Validates a plan from outside; `source` says where it comes from. Throws `bad_arguments`, with every mistake. */
+/**
+ * Validates a plan from an external source, which `source` names. Throws a `bad_arguments` error that lists every
+ * mistake.
+ */
 export function readPlan(given: unknown, source: string): Plan {
   return parsePlan<Plan>(plan, given, source);
 }

@@ -5,7 +5,10 @@ import { drawPlans, type DrawnPlan } from './plan-source.ts';
 import type { Plan } from './plan.ts';
 import { resultOf } from './pool/scripted-engine.test.support.ts';
 
-/** Only clusters of seven reach anything new. Runs end in groups of `workers`, the last one first. */
+/**
+ * Draws plans in a fake setup where only clusters of seven nodes reach new coverage. Runs finish in groups of
+ * `workers`, in reverse order within each group.
+ */
 async function draw(steer: number, workers: number): Promise<Plan[]> {
   const plans: Plan[] = [];
   const running: DrawnPlan[] = [];
@@ -21,12 +24,12 @@ async function draw(steer: number, workers: number): Promise<Plan[]> {
 }
 
 describe('steering', () => {
-  it('prefers plans like those that reached something rare', async () => {
+  it('prefers plans that resemble earlier plans which reached a rare state', async () => {
     const ofSeven = (plans: readonly Plan[]): number => plans.filter(({ size }) => size === 7).length;
     expect(ofSeven(await draw(8, 1))).toBeGreaterThan(2 * ofSeven(await draw(1, 1)));
   });
 
-  it('chooses the same plans in whatever order runs end, and never changes the plan of a seed', async () => {
+  it('chooses the same plans regardless of the order in which runs end, and never changes the plan of a seed', async () => {
     const plans = await draw(4, 1);
     expect(await draw(4, 7)).toEqual(plans);
     expect(plans).toEqual(plans.map(({ seed }) => choosePlan(seed)));

@@ -15,7 +15,7 @@ export interface DrawnPlan {
  */
 const RUNS_AHEAD = 32;
 
-/** The plans of seeds; of every `steer` seeds, the most promising one. */
+/** Yields the plans for a range of seeds. From each group of `steer` seeds, only the most promising plan is yielded. */
 export async function* drawPlans(
   { first, last }: SeedRange,
   overrides: Partial<Plan>,

@@ -9,9 +9,9 @@ export interface Limits {
   readonly sessionTtlMs: number;
   readonly maxSessions: number;
   readonly maxSessionAnswers: number;
-  /** Default: the server's, which no run reaches. */
+  /** Default: the server's own limit, which no run reaches. */
   readonly maxSessionAnswerBytes?: number;
-  /** Default: the server's, which no run reaches. */
+  /** Default: the server's own limit, which no run reaches. */
   readonly maxAnswerMemoryBytes?: number;
   /** See `StateLayout` of the server. */
   readonly spareBytes: number;
@@ -33,7 +33,7 @@ export interface KeysLoad {
   readonly compaction: number;
 }
 
-/** Transactions of the client library, as plans and as functions, which must be strict serializable. */
+/** Transactions made through the client library, both as plans and as functions. They must be strictly serializable. */
 export interface TransactionLoad {
   readonly model: TransactionModel;
   readonly clients: number;
@@ -44,9 +44,9 @@ export interface TransactionLoad {
 
 /** How the clients behave. */
 export interface Load {
-  /** Calls that each client of the library has open at a time, in bursts. */
+  /** The number of calls that each library client has in flight during a burst. */
   readonly pipeline: number;
-  /** With `lulls`, these calls come in every nth burst around faults. Default 6. */
+  /** With `lulls`, the pipelined calls come only in every nth burst of load around a fault. Default 6. */
   readonly peakEvery?: number;
   /** Chance that a client cancels a call before its response arrives. */
   readonly impatience: number;
@@ -54,26 +54,29 @@ export interface Load {
   readonly valueBytes: number;
   /** A key is replaced by a fresh one after this many operations. */
   readonly operationsPerKey: number;
-  /** Whether calls must succeed between faults, which needs links without loss. Default false. */
+  /** Whether calls must succeed between faults. This requires links that lose no messages. Default false. */
   readonly checksRetries?: boolean;
 }
 
-/** Something that the operator does in a plan with {@link Features}, or a quiet time. */
+/** An action of the operator, or a quiet period, in a plan with {@link Features}. */
 export type FeatureEvent =
   | { readonly type: 'backup'; readonly atMs: number }
   /** Requests a current backup and a possibly stale one from every node. Neither is kept. */
   | { readonly type: 'sample-backups'; readonly atMs: number }
-  /** All nodes are lost. After `forMs`, they form a new, empty cluster. Nothing happens with access control, as the users would be lost. */
+  /**
+   * All nodes are lost. After `forMs`, they form a new, empty cluster. The event is skipped if access control is on,
+   * because the users would be lost.
+   */
   | { readonly type: 'wipe'; readonly atMs: number; readonly forMs: number }
   /** All nodes are lost. After `forMs`, `node` is restored from the latest backup, and the others join it. */
   | { readonly type: 'restore'; readonly atMs: number; readonly forMs: number; readonly node: number }
-  /** All disks but that of `node` are lost. After `forMs` it is recovered, and the others join it. */
+  /** All disks are lost except the disk of `node`. After `forMs`, that node is recovered, and the others join it. */
   | {
       readonly type: 'recover';
       readonly atMs: number;
       readonly forMs: number;
       readonly node: number;
-      /** Whether the previous recovery's copy of the disk is used again. */
+      /** Whether to recover from the same disk contents that the previous recovery used. */
       readonly isRepeated: boolean;
     }
   /** Deletes the keys of lock holders and waiters, each with probability `share`. */
@@ -83,23 +86,27 @@ export type FeatureEvent =
   /** No client changes a key. */
   | { readonly type: 'quiet'; readonly atMs: number; readonly forMs: number };
 
-/** Features that are used together. Each client writes, reads, takes leases and locks, and has a watcher beside it. */
+/**
+ * A scenario that uses the store's features together. Each client writes, reads, and takes leases and locks. Each also
+ * has an accompanying watcher.
+ */
 export interface Features {
   readonly nativeClients: number;
   readonly etcdClients: number;
   /**
-   * The endpoints of clients: all nodes; all nodes, but only one for each native watcher; or a load balancer.
+   * The endpoints that clients are given. `all`: every node. `one`: every node, except that each native watcher gets
+   * only one. `balancer`: a load balancer.
    */
   readonly endpoints: 'all' | 'one' | 'balancer';
-  /** Whether clients are users with rights on prefixes only. */
+  /** Whether access control is on, with clients as users that have permissions only on certain prefixes. */
   readonly hasAccessControl: boolean;
-  /** In the order of their times. */
+  /** The events, in chronological order. */
   readonly events: readonly FeatureEvent[];
 }
 
 /** Five clients with default options, each behind a slow link of its own. Three transfer values, and two contend for a lock. */
 export interface SlowClients {
-  /** The bandwidth of a link in each direction, which the client's connections share. */
+  /** The bandwidth of a client's link in each direction. All connections of that client share it. */
   readonly bitsPerSecond: number;
   readonly roundTripMs: number;
   /** The size of a long value. */
@@ -108,20 +115,23 @@ export interface SlowClients {
   readonly parallelCalls: number;
   /** The waits that each contending client has open at a time. */
   readonly waiters: number;
-  /** Times in which the links carry nothing. */
+  /** The periods during which the links carry no traffic. */
   readonly cuts: readonly { readonly atMs: number; readonly forMs: number }[];
 }
 
-/** Clients that send every command with all kinds of credentials, to a store whose limits are within their reach. */
+/**
+ * Clients that send every command with all kinds of credentials. The store's limits are low enough for the clients to
+ * reach them.
+ */
 export interface AccessLoad {
-  /** The first start turns access control on with these rules. With null, the clients do that. */
+  /** The rules with which access control is turned on at the first start. If this is null, the clients turn it on. */
   readonly rules: 'default' | 'strict' | null;
-  /** At each start, a node draws from these the settings that it proposes when it leads. */
+  /** At each start, a node picks one of these settings at random, and proposes it when it becomes leader. */
   readonly settings: readonly Settings[];
   readonly keyBytes: number;
-  /** The limits that real servers cannot change. `names` holds for each of users, roles, tokens and logins. */
+  /** Limits that are fixed in real servers. `names` applies separately to users, roles, tokens and logins. */
   readonly capacities: { readonly names: number; readonly alarms: number; readonly leases: number };
-  /** In the order of their times. */
+  /** The events, in chronological order. */
   readonly events: readonly (
     | { readonly type: 'backup'; readonly atMs: number }
     | Extract<FeatureEvent, { readonly type: 'restore' }>
@@ -134,7 +144,7 @@ export interface AccessLoad {
  * follower is paused.
  */
 export type QuietWork = {
-  /** The idle time since the previous request has ended. */
+  /** How long to stay idle after the previous request has ended. */
   readonly afterMs: number;
   /** Writes go to a follower only with `forwardProposals`. */
   readonly node: 'leader' | 'follower';
@@ -147,28 +157,34 @@ export type QuietWork = {
 export interface Plan extends ClusterPlan {
   /** Default: the server's defaults, with segments of 32 KiB. */
   readonly limits?: Limits;
-  /** The interval at which the servers compare their states. Default: they do not. */
+  /** The interval at which the servers compare their states. Default: no comparisons. */
   readonly compareEveryMs?: number;
-  /** The interval at which the servers verify their disks. Default: the server's, which no run reaches. */
+  /**
+   * The interval at which the servers verify their disks. Default: the server's own interval, which is longer than any
+   * run.
+   */
   readonly scrubEveryMs?: number;
   /** Default: one call at a time, small values. */
   readonly load?: Load;
   /**
-   * Times in which nothing that servers send reaches a client of the library. A connection that lost something breaks at
-   * the end. Without effect with `hasConnections`. Default: none.
+   * The periods during which nothing that the servers send reaches a library client. A connection that lost a message
+   * breaks at the end of the period. Has no effect if `hasConnections` is set. Default: none.
    */
   readonly lostAnswers?: readonly { readonly atMs: number; readonly forMs: number }[];
   /**
-   * Whether the run also has unusual clients and malformed messages, and ends with a shutdown and an audit of a disk. Without
-   * effect with `hasConnections`. Default false.
+   * Whether the run also includes unusual clients and malformed messages, and ends with a shutdown and an audit of one
+   * disk. Has no effect if `hasConnections` is set. Default false.
    */
   readonly hasAudits?: boolean;
   /**
-   * Single requests to the healed and idle cluster, which must meet their stated times. Without effect with `features`,
-   * `slowClients` or `accessLoad`. Default: none.
+   * Single requests that are sent to the cluster once it is healed and idle. Each must complete within its documented
+   * time. Has no effect if `features`, `slowClients` or `accessLoad` is set. Default: none.
    */
   readonly quietWork?: readonly QuietWork[];
-  /** After the run, a new cluster on this site must keep the manual's bounds for it. Default: there is no such trial. */
+  /**
+   * After the run, a new cluster is started on this site, and must meet the time bounds that the manual gives for such
+   * a site. Default: no such trial.
+   */
   readonly trialSite?: Site;
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
@@ -179,9 +195,12 @@ export interface Plan extends ClusterPlan {
    * `keysLoad` and `transactionLoad`. It always uses simulated connections. Default: none.
    */
   readonly features?: Features;
-  /** Replaces the other clients and checks, as `features` does; a plan has at most one of the two. Default: none. */
+  /** Like `features`, this replaces the other clients and checks. A plan cannot have both. Default: none. */
   readonly slowClients?: SlowClients;
-  /** Replaces the other clients and checks too, and excludes `features` and `slowClients`. Default: none. */
+  /**
+   * This also replaces the other clients and checks. It cannot be combined with `features` or `slowClients`. Default:
+   * none.
+   */
   readonly accessLoad?: AccessLoad;
 }
 

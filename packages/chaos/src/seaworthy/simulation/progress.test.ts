@@ -14,7 +14,7 @@ const progress: SeedsProgress = {
 };
 
 describe('the progress of many runs', () => {
-  it('says how many are done, how fast, what failed, and how long it will take', () => {
+  it('shows how many runs are done, their rate, the failures and the remaining time', () => {
     expect(progressLine(progress)).toBe('  50/1000 seeds | 5.0/s | 0 failures | about 3 min 10 s left');
     expect(progressLine({ ...progress, invalid: 1, unknown: 2, crashed: 3 })).toContain(
       '1 failure, 2 unknown, 3 crashed',
@@ -27,7 +27,7 @@ describe('the progress of many runs', () => {
     );
   });
 
-  it('is redrawn on a terminal at a limited rate, cut to its width', () => {
+  it("is redrawn on a terminal at a limited rate, and truncated to the terminal's width", () => {
     const written: string[] = [];
     const line = new SeedsProgressLine({
       isTerminal: true,

@@ -6,7 +6,7 @@ import { ScriptedRun } from './scripted-run.test.support.ts';
 import type { StoreNode } from './store-program.ts';
 
 const KEY = Buffer.from('k');
-/** Longer than an idle node takes to store how far it has applied. */
+/** Longer than an idle node needs to persist its applied index. */
 const IDLE_MS = 2_500;
 
 async function write(run: ScriptedRun, command: Uint8Array): Promise<void> {
@@ -44,14 +44,14 @@ async function idleCluster(): Promise<{ run: ScriptedRun; leader: StoreNode; fol
   return { run, leader, follower: run.node((leader.number % 3) + 1) };
 }
 
-it('a lone survivor that was idle serves its data, however often it restarts', async () => {
+it('a node that was idle serves its data without its peers, however often it restarts', async () => {
   const { run, follower } = await idleCluster();
   await restartAlone(run, follower);
   await restartAlone(run, follower);
   expect(readOn(follower)).toBe('old');
 });
 
-it('a leader that outlived its majority serves its data, without the write that it could not commit', async () => {
+it('a leader that lost its majority serves its data after a restart, without the write that it could not commit', async () => {
   const { run, leader } = await idleCluster();
   for (const node of run.world.nodes) if (node !== leader) node.crash(null);
   run.world.senderTo(leader)(encodeCommand({ op: 'put', key: KEY, value: KEY }), () => undefined);
@@ -86,7 +86,7 @@ function indexOn({ process }: StoreNode, step: 'last' | 'durable' | 'commit' | '
 
 describe.each(['leader', 'follower'] as const)('an idle %s in a cluster with a lease', (role) => {
   it.each(['last', 'durable', 'commit', 'applied'] as const)(
-    'serves its data alone after a crash at the moment at which the time becomes its %s entry',
+    'serves its data without its peers after crashing just as a timestamp entry reaches its %s index',
     async (step) => {
       const { run, [role]: node } = await clusterWithLease();
       const before = indexOn(node, 'last');
@@ -96,7 +96,7 @@ describe.each(['leader', 'follower'] as const)('an idle %s in a cluster with a l
     },
   );
 
-  it('keeps applying entries when its disk has no room for the next apply bound', async () => {
+  it('keeps applying entries when its disk is too full to store the next apply bound', async () => {
     const { run, [role]: node } = await clusterWithLease();
     const before = indexOn(node, 'last');
     node.limitDisk(0);

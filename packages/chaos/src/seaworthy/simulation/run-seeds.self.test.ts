@@ -67,7 +67,7 @@ describe('running many seeds', () => {
     expect(await readdir(folder)).toEqual([]);
   });
 
-  it('reports a crash with its seed, and the other seeds as well', async () => {
+  it('reports each crash with its seed, and still runs the other seeds', async () => {
     const results = await run(SEEDS.exits, SEEDS.exits + 2, HARMLESS, {
       pool: { program: SCRIPTED_WORKER, heapMib: 48 },
     });
@@ -77,7 +77,7 @@ describe('running many seeds', () => {
     expect(results.done).toBe(3);
   });
 
-  it('stays valid with a seed that exercised nothing, if most seeds are valid', async () => {
+  it('gives the verdict valid despite a seed that exercised nothing, provided that most seeds are valid', async () => {
     expect(await run(SEEDS.quiet, SEEDS.quiet, HARMLESS)).toMatchObject({
       verdict: 'unknown',
       unknown: [{ seed: SEEDS.quiet, reason: 'it was quiet' }],
@@ -111,7 +111,7 @@ describe('running many seeds', () => {
     expect(await readFile(kept?.traceFile ?? '', 'utf8')).toBe('seed 1\n');
   });
 
-  it('reports the same whatever the number of workers', async () => {
+  it('reports the same results for any number of workers', async () => {
     const told = ({ failures, valid, exercised, digest }: SeedsResults): unknown => ({
       failures: failures.map(({ kept: _, ...rest }) => rest),
       valid,
@@ -123,7 +123,7 @@ describe('running many seeds', () => {
     expect(told(together)).toEqual(told(alone));
   });
 
-  it('runs a plan as it is', async () => {
+  it('runs a given plan unchanged', async () => {
     const plan = planOf(5, FATAL.faults);
     const results = await runSeeds({
       what: plan,

@@ -1,5 +1,5 @@
-// Runs a range of seeds. Each seed gives a plan, which a worker process runs; the outcomes are tallied, and the plans
-// that fail are shrunk and stored, so that they can be replayed.
+// Runs a range of seeds. Each seed determines a plan, which a worker process runs. The outcomes are tallied, and
+// failing plans are shrunk and stored so that they can be replayed.
 import { availableParallelism } from 'node:os';
 
 import type { Violation } from '../../simulator/engine/plan.ts';
@@ -19,18 +19,18 @@ export interface RunSeedsOptions {
   readonly overrides?: Partial<Plan>;
   /** Of each group of this many seeds, only the one most likely to reach a rare state is run. Default 1. */
   readonly steer?: number;
-  /** Where schedules and traces of failures are kept; null keeps none. */
+  /** The folder for the schedules and traces of failures. If this is null, they are not stored. */
   readonly folder: string | null;
   /** How many processes work at a time. Default: one for each core. */
   readonly workers?: number;
-  /** Where the trace of the one run goes. */
+  /** The file to write the trace to, when there is only a single run. */
   readonly traceFile?: string;
   /** On abort, no further run starts, and the results so far are returned. */
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: SeedsProgress) => void;
   /** Called as soon as a seed fails or crashes, in the order in which runs end. */
   readonly onFound?: (seed: number, what: string) => void;
-  /** The most runs to spend on making one failing schedule shorter. Default 200; 0 leaves all as they are. */
+  /** The maximum number of runs to spend on shrinking one failing schedule. Default 200. With 0, nothing is shrunk. */
   readonly shrinkRuns?: number;
   /** The worker program and its limits; for tests of this command. */
   readonly pool?: Omit<WorkerPoolOptions, 'size'>;
@@ -67,7 +67,7 @@ export interface SeedsResults {
   readonly interrupted: boolean;
   readonly valid: number;
   readonly failures: readonly FailureReport[];
-  /** Seeds that proved nothing, with the reason. */
+  /** The inconclusive seeds, each with the reason. */
   readonly unknown: readonly SeedNote[];
   /** Seeds whose runs killed their worker, hung, or threw. */
   readonly crashed: readonly SeedNote[];
@@ -238,8 +238,9 @@ class SeedsRun {
   }
 
   /**
-   * `invalid` takes precedence over `unknown`, and `unknown` over `valid`. Runs that exercised nothing do not
-   * spoil the verdict while most runs are valid; a history that the checker could not decide does.
+   * `invalid` takes precedence over `unknown`, and `unknown` over `valid`. Runs that exercised nothing do not affect
+   * the verdict, as long as most runs are valid. A single history that the checker could not decide makes the verdict
+   * `unknown`.
    */
   #verdict(): SeedsResults['verdict'] {
     const { failures, crashed, valid, undecided, done } = this.#tally;

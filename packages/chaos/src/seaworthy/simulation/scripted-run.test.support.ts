@@ -12,7 +12,7 @@ import { StoreWorld } from './store-world.ts';
 /** The virtual time after which a condition counts as never reached. */
 const DEADLINE_MS = 30_000;
 
-/** No field is drawn. The seed only decides ids and the jitter of timers and disks. */
+/** A fixed plan with no random fields. The seed decides only the ids, and the jitter of timers and disks. */
 const PLAN: Plan = {
   seed: 1,
   durationMs: 0,
@@ -36,8 +36,8 @@ const PLAN: Plan = {
 type Untimed<Timed> = Timed extends unknown ? Omit<Timed, 'atMs'> : never;
 
 /**
- * A simulated cluster without clients, which a test drives step by step. The steps wait for conditions, so a change of
- * timing cannot make a test miss the state that it is about. A violated property fails the step.
+ * A simulated cluster without clients, which a test drives step by step. Each step waits for a condition, so a change
+ * in timing cannot make a test miss the state that it is meant to check. A step fails if a property is violated.
  */
 export class ScriptedRun {
   readonly world: StoreWorld;
@@ -92,7 +92,8 @@ export class ScriptedRun {
       const known = this.world.leader?.configuration;
       return known?.isCommitted === true && known.configuration.outgoing.length === 0;
     });
-    // Operators must expect the node's exit, but may send their request to a node that is cut off.
+    // Both faults are needed. The first makes the operators expect the node to exit, but they may send their request to
+    // a node that is cut off. The second makes sure that the node is removed.
     await this.inject({ type: 'member', change: 'remove', member: node });
     await this.inject({ type: 'membership', add: [], addLearners: [], remove: [node] });
     await this.until(
@@ -101,7 +102,7 @@ export class ScriptedRun {
     );
   }
 
-  /** Waits until the members are those that the operators intend, and all that run have caught up. */
+  /** Waits until the membership is what the operators intend, and all running members have caught up. */
   async settle(): Promise<void> {
     const lags = (node: StoreNode): boolean =>
       node.state !== 'down' && this.members.includes(node.id) && !this.hasCaughtUp(node);

@@ -23,7 +23,9 @@ const many = [
   ...Array.from({ length: 20 }, (_, position) => noise(6_500 + 100 * position)),
 ];
 
-/** Runs plans on a system that breaks when a node crashes and another pauses, and remembers which. */
+/**
+ * A fake system that breaks when one node crashes and another pauses. It records the plans that it was asked to run.
+ */
 function system(judge: (plan: Plan) => RunResult['violation'] = violationOf): {
   plans: Plan[];
   run: (plan: Plan) => Promise<RunResult>;
@@ -41,7 +43,7 @@ function failureOf(plan: Plan, judge = violationOf): RunResult {
 }
 
 describe('shortening a failing schedule', () => {
-  it('finds the two faults of sixty-two that matter, and takes away everything else', async () => {
+  it('finds the two faults that matter among sixty-two, and removes everything else', async () => {
     const { run } = system();
     const { plan, violation, complete, traceHash } = await shrink(failureOf(planOf(1, many)), run);
     expect(plan.faults).toEqual([{ ...crash(2_500, 7), nodes: ['random'] }, { ...pause(6_000, 7) }]);
@@ -53,7 +55,7 @@ describe('shortening a failing schedule', () => {
     expect(complete).toBe(true);
   });
 
-  it('keeps only the clients of transactions that matter', async () => {
+  it('keeps only as many transaction clients as the failure needs', async () => {
     const transactionLoad = { model: 'list-append', clients: 5, operationsPerSecond: 30, keys: 2 } as const;
     const start = { ...planOf(1, many), transactionLoad };
     const needsTwo = (plan: Plan): RunResult['violation'] =>
@@ -86,13 +88,13 @@ describe('shortening a failing schedule', () => {
     });
   });
 
-  it('ends in a plan that violates the same property, when run again', async () => {
+  it('produces a plan that violates the same property when it is run again', async () => {
     const { run } = system();
     const { plan, violation } = await shrink(failureOf(planOf(1, many)), run);
     expect((await run(plan)).violation).toEqual(violation);
   });
 
-  it('is the same every time', async () => {
+  it('tries the same plans every time', async () => {
     const first = system();
     const second = system();
     await shrink(failureOf(planOf(1, many)), first.run);

@@ -13,8 +13,9 @@ export interface ShrinkOptions {
 export type ShrinkResult = ShrunkPlan<Plan>;
 
 /**
- * Makes the plan of a failing run shorter for as long as it violates the same property: leaves faults out, shortens those
- * that remain, and takes away features, clients, nodes, load and time. The same failure gives the same shorter plan.
+ * Shrinks the plan of a failing run, keeping only the changes after which it still violates the same property. It
+ * removes faults, shortens the remaining ones, and reduces features, clients, nodes, load and duration. The same
+ * failure always gives the same result.
  */
 export function shrink(failure: RunResult, run: TryPlan, options: ShrinkOptions = {}): Promise<ShrinkResult> {
   return shrinkPlan(failure, run, {
@@ -29,7 +30,7 @@ export function shrink(failure: RunResult, run: TryPlan, options: ShrinkOptions 
   });
 }
 
-/** Leaves out events, the last first, and then features. */
+/** Tries to remove events, starting with the last one, and then tries to turn off features. */
 async function simplifyFeatures(search: ShrinkSearch<Plan>): Promise<void> {
   const { features } = search.plan;
   if (features === undefined) return;
@@ -85,7 +86,7 @@ async function simplifyLoads(search: ShrinkSearch<Plan>): Promise<void> {
       if (await search.stillFails({ transactionLoad: { ...transactionLoad, clients } })) break;
 }
 
-/** Shows whether the failure needs the distance, the slow disks, or neither. */
+/** Tries the site without its network distance and without its slow disks, to show whether the failure needs them. */
 async function simplifySite(search: ShrinkSearch<Plan>): Promise<void> {
   for (const quick of [{ regions: 1, roundTripMs: 0 }, { syncMs: 1 }]) {
     const { site } = search.plan;

@@ -34,8 +34,8 @@ export interface SimulateOptions {
 }
 
 /**
- * The checker's budget, in readings of its clock, after which the verdict is unknown. It measures effort, not
- * time.
+ * The checker's budget, counted in readings of its clock, so that it measures effort instead of time. If the budget
+ * runs out, the verdict is unknown.
  */
 const CHECKER_EFFORT = 20_000;
 const CHECKER_BYTES = 256 * 1024 * 1024;
@@ -106,7 +106,8 @@ function playClients(world: StoreWorld): Promise<ClusterRunResult<Plan>> {
     judge: () => {
       watchers.end();
       const unknown = world.violation === null ? judge(world, recorder, watchers) : null;
-      // Last, so that this property names only what the other checks have missed.
+      // This check comes last, so that `strict-serializable` is reported only for bugs that the other checks have
+      // missed.
       if (world.violation === null) clients.judgeTransactions();
       return unknown;
     },

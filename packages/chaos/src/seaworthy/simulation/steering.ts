@@ -7,14 +7,16 @@ interface TraitStats {
   readonly reached: Map<string, number>;
 }
 
-/** A trait begins as if it had found something new in about one run, so that each is tried. */
+/** Each trait starts with a score as if it had found something new in about one run, so that every trait gets tried. */
 const PRIOR_STEPS = 30_000;
 
 /**
- * Coverage-guided seed selection: prefers plans that are likely to reach rarely covered points (a fault in a
- * phase of the protocol, or an event). Each point is worth 1, shared among the runs that reached it. A plan's
- * score is the mean of what its traits have earned per step. Plans are only chosen, never changed, so a seed
- * alone replays its run.
+ * Coverage-guided seed selection. It prefers plans that are likely to reach rarely covered points. A point is either an
+ * event, or a fault in a particular phase of the protocol.
+ *
+ * Each point is worth 1, which is divided among the runs that reached it. A trait of a plan, such as a setting or a
+ * kind of fault, earns what the runs with that trait have earned. A plan's score is the mean of its traits' earnings
+ * per step. Plans are only chosen and never changed, so the seed alone is enough to replay a run.
  */
 export class Steering {
   readonly #reached = new Map<string, number>();
@@ -32,7 +34,7 @@ export class Steering {
     }
   }
 
-  /** The most promising plan; of equal ones, the first. */
+  /** Returns the plan with the highest score. In a tie, the first such plan wins. */
   choose(plans: readonly Plan[]): Plan {
     const promises = plans.map((plan) => {
       const traits = traitsOf(plan);
@@ -55,7 +57,10 @@ function countEach(counts: Map<string, number>, names: readonly string[]): void 
   for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1);
 }
 
-/** Each setting with its value, each kind of fault with how often it comes, and the moments that faults wait for. */
+/**
+ * The traits of a plan: each setting with its value, each kind of fault with its frequency, and the trigger points that
+ * faults wait for.
+ */
 function traitsOf({ seed: _, faults, link, limits, load, keysLoad, ...settings }: Plan): string[] {
   const kinds = new Map<string, number>();
   countEach(

@@ -25,7 +25,7 @@ export class StoreProgram implements Program<KvServer> {
   readonly #accessLoad: AccessLoad | undefined;
   readonly #compareEveryMs: number;
   readonly #scrubEveryMs: number | undefined;
-  /** Called when a server reports that the members' states differ, or that it could not hash its own. */
+  /** Called when a server reports that the members' states differ, or that it could not hash its own state. */
   onDiverged: (message: string) => void = () => undefined;
   /** Called when a server's scrubbing reports damage on `host`. */
   onDamageFound: (host: string, message: string) => void = () => undefined;
@@ -70,7 +70,7 @@ export class StoreProgram implements Program<KvServer> {
     return server.status(true)?.stateHash;
   }
 
-  /** Where in-memory connections to `node` end; null while it does not run. */
+  /** The API that serves in-memory connections to `node`. Null while the node is not running. */
   nativeOf({ host, process }: StoreNode): NativeApi | null {
     return process === null ? null : (this.#natives.get(host) ?? null);
   }

@@ -16,7 +16,7 @@ import { nothingExercised } from './tally.ts';
 interface OpenConnection {
   readonly node: number;
   readonly connection: Connection;
-  /** Whether an answer was lost, so that no later one may arrive. */
+  /** Whether an answer on this connection was lost. No later answer may then be delivered. */
   hasGap: boolean;
 }
 
@@ -41,7 +41,7 @@ export class StoreWorld extends World<KvServer, Plan> {
       if (this.nodes.find((node) => node.host === host)?.damaged === false)
         this.violate('false-damage', `${host} found damage on a disk without an injected fault: ${message}`);
     };
-    // A restore or a recovery begins another log.
+    // No contract checks in these plans, because a restore or a recovery starts a different log.
     if ((features ?? accessLoad) === undefined) program.checks = new ContractChecks(this);
     if (options.plan.hasAudits === true && program.checks !== null && this.connections === null)
       program.audits = new Audits(this, program.checks.reference);
@@ -77,7 +77,8 @@ export class StoreWorld extends World<KvServer, Plan> {
         delayMs: () => this.clientDelayMs(),
         reaches: () => !this.#breaks(entry),
         losesAnswer: () => (entry.hasGap ||= this.losesAnswers),
-        // A node that stops would wait for a silent connection with a timer, which an audit takes for a leak.
+        // Otherwise a stopping node would keep a timer for a silent connection, and an audit would mistake that timer
+        // for a leak.
         resetsServer: this.audits !== null,
       },
       client,

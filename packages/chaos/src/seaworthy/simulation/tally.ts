@@ -88,7 +88,7 @@ export class Tally {
     this.crashed.push({ seed, reason });
   }
 
-  /** A digest of all traces, in the order of their seeds: the same runs give the same, whenever and wherever. */
+  /** A digest of all traces, in seed order. The same runs give the same digest on any machine and at any time. */
   get digest(): string {
     const hash = createHash('sha256');
     const traces = [...this.#traces].sort(([one], [other]) => one - other);
@@ -96,7 +96,7 @@ export class Tally {
     return hash.digest('hex');
   }
 
-  /** Runs end in any order; the report must not depend on it. */
+  /** Sorts the lists by seed. Runs finish in any order, and the report must not depend on that order. */
   sort(): void {
     for (const list of [this.failures, this.unknown, this.crashed]) list.sort((a, b) => a.seed - b.seed);
   }

@@ -72,7 +72,7 @@ function run(events: readonly HistoryEvent[], more: Partial<RunCheckInput> = {})
 }
 
 describe('checkRun', () => {
-  it('calls a run valid in which everything went well, and counts what happened', () => {
+  it('judges a run valid if everything went well, and counts its operations', () => {
     const results = run(good);
     expect(results.reasons).toEqual([]);
     expect(results.verdict).toBe('valid');
@@ -96,14 +96,14 @@ describe('checkRun', () => {
     ]);
   });
 
-  it('measures a recovery by a write, not by a read', () => {
+  it('measures the recovery time up to the first successful write, not the first read', () => {
     const recovery = { faultId: 'f1', kind: 'partition-leader' };
     expect(run(good).recoveries).toEqual([{ ...recovery, milliseconds: null }]);
     const written = history([9.25, put(0, 'invoke', 'c')], [9.5, put(0, 'ok', 'c')]);
     expect(run(joined(good, written)).recoveries).toEqual([{ ...recovery, milliseconds: 2500 }]);
   });
 
-  it('calls a stale read invalid, and names the operations', () => {
+  it('judges a run with a stale read invalid, and names the operations involved', () => {
     const stale = history(
       [1, put(0, 'invoke', 'a')],
       [2, put(0, 'ok', 'a')],
@@ -120,7 +120,7 @@ describe('checkRun', () => {
     expect(results.reasons[0]).toMatch(/not linearizable: process 2's read .* returned "a"/);
   });
 
-  it('calls a run invalid whose nodes broke an invariant, whatever the clients saw', () => {
+  it('judges a run invalid if its nodes broke an invariant, whatever the clients saw', () => {
     const logs = [
       { node: 'n1', events: [{ type: 'role' as const, role: 'leader', term: 1, leader: 'n1' }] },
       { node: 'n2', events: [{ type: 'role' as const, role: 'leader', term: 1, leader: 'n2' }] },
@@ -140,13 +140,13 @@ describe('checkRun', () => {
     ],
     ['nodes that should log and do not', { hasRaftLogs: true }, /no node logged any/],
     ['trouble', { troubles: ['the run was interrupted'] }, /interrupted/],
-  ])('concludes nothing after %s', (_, more, reason) => {
+  ])('gives the verdict unknown after %s', (_, more, reason) => {
     const results = run(good, more);
     expect(results.verdict).toBe('unknown');
     expect(results.reasons.join('\n')).toMatch(reason);
   });
 
-  it('concludes nothing when no fault took effect', () => {
+  it('gives the verdict unknown if no fault took effect', () => {
     const skipped = good.map((event) =>
       event.process === 'nemesis' && event.f !== 'note'
         ? {
@@ -178,7 +178,7 @@ describe('checkRun', () => {
     ],
     ['each kind of a group', ['membership'], ['member-remove', 'member-replace', 'member-empty']],
     ['nothing more for a family that had a member', ['partition', 'member'], []],
-  ])('demands %s', (_, nemeses, missed) => {
+  ])('checks that the requested faults took effect, and demands %s', (_, nemeses, missed) => {
     const more = ['partition-one-way', 'member-add'].flatMap((kind) =>
       history([10, fault('start', kind, { kind })], [11, fault('stop', kind, { kind })]),
     );
@@ -198,7 +198,7 @@ describe('checkRun', () => {
     ]);
   });
 
-  it('marks a fault as installed once there is evidence, and drops its earlier reason for doubt', () => {
+  it('marks a fault as installed once there is evidence of its effect, and drops the reason why it was indeterminate', () => {
     const seen = history(
       [1, fault('start', 'f1', { status: 'indeterminate', reason: 'no effect was observed' })],
       [2, fault('stop', 'f1', { evidence: '12 packets were dropped' })],
@@ -208,7 +208,7 @@ describe('checkRun', () => {
     expect(window).not.toHaveProperty('reason');
   });
 
-  it('expects no election of a system whose primary keeps its role when it is cut off', () => {
+  it('does not expect an election in a system whose primary keeps its role when it is cut off', () => {
     const measured = { keepsRole: true };
     const cut = history([10, fault('start', 'f1')], [11, fault('stop', 'f1', { measured })]);
     expect(
@@ -221,12 +221,12 @@ describe('checkRun', () => {
     ).toEqual([]);
   });
 
-  it('concludes nothing when the leader was cut off and no other was elected', () => {
+  it('gives the verdict unknown if the leader was cut off and no other leader was elected', () => {
     const results = run(good.filter((event) => !(event.process === 'nemesis' && event.f === 'note')));
     expect(results.reasons).toEqual(['the leader was partitioned away, but no other leader was elected']);
   });
 
-  it('concludes nothing when a leader that was cut off remained the leader', () => {
+  it('gives the verdict unknown if a leader that was cut off remained the leader', () => {
     const untouched = good.map((event) =>
       event.process === 'nemesis' && event.f === 'stop'
         ? { ...event, value: { ...(event.value as FaultRecord), measured: { leadsAsBefore: true } } }
@@ -238,14 +238,14 @@ describe('checkRun', () => {
     });
   });
 
-  it('concludes nothing when the cluster had not fully recovered at the end', () => {
+  it('gives the verdict unknown if the cluster had not fully recovered at the end', () => {
     const ending = { states: [], missing: ['n2 is no member and still runs'] };
     expect(run(good, { ending }).reasons).toEqual([
       'the cluster did not recover completely: n2 is no member and still runs',
     ]);
   });
 
-  it('concludes nothing when a function never succeeded', () => {
+  it('gives the verdict unknown if one kind of operation never succeeded', () => {
     const results = run([
       ...good,
       ...history(

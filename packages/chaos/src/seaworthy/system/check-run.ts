@@ -15,17 +15,19 @@ export interface RunCheckInput {
   readonly model: ModelName;
   /** What the run must have done to be conclusive. */
   readonly demands: RunRequirements;
-  /** Whether the nodes log the events of Raft; otherwise nothing is concluded from their silence. */
+  /**
+   * Whether the nodes log their Raft events. If they do not, the absence of such events is not held against the run.
+   */
   readonly hasRaftLogs: boolean;
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
-  /** How the cluster was left, where that is known. */
+  /** The final state of the cluster, if it is known. */
   readonly ending?: FinalState | undefined;
 }
 
 /**
- * Runs all checkers on the records of a run and combines their verdicts. A history that names its built-in workload is
- * judged by the checkers of that one, and any other by `model`.
+ * Runs all checkers on the records of a run, and combines their verdicts. If the history names a built-in workload,
+ * that workload's checkers judge it. Any other history is judged by `model`.
  */
 export function checkRun(input: RunCheckInput, options: LinearizabilityOptions = {}): Results {
   const { demands: requirements } = input;

@@ -6,12 +6,12 @@ import { sendHttp } from '../../runner/clients/json-http-client.ts';
 
 /** How the runner's monitor and nemesis connect to the servers of a Seaworthy cluster. */
 export interface ServerConnector {
-  /** Gets a document from a server; rejects if it has none. */
+  /** Fetches a JSON document from a server. Rejects if the server does not return one. */
   getJson(url: string, signal: AbortSignal): Promise<unknown>;
   openClient(clientUrls: readonly string[]): Client;
 }
 
-/** The runner polls each node ten times a second, so it keeps its connections. */
+/** Keeps connections alive, because the runner polls each node ten times a second. */
 const agent = new Agent({ keepAlive: true });
 
 /** Without TLS or credentials. */

@@ -27,7 +27,7 @@ afterEach(() => {
   }
 });
 
-/** A node that gives these answers, one after another, the last one for ever. */
+/** A fake node that gives these answers in order, and then keeps repeating the last one. */
 async function node(id: string, ...answers: Answer[]): Promise<NodeAddress & { asked: Asked[] }> {
   const asked: Asked[] = [];
   const server = createServer((request, response) => {
@@ -116,7 +116,7 @@ describe('HttpClient', () => {
       { type: 'info', error: 'HTTP status 502' },
     ],
     ['a success of no known form', put, ok({}), {}],
-  ])('understands %s', async (what, operation, answer, expected) => {
+  ])('interprets %s correctly', async (what, operation, answer, expected) => {
     const invoke = await open([await node('n1', answer)]);
     if (what === 'a success of no known form') await expect(invoke(operation)).rejects.toThrow();
     else expect(await invoke(operation)).toMatchObject({ node: 'n1', ...expected });

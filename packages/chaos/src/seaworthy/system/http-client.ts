@@ -34,9 +34,12 @@ const errorAnswer = z.object({
 /** Codes that leave open whether a write took effect. */
 const INDETERMINATE_CODES = new Set(['outcome_unknown', 'internal']);
 
-/** A client of Seaworthy's HTTP API, or of any store that answers as it does. It uses one node at a time and follows `not_leader`. */
+/**
+ * A client of Seaworthy's HTTP API, or of any store that gives the same responses. It uses one node at a time, and
+ * follows `not_leader` redirects.
+ */
 export class HttpClient extends JsonHttpClient {
-  /** Default: Seaworthy's routes, and the network and the clock of this computer. */
+  /** By default, the client uses Seaworthy's routes, and this computer's real network and clock. */
   constructor(settings: HttpClientSettings = {}) {
     super({ ...settings, dialect: settings.dialect ?? SEAWORTHY_DIALECT, readRedirect });
   }

@@ -11,14 +11,14 @@ export interface LibraryCallsOptions {
   /** Creates a separate client for a lock, so that its holder can disappear without releasing it. */
   readonly create: () => Client;
   readonly lockTimeoutMs: number;
-  /** Default: the computer's. */
+  /** Default: the system clock. */
   readonly clock: Pick<ClientClock, 'schedule'> | undefined;
 }
 
 /** How long a poll waits for events of a watch. */
 const WATCH_MS = 300;
 
-/** Operations on ordered keys as users of the client library write them. */
+/** Performs operations on ordered keys in the way that users of the client library would. */
 export class LibraryCalls {
   readonly #options: LibraryCallsOptions;
   #watch: OpenWatch | null = null;
@@ -72,7 +72,10 @@ export class LibraryCalls {
     return { did: 'txn', succeeded, revision, results: partsOf(results) };
   }
 
-  /** The library reports the revision of a range only with its keys, so an empty range has none. */
+  /**
+   * The library reports the revision of a range read only together with its keys, so the result for an empty range has
+   * no revision.
+   */
   async #read(
     { plan, isLocal = false }: Extract<KeysRequest, { do: 'read' }>,
     signal: AbortSignal,
@@ -162,6 +165,6 @@ export class LibraryCalls {
 }
 
 function rangeOf(range: KeysRange): { prefix?: string; from?: string | undefined; to?: string | undefined } {
-  // A single key is the range from it to its immediate successor.
+  // A single key is expressed as the range from that key to its immediate successor.
   return typeof range === 'string' ? { from: range, to: `${range}\0` } : range;
 }

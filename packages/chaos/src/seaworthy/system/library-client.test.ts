@@ -9,7 +9,7 @@ let server: Server;
 let clientUrl: string;
 
 beforeEach(async () => {
-  // Takes connections and says nothing.
+  // This server accepts connections, but never responds.
   server = createServer((socket) => socket.on('error', () => undefined).resume());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   clientUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;

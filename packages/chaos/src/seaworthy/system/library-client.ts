@@ -37,13 +37,16 @@ type Settings = Pick<
   | 'password'
 >;
 
-/** A function that reads with `get`, a function that reads with `list`, and a plan. */
+/**
+ * The forms in which a transaction is sent: as a function that reads with `get`, as a function that reads with `list`,
+ * or as a plan.
+ */
 const FORMS = ['function', 'range', 'plan'] as const;
 type Form = (typeof FORMS)[number];
 
 /**
- * Reaches a Seaworthy cluster the way its users do: through the client library, which follows the leader and repeats
- * writes within a session.
+ * Connects to a Seaworthy cluster as its users do, through the client library. The library follows the leader, and
+ * retries writes within a session.
  */
 export class LibraryClient implements TestClient {
   readonly #settings: Settings;
@@ -53,9 +56,9 @@ export class LibraryClient implements TestClient {
   #transactions = 0;
 
   /**
-   * `settings` may replace the clock, the random source and the network. With `discover`, the client learns
-   * of further nodes from the known ones, whose advertised addresses must be reachable by clients.
-   * `lockTimeoutMs`: by default, a lock is awaited for as long as one request.
+   * `settings` may replace the clock, the random source and the network. With `discover`, the client learns about
+   * further nodes from the nodes that it knows. The addresses that the nodes advertise must then be reachable by
+   * clients. `lockTimeoutMs` is how long to wait for a lock, and defaults to the timeout of one request.
    */
   constructor(settings: Settings = {}, lockTimeoutMs?: number) {
     this.#settings = settings;
@@ -106,7 +109,7 @@ export class LibraryClient implements TestClient {
     }
   }
 
-  /** Transactions take each of the `FORMS` in turn. The completion says which, as `form`. */
+  /** Successive transactions cycle through the `FORMS`. The completion's `form` field says which form was used. */
   async transact(
     transaction: StoreTransaction,
     signal: AbortSignal,
@@ -184,7 +187,10 @@ async function runPlan(client: Client, transaction: StoreTransaction, signal: Ab
   return stepsOf(results.map((result) => (result.did === 'get' ? result.items[0]?.text : undefined)));
 }
 
-/** The library repeats the function only after an attempt that wrote nothing, and returns the result of the last. */
+/**
+ * Runs the transaction as a function. The library retries the function only after an attempt that wrote nothing, and
+ * returns the result of the last attempt.
+ */
 function runFunction(
   client: Client,
   transaction: StoreTransaction,
@@ -205,7 +211,10 @@ async function readByGet(draft: Draft, key: string): Promise<string | undefined>
   return (await draft.get(key))?.text;
 }
 
-/** Only the condition on the range protects the read of a missing key: a later insertion is a phantom. */
+/**
+ * Reads a key by listing its prefix. If the key is missing, only the transaction's condition on the range protects this
+ * read, so this tests that a later insertion (a phantom) is detected.
+ */
 async function readByList(draft: Draft, key: string): Promise<string | undefined> {
   let text: string | undefined;
   for await (const item of draft.list({ prefix: key })) if (item.key === key) text = item.text;

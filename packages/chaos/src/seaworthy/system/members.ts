@@ -7,7 +7,7 @@ import { PLAIN_CONNECTOR, type ServerConnector } from './connector.ts';
 
 const digest = z.object({ node: z.string(), applied: z.int(), stateHash: z.string() });
 
-/** The members of a Seaworthy cluster, by way of its client library. */
+/** The membership operations of a Seaworthy cluster, performed through its client library. */
 export function memberOperations(connector: ServerConnector): MemberOperations {
   const withClient = async <Answer>(
     clientUrls: readonly string[],

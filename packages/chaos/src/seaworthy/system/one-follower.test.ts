@@ -59,7 +59,7 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-/** The leader and two followers. */
+/** Waits for a leader, and returns its id and the ids of the two followers. */
 async function cast(): Promise<[leader: string, follower: string, other: string]> {
   const leader = await until('a leader', () =>
     IDS.find((id) => servers.get(id)?.status()?.role === 'leader'),
@@ -69,7 +69,7 @@ async function cast(): Promise<[leader: string, follower: string, other: string]
   return [leader, follower, other];
 }
 
-/** Transfers leadership to another node and stops that one, so that the remaining two hold an election. */
+/** Transfers leadership to `heir` and then stops `heir`, so that the remaining two nodes hold an election. */
 async function upset(leader: string, heir: string): Promise<void> {
   await servers.get(leader)?.node?.transferLeadership(heir as NodeId);
   await until(`${heir} to lead`, () => servers.get(heir)?.status()?.role === 'leader');
@@ -101,8 +101,8 @@ const sorted = (list: string): string[] =>
     .filter(Boolean)
     .sort((a, b) => Number(a) - Number(b));
 
-describe('clients that reach one follower, and no address that servers advertise', () => {
-  it('do everything with the library, and append once while leaders change', async () => {
+describe('clients that can reach only one follower, and none of the advertised addresses,', () => {
+  it('can perform every operation through the library, and each append takes effect once while leaders change', async () => {
     const [leader, follower, other] = await cast();
     await using client = await connect({ endpoints: endpoints.get(follower) ?? '', timeoutMs: 30_000 });
     await client.put('k', 'a');
@@ -117,9 +117,9 @@ describe('clients that reach one follower, and no address that servers advertise
     expect(sorted((await client.get('list'))?.text ?? '')).toEqual(numbers);
   });
 
-  it('work over HTTP too', async () => {
+  it('can also work over HTTP', async () => {
     const [leader, follower, other] = await cast();
-    /** Asks again until there is an answer, as a session allows. */
+    /** Retries until there is an answer. The session makes that safe. */
     const send = async (
       path: string,
       method: string,

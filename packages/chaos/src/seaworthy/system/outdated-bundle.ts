@@ -2,7 +2,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 const BUNDLED_PACKAGES = ['core', 'transport-ws', 'storage-fs', 'replica', 'client', 'kv-server'];
-/** Tests are not bundled, and each build rewrites the generated files. */
+/** Files that do not count as sources. Tests are not bundled, and generated files are rewritten by every build. */
 const NOT_A_SOURCE = /\.(test|generated)\./;
 
 /**

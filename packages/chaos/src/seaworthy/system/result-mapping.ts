@@ -12,13 +12,13 @@ export const TEXT: Encoding<string> = {
   value: (text) => encoder.encode(text),
 };
 
-/** A key as the library gives it. */
+/** Converts an item from the client library. */
 export function fromLibrary(item: KeyValue): Item {
   const { key, text: value, createRevision, modRevision, version, lease } = item;
   return { key, value, createRevision, modRevision, version, lease };
 }
 
-/** A key as it comes over the wire. */
+/** Converts an item from the wire format. */
 export function fromWire({ key, value, ...history }: KeyItem): Item {
   return { key: decoder.decode(key), value: decoder.decode(value), ...history };
 }

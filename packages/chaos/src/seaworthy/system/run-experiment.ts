@@ -16,9 +16,9 @@ export const SEAWORTHY_EXTENSIONS: RunExtensions = {
 };
 
 /**
- * Runs an experiment from the first process to the verdict. Whatever happens on the way, every fault is undone, the
- * environment is stopped, and what was recorded is kept and checked. Rejects if no leader came up, the
- * environment failed, or a client returned what cannot be recorded.
+ * Runs an experiment, from starting the first process to giving the verdict. Whatever happens, every fault is undone,
+ * the environment is stopped, and the recorded data is kept and checked. Rejects if no leader was elected, if the
+ * environment failed, or if a client returned a result that cannot be recorded.
  */
 export async function runExperiment(experiment: Experiment, options: RunOptions): Promise<RunOutcome> {
   return await executeExperiment(experiment, options, SEAWORTHY_EXTENSIONS);

@@ -19,8 +19,8 @@ export class SeaworthyClient implements TestClient {
   #client: LibraryClient | HttpClient | undefined;
 
   async open(context: ClientContext): Promise<void> {
-    // A lock takes three requests in a row, and the timeout of a single request is too short for them on a busy
-    // machine.
+    // Acquiring a lock takes three sequential requests. On a busy machine, the timeout of a single request is too short
+    // for all three.
     const lockTimeoutMs = 2.5 * context.timeoutMs;
     this.#client =
       context.routing === 'follow' ? new LibraryClient({ discover: true }, lockTimeoutMs) : new HttpClient();

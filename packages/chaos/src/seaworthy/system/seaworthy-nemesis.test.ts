@@ -15,7 +15,7 @@ it("Seaworthy's nemesis has two default faults that the general nemesis lacks", 
   ]);
 });
 
-it('leaves the repetitions of kills and sequences to a thorough run, which other systems have by default', async () => {
+it("Seaworthy's nemesis repeats kills and sequences only in a thorough run, while the general nemesis repeats them by default", async () => {
   const countsOf = async (given: Nemesis): Promise<number[]> => {
     const plan = await given.planIn?.(new Cluster(), { seed: 1, timeLimitSeconds: 120, isOpenEnded: true });
     return ['kill', 'sequence-lagging'].map(
@@ -30,7 +30,7 @@ it('leaves the repetitions of kills and sequences to a thorough run, which other
 it.each([
   [{}, true],
   [{ stopAtFirstViolation: false }, false],
-])('with the options %o, whether its default run stops at a lost write is %s', async (options, stops) => {
+])("with the options %o, Seaworthy's default nemesis stops the run at a lost write: %s", async (options, stops) => {
   const setUp = ({ store }: Cluster): unknown => setTimeout(() => store.forget(), 20_000);
   const { experiment, results } = await run(
     { setUp, ...options },
@@ -40,7 +40,7 @@ it.each([
   expect(experiment.stoppedAtSeconds !== undefined).toBe(stops);
 });
 
-it('lets clients reach a replaced leader while its monotonic clock is slow, and resets that clock', async () => {
+it("Seaworthy's nemesis lets clients reach a deposed leader while its monotonic clock is slow, and then resets that clock", async () => {
   const slow = new Set<string>();
   let isAsked = false;
   const setUp = (cluster: Cluster): void => {

@@ -3,7 +3,7 @@ import type { Nemesis } from '../../runner/nemesis/interface/nemesis.ts';
 import { makeNemesis, type NemesisOptions } from '../../runner/nemesis/make-nemesis.ts';
 import { DEFAULTS } from '../../util/defaults.ts';
 
-/** The nemesis of Seaworthy's own runs: unless faults are named, two of them overlap. */
+/** The nemesis for Seaworthy's own runs. By default two faults overlap, unless specific faults are named. */
 export function seaworthyNemesis(options: NemesisOptions = {}): Nemesis {
   return makeNemesis(
     {

@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import type { NodeContext } from '../../runner/environment/system.ts';
 import { seaworthyServer } from './server.ts';
 
-it("keeps the settings of the runner's shell from the servers, but not those of the test", () => {
+it("servers get the settings that the test gives, but do not inherit those of the runner's shell", () => {
   vi.stubEnv('SEAWORTHY_SYNC', 'none');
   vi.stubEnv('SEAWORTHY_LOG_LEVEL', 'error');
   onTestFinished(() => void vi.unstubAllEnvs());

@@ -14,12 +14,12 @@ import { hasOutdatedBundle } from './outdated-bundle.ts';
 import { checkRaftLogs } from './raft-log/invariants.ts';
 import { fetchStatus } from './status.ts';
 
-// Declared here because its result is a type of the server, which the general runner must not import.
+// `look` is declared here because it returns one of the server's types, which the general runner must not import.
 declare module '../../runner/environment/system.ts' {
   interface SystemUnderTest {
     /**
-     * The node's report for the live page, with the events after number `since`. Missing if the system has
-     * none.
+     * Fetches the node's report for the live page, with the events after event number `since`. Absent if the system
+     * provides no such reports.
      */
     look?(clientUrl: string, since: number, signal: AbortSignal): Promise<NodeReport>;
   }
@@ -38,15 +38,15 @@ export interface SeaworthyServerOptions {
   readonly heartbeatMs?: number;
   /** The program to start instead of the packaged daemon. */
   readonly program?: string;
-  /** More flags, as the daemon reads them. */
+  /** Additional command-line flags for the daemon. */
   readonly flags?: readonly string[];
   /** More environment variables. */
   readonly env?: Readonly<Record<string, string>>;
   /** How the runner connects to the servers. Default: without TLS. */
   readonly reach?: ServerConnector;
-  /** @internal Set if a node may start from a compile cache, which images before 0.3.0 lack. */
+  /** @internal Set if a node may start from a compile cache. Images before 0.3.0 have no such cache. */
   readonly usesCompileCache?: boolean;
-  /** @internal As that of `ContainerSpec`. */
+  /** @internal See `keepsNetwork` in `ContainerSpec`. */
   readonly keepsNetwork?: boolean;
 }
 
@@ -82,7 +82,8 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
       ? {}
       : {
           container: {
-            // Lazy, since it may bundle the server, which a run without containers does not need.
+            // This is a getter because it may have to bundle the server, and a run without containers does not need
+            // that.
             get image() {
               return { ...packagedImage(), target: 'chaos' };
             },
@@ -108,7 +109,10 @@ export function seaworthyServer(options: SeaworthyServerOptions = {}): SystemUnd
   };
 }
 
-/** Empties the `SEAWORTHY_*` variables that a server would inherit from this process, which would silently reconfigure it. */
+/**
+ * Returns empty values for the `SEAWORTHY_*` variables of this process. A server would otherwise inherit them, and be
+ * silently reconfigured.
+ */
 export function clearedSettings(): Record<string, string> {
   const names = Object.keys(process.env).filter((name) => name.startsWith('SEAWORTHY_'));
   return Object.fromEntries(names.map((name) => [name, '']));
@@ -129,12 +133,15 @@ function serverPackage(): string {
 
 let isOutdated: boolean | undefined;
 
-/** Decided once, so that a node restarts with the same program. */
+/** The result is cached, so that a node always restarts with the same program. */
 function isBundleOutdated(): boolean {
   return (isOutdated ??= hasOutdatedBundle(join(serverPackage(), '..', '..')));
 }
 
-/** The program that starts from a compile cache, unless a checkout lacks it or has newer sources. */
+/**
+ * The launcher that starts the server from a compile cache. Undefined if the checkout lacks the launcher, or has
+ * sources that are newer than it.
+ */
 function currentLauncher(): string | undefined {
   const launcher = join(serverPackage(), 'dist', 'command', 'launch.cjs');
   const isCurrent =
@@ -156,13 +163,19 @@ export async function runServerCommand(...args: readonly string[]): Promise<void
   await runIn(LOCAL_SHELL, [process.execPath, packagedServer(), ...args]);
 }
 
-/** Returns whether the bundle is current. Bundling here takes seconds; within the image it takes minutes, and a registry. */
+/**
+ * Rebuilds the bundle if it is outdated, and returns whether it is now current. Bundling here takes seconds. Inside the
+ * image build it would take minutes, and would need a package registry.
+ */
 function renewBundle(root: string, repository: string): boolean {
   if (!hasOutdatedBundle(repository)) return true;
   return runCommandSync([process.execPath, join(root, 'bundle.mjs')], { timeoutMs: BUNDLE_MS }).code === 0;
 }
 
-/** The image is built of the bundled server, or, in a checkout without a current one, of the whole repository. */
+/**
+ * The image is built from the bundled server. In a checkout without a current bundle, it is built from the whole
+ * repository instead.
+ */
 function packagedImage(): { readonly dockerfile: string; readonly context: string } {
   const root = serverPackage();
   const [bundle, repository] = [join(root, 'bundle'), join(root, '..', '..')];

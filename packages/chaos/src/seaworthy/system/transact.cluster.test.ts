@@ -40,7 +40,7 @@ async function startOneServer(): Promise<string> {
   return url;
 }
 
-it.each(TRANSACTION_MODELS)('%s is strict serializable with all APIs on the same keys', async (model) => {
+it.each(TRANSACTION_MODELS)('the workload %s is strictly serializable when all APIs use the same keys', async (model) => {
   const clientUrl = await startOneServer();
   const workload = workloads[model]({ keys: 3 });
   const recorder = new Recorder(null);
@@ -48,7 +48,7 @@ it.each(TRANSACTION_MODELS)('%s is strict serializable with all APIs on the same
   const limited = { ...workload, generator: gen.limit(200, workload.generator) };
   const runner = new WorkloadRunner({
     groups: [{ workload: limited, processes: 6, ratePerSecond: 1e6 }],
-    // By their routings, processes 0 and 2 use the library, and 1 and 3 HTTP.
+    // Because of their routings, processes 0 and 2 use the library, and processes 1 and 3 use HTTP.
     connector: testClientConnector(() => (made++ < 4 ? new SeaworthyClient() : new EtcdClient()), 60_000),
     recorder,
     seed: 1,

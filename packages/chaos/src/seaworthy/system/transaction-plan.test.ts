@@ -7,7 +7,10 @@ import { TransactionGenerator } from '../../runner/generators/transaction-genera
 import type { KeysAction } from '../../runner/history/transaction.ts';
 import { planOf } from './transaction-plan.ts';
 
-/** What each action finds in a store that, like Seaworthy, refuses to change a key twice. */
+/**
+ * Applies the actions to a fake store, and returns what each of them read. Like Seaworthy, this store refuses to change
+ * a key twice.
+ */
 function apply(store: Map<string, string>, actions: readonly KeysAction[]): (string | undefined)[] {
   const changed = new Set<string>();
   const write = (key: string, text: string): undefined => {
@@ -22,7 +25,7 @@ function apply(store: Map<string, string>, actions: readonly KeysAction[]): (str
   });
 }
 
-it.each(TRANSACTION_MODELS)('a plan of %s reads and writes what its steps do one by one', async (model) => {
+it.each(TRANSACTION_MODELS)('a plan for a %s transaction reads and writes the same values as running its steps one by one', async (model) => {
   const generator = new TransactionGenerator(model, { keys: 2, writesPerKey: 6, maxSteps: 7 });
   const random = new SeededRandom(1);
   const [planned, stepped] = [new Map<string, string>(), new Map<string, string>()];
@@ -39,7 +42,7 @@ it.each(TRANSACTION_MODELS)('a plan of %s reads and writes what its steps do one
   expect(planned).toEqual(stepped);
 });
 
-it('damaged text is read as a value that no client wrote', () => {
+it('readStep reads damaged text as a value that no client wrote', () => {
   expect(readStep('list-append', 1, '1\n2x\n3\n')).toEqual(['r', 1, [1, '2x', 3]]);
   expect(readStep('list-append', 1, '')).toEqual(['r', 1, ['']]);
   expect(readStep('rw-register', 1, 'null')).toEqual(['r', 1, 'null']);

@@ -4,16 +4,19 @@ import type { StoreTransaction } from '../../runner/clients/client.ts';
 import { readStep, storedKey, textAfter } from '../../runner/clients/stored-transaction.ts';
 import type { KeysAction } from '../../runner/history/transaction.ts';
 
-/** A transaction of `list-append` or `rw-register` as one plan of Seaworthy. */
+/** A `list-append` or `rw-register` transaction, expressed as a single Seaworthy transaction plan. */
 export interface TransactionPlan {
   readonly plan: { readonly then: readonly KeysAction[] };
-  /** The steps with what they read, from the text that each action of the plan found. */
+  /**
+   * Returns the transaction's steps with the values that they read. `found` holds the text that each action of the plan
+   * found.
+   */
   readonly stepsOf: (found: readonly (string | undefined)[]) => Step[];
 }
 
 /**
- * A plan may change a key only once, so the last write of a key stands for all of them. A read between two writes is
- * what the store had, with the earlier writes applied to it.
+ * A plan may change a key only once, so all writes to a key are combined into the last one. The result of a read
+ * between two writes is computed by applying the earlier writes to the stored value.
  */
 export function planOf({ model, steps }: StoreTransaction): TransactionPlan {
   const actions: KeysAction[] = [];

@@ -17,13 +17,17 @@ import type { Item, KeysAnswer, KeysRequest, WatchEvent } from '../../runner/his
 import type { KeysPlan, KeysRange } from '../../runner/history/transaction.ts';
 import { fromWire, outcomesOf, TEXT } from './result-mapping.ts';
 
-/** Sends a request to one server; null means that it did not arrive, undefined that no reply came. */
+/**
+ * Sends a request to one server. Resolves with null if the request did not arrive, and with undefined if no reply came.
+ */
 export type SendRequest = (request: Request) => Promise<Reply | null | undefined>;
 
 /** How long the server holds a watch request that has no events. */
 const WATCH_MS = 300;
 
-/** Operations on ordered keys as raw requests to one server, so that the history has each reply unaltered. */
+/**
+ * Performs operations on ordered keys as raw requests to one server, so that the history records each reply unaltered.
+ */
 export class WireCalls {
   readonly #send: SendRequest;
   /** The next revision of each watch. Watches are few, so entries are never removed. */
@@ -73,7 +77,7 @@ export class WireCalls {
     return reply?.ok === true ? { type: 'ok', answer: answerOf(reply.answer) } : failureOf(reply, true);
   }
 
-  /** Reads a range page by page, all at the revision of the first. */
+  /** Reads a range page by page. All pages are read at the revision of the first page. */
   async #readPages(
     action: Extract<NonNullable<KeysPlan['then']>[number], { get: KeysRange }>,
     isLocal: boolean,

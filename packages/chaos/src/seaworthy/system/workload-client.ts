@@ -113,7 +113,8 @@ export function seaworthyWorkloadClient(workload: string): Client {
   return (node, { nodes, timeoutMs }) => {
     const store = createClient({
       endpoints: [node, ...nodes.filter(({ id }) => id !== node.id)].map(({ url }) => url),
-      // The library knows better than the runner whether a call that timed out may have taken effect.
+      // Time out before the runner does, because the library knows better whether a call that timed out may have taken
+      // effect.
       timeoutMs: Math.max(1, 0.9 * timeoutMs),
       attemptTimeoutMs: Math.max(1, timeoutMs / 2),
       discover: false,
@@ -140,7 +141,7 @@ function elementsOf(text = ''): string[] {
   return text.split(' ').slice(0, -1);
 }
 
-/** The values under a prefix, at one revision, by the rest of their keys. */
+/** Reads the values under a prefix at a single revision. The keys of the result have the prefix removed. */
 async function readFolder(prefix: string, { store, options }: Call): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
   for await (const { key, text } of store.list({ prefix, ...options }))

@@ -31,7 +31,7 @@ export function zeroCounts<Name extends string>(
   return Object.fromEntries(Object.keys(labels).map((name) => [name, 0])) as Record<Name, number>;
 }
 
-/** Why a run exercised nothing that could have gone wrong; null if it did. */
+/** If a run exercised nothing that could have gone wrong, returns the reason. Otherwise returns null. */
 export function whyInconclusive(exercised: ClusterExercised): string | null {
   if (exercised.operations === 0) return 'no operation succeeded';
   const { elections, truncations, snapshotsInstalled, configurations, recoveries } = exercised;

@@ -92,7 +92,7 @@ const fault = z.discriminatedUnion(
   { error: 'expected a fault with a known "type"' },
 );
 
-/** The schema of a stored plan; a user of the simulator extends it by its own fields. */
+/** The schema of a stored plan. Code that uses the simulator extends it with its own fields. */
 export const clusterPlan = z.strictObject({
   seed: z.number().int().min(0).max(4_294_967_295),
   durationMs: z.number().min(1).max(86_400_000),
@@ -127,7 +127,10 @@ export const clusterPlan = z.strictObject({
   hasConnections: z.boolean().exactOptional(),
 }) satisfies z.ZodType<ClusterPlan>;
 
-/** Validates a plan from outside; `source` says where it comes from. Throws `bad_arguments`, with every mistake. */
+/**
+ * Validates a plan from an external source, which `source` names. Throws a `bad_arguments` error that lists every
+ * mistake.
+ */
 export function parsePlan<Plan>(schema: z.ZodType<Plan>, given: unknown, source: string): Plan {
   const parsed = schema.safeParse(given);
   if (parsed.success) return parsed.data;

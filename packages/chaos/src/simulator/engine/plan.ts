@@ -13,7 +13,10 @@ export interface LinkQuality {
   readonly reordering: number;
 }
 
-/** Where a cluster runs. Unlike a fault, a site is never healed. Times are virtual milliseconds. */
+/**
+ * The network distances and disk speed of the place where a cluster runs. Unlike a fault, a site is never healed. Times
+ * are virtual milliseconds.
+ */
 export interface Site {
   /** The nodes are assigned to this many regions, round-robin. Only messages between two regions are delayed. */
   readonly regions: number;
@@ -24,9 +27,9 @@ export interface Site {
 }
 
 /**
- * The node that a fault hits: its number from 1, or the role that it has when the fault begins. `here`: the
- * node on which the fault's {@link Moment} occurred. `newcomers`: in a partition, the nodes that a pending
- * membership change makes voters.
+ * The node that a fault hits, given by its number (from 1) or by its role when the fault begins. `here` is the node on
+ * which the fault's {@link Moment} occurred. `newcomers`, which is used in partitions, means the nodes that a pending
+ * membership change turns into voters.
  */
 export type Target = number | 'leader' | 'follower' | 'lagging' | 'random' | 'here' | 'newcomers';
 
@@ -59,9 +62,9 @@ export const DISK_PARTS = ['log', 'log-header', 'log-end', 'watermark', 'snapsho
 export type DiskPart = (typeof DISK_PARTS)[number];
 
 /**
- * A fault or operator action at a point of virtual time, lasting `forMs` if it has a duration. With `when`,
- * it waits from `atMs` until some node reaches that trigger point. A `Fault` is plain data, so that a failing
- * run can be shrunk by leaving faults out.
+ * A fault or operator action at a point in virtual time. If it has a duration, it lasts for `forMs`. If `when` is set,
+ * the fault waits from `atMs` until some node reaches that trigger point. A `Fault` is plain data, so that a failing
+ * run can be shrunk by removing faults.
  */
 export type Fault = Act & { readonly when?: Moment };
 
@@ -102,7 +105,10 @@ type Act =
       readonly type: 'bit-rot' | 'torn-write' | 'misdirected-write';
       readonly atMs: number;
       readonly node: Target;
-      /** Only for `bit-rot`: a bit of this part is inverted while the node is down. Default: any bit, while it runs. */
+      /**
+       * Only for `bit-rot`: the part of the disk in which a bit is flipped while the node is down. By default, any bit
+       * may be flipped, and the node is running at the time.
+       */
       readonly where?: DiskPart;
     }
   | { readonly type: 'transfer'; readonly atMs: number; readonly to: Target }
@@ -162,11 +168,11 @@ type Act =
 export interface ClusterPlan {
   readonly seed: number;
   readonly durationMs: number;
-  /** Nodes that the cluster begins with; nodes with higher numbers exist and may be added. */
+  /** The number of nodes that the cluster starts with. Spare nodes have higher numbers, and may be added later. */
   readonly size: number;
   readonly spares: number;
   readonly link: LinkQuality;
-  /** Its delays come on top of those of `link`. Default: one region, and syncs of 0.2 to 1.2 ms. */
+  /** The site's delays are added to the delays of `link`. Default: one region, with syncs that take 0.2 to 1.2 ms. */
   readonly site?: Site;
   readonly electionTimeoutMs: number;
   readonly heartbeatMs: number;
@@ -183,14 +189,16 @@ export interface ClusterPlan {
   readonly operationsPerSecond: number;
   /** The number of keys that clients contend for. */
   readonly keys: number;
-  /** How far clocks may drift apart where leaders answer reads by leases; null without leases. */
+  /**
+   * The maximum clock drift that leaders assume when they serve reads under a lease. Null if leaders do not use leases.
+   */
   readonly leaseDrift: number | null;
   /** Whether followers forward writes to the leader. */
   readonly forwardProposals: boolean;
   readonly faults: readonly Fault[];
   /**
-   * How members are added and removed. `programs`: by `changeMembership`, while spare nodes wait.
-   * `operators`: by the server's commands, with which spare nodes join. Default: `programs`.
+   * How members are added and removed. With `programs`, `changeMembership` is called, and spare nodes wait to be added.
+   * With `operators`, the server's commands are used, and spare nodes join through them. Default: `programs`.
    */
   readonly changedBy?: 'programs' | 'operators';
   /** Whether the founding nodes bootstrap by DNS discovery instead of a member list. Default false. */
@@ -207,9 +215,9 @@ export interface ClusterPlan {
    * in-memory messages. Such a run takes several times as long. Default false.
    */
   readonly hasConnections?: boolean;
-  /** The longest time that a read from a disk takes, until the faults are healed. Default: reads take no time. */
+  /** The longest time that a disk read takes. It applies until the faults are healed. Default: reads take no time. */
   readonly diskReadMs?: number;
-  /** How many times slower clients are, except around faults and changes of leaders. Default 1. */
+  /** The factor by which clients slow down, except around faults and leader changes. Default 1. */
   readonly lulls?: number;
 }
 
@@ -272,7 +280,7 @@ export interface Observation {
   readonly term: number;
   readonly votedFor: string | null;
   readonly snapshot: number;
-  /** The index of a received snapshot while the state machine reads it, which takes time on a slow disk. */
+  /** The index of a received snapshot that the state machine is currently restoring. That takes time on a slow disk. */
   readonly restoring?: number;
   readonly applied: number;
   readonly commit: number;

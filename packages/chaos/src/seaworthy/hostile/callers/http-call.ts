@@ -12,7 +12,7 @@ export interface HttpCall {
   readonly method?: string;
   readonly path: string;
   readonly headers?: OutgoingHttpHeaders;
-  /** A list of pieces is sent with chunked encoding. */
+  /** If the body is an array of pieces, it is sent with chunked encoding. */
   readonly body?: Uint8Array | string | readonly Uint8Array[];
 }
 

@@ -18,7 +18,10 @@ import { DONE } from './response-label.ts';
 /** The server ended the connection before it answered. */
 const CUT_OFF = 'cut off';
 
-/** A native protocol connection without a limit on requests in flight, which counts its responses. */
+/**
+ * A native protocol connection that counts the responses it receives. It does not limit the number of requests in
+ * flight.
+ */
 export class NativeCaller {
   /** The highest revision in any response. */
   revision = 0;
@@ -50,7 +53,7 @@ export class NativeCaller {
     return this.#open.size;
   }
 
-  /** Sends all in one frame. */
+  /** Sends all requests in one frame. */
   send(requests: readonly Request[]): void {
     const now = performance.now();
     const items = requests.map((request) => {
@@ -61,7 +64,7 @@ export class NativeCaller {
     this.#socket.send(encodeItems(FRAME_REQUESTS, items));
   }
 
-  /** Resolves when some answers came, or the connection ended. */
+  /** Resolves when at least one answer has arrived, or the connection has ended. */
   async answers(): Promise<void> {
     if (this.isOpen) await new Promise<void>((resolve) => (this.#onAnswers = resolve));
   }

@@ -9,8 +9,8 @@ import { labelOfResponse } from './response-label.ts';
 const ABNORMAL = 1006;
 
 /**
- * Opens a native protocol WebSocket, and counts the handshake's result and the close code. Null if the server
- * refused it, or the step ended first.
+ * Opens a native protocol WebSocket, and counts the result of the handshake and the close code. Resolves with null if
+ * the server refused the connection, or if the step ended first.
  */
 export async function openWebSocket(
   { tally, signal }: KindContext,

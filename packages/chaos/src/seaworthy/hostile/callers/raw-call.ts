@@ -9,8 +9,8 @@ const KEPT_BYTES = 2_000;
 const NOTHING = 'no response';
 
 /**
- * Opens a TCP connection, hands it to `speak`, and counts the response when the connection closes, at the
- * latest when the step ends.
+ * Opens a TCP connection and passes it to `speak`. The response is counted when the connection closes, which happens at
+ * the latest when the step ends.
  */
 export async function rawCall(
   { signal, tally }: KindContext,

@@ -11,7 +11,7 @@ import { runClients, type Kind, type KindContext } from '../kind.ts';
 const MIB = 1_048_576;
 const RETRY_MS = 100;
 
-/** Keeps `inFlight` requests open over a few connections, refused or not. */
+/** Keeps `inFlight` requests open over a few connections, whether or not the server refuses them. */
 export async function flood(
   context: KindContext,
   { connections, inFlight }: { connections: number; inFlight: number },
@@ -108,7 +108,7 @@ export const garbageFrames: Kind = {
   },
 };
 
-/** With more unanswered pings, `ws` gives a connection up. */
+/** The number of pings sent at a time. With more unanswered pings, `ws` would drop the connection. */
 const PINGS = 50;
 
 /** Sends a ping and resolves when its answer comes, or the connection ends. */

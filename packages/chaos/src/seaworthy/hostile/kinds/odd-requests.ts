@@ -4,7 +4,7 @@ import { httpCall } from '../callers/http-call.ts';
 import { rawCall } from '../callers/raw-call.ts';
 import { allServers, runClients, type Kind } from '../kind.ts';
 
-/** The limit of the servers under test: the default is more than a URL may have. */
+/** The maximum key length of the servers under test. The default limit would allow keys that do not fit in a URL. */
 export const LONGEST_KEY = 4096;
 
 export const longKeys: Kind = {

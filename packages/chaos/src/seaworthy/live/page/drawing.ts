@@ -20,7 +20,7 @@ function begin(event: PointerEvent): void {
   const { clientX: x, clientY: y } = event;
   const node = nodeAt(x, y);
   if (node === null) return;
-  // Otherwise text would be selected, or the page would move under the finger.
+  // Otherwise dragging would select text, or scroll the page on a touch screen.
   event.preventDefault();
   line.value = { node, from: [x, y], to: [x, y] };
 }

@@ -27,7 +27,7 @@ export function pollFaultStatus(): void {
 
 /** Sends a fault command. A failure is shown in {@link failure}. */
 export async function injectFault(command: FaultCommand): Promise<void> {
-  // The effect of the command would not be seen in the past.
+  // Return to the present. A view of the past would not show the effect of the command.
   if (!isFile.value) moment.value = null;
   failure.value = '';
   pendingCommands.value++;

@@ -32,7 +32,7 @@ const inject = (command: FaultCommand) => (): void => void injectFault(command);
 
 function render(): VNode {
   const { recording } = shown.value;
-  // The controls act on the cluster as it is, also while the picture replays the past.
+  // The controls always act on the current state of the cluster, even while the picture replays the past.
   const frame = recording.frameAt(recording.to);
   const status = faultStatus.value;
   if (frame === null || status === null) return emptyState('Waiting for the cluster…');
@@ -121,7 +121,10 @@ function nodeButtons(node: string, { stopped, frozen, clocks, disks }: FaultStat
   ];
 }
 
-/** Cuts a link in one direction without a pointer: the first press chooses the sender, the second the receiver. */
+/**
+ * A button for cutting a link in one direction without dragging. The first press chooses the sender, and the second
+ * press chooses the receiver.
+ */
 function linkButton(node: string): VNode {
   const from = source.value;
   if (from === '') return button('Cut to…', () => (source.value = node));

@@ -22,7 +22,7 @@ import { failure, injectFault } from './fault-feed.ts';
 import { answer, beginStep, exchanges, leaderOf, STEPS, type Exchange, type Step } from './lesson.ts';
 
 const position = signal(0);
-/** Whether the step's action has been started. Doing it twice would lead off the lesson's path. */
+/** Whether the step's action has been started. Running the action twice would derail the lesson. */
 const hasActed = signal(false);
 /** Whether the step's goal was reached; stays true whatever the cluster does next. */
 let isLearned = false;
@@ -38,7 +38,7 @@ function go(next: number): void {
 
 function render(): VNode {
   const { frame, recording } = shown.value;
-  // The lesson acts on the cluster as it is, also while the picture replays the past.
+  // The lesson always acts on the current state of the cluster, even while the picture replays the past.
   const now = recording.frameAt(recording.to);
   if (frame === null || now === null) return emptyState('Waiting for the cluster…');
   return h(
@@ -103,10 +103,10 @@ function lessonCard(step: Step, frame: Frame): VNode {
 
 function action(step: Step, frame: Frame): VNode {
   const act = ({ currentTarget }: MouseEvent): void => {
-    // On a phone, this brings the picture under the lesson into view.
+    // On a phone the picture is below the lesson, and this scrolls it into view.
     (currentTarget as Element).closest('.lesson-step')?.scrollIntoView();
     hasActed.value = true;
-    // It rejects only when the learner has left the step.
+    // The action rejects only if the learner has left the step.
     step.act?.(frame).catch(() => undefined);
   };
   const needsLeader = step.concernsLeader === true && leaderOf(frame) === '';
@@ -125,7 +125,9 @@ function exchangeLine({ request, response, isGood }: Exchange): VNode {
   return h('li', null, request, ' ', badge(tone, visible(response ?? 'waiting…')));
 }
 
-/** The first step asks for a node, the last one for words. */
+/**
+ * Renders the step's question. In the first step the learner picks a node, and in the last step types an explanation.
+ */
 function question(frame: Frame): VNode {
   if (position.value === 0)
     return h(

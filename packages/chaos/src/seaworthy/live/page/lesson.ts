@@ -9,18 +9,21 @@ export interface Step {
   readonly text: string;
   readonly action?: string;
   readonly act?: (frame: Frame) => Promise<unknown>;
-  /** Whether the action targets the leader, and so needs one. */
+  /** Whether the action targets the leader, and therefore needs the cluster to have a leader. */
   readonly concernsLeader?: boolean;
   /** Whether the step's goal is reached. */
   readonly isDone: (frame: Frame) => boolean;
   readonly lesson: string;
-  /** Whether the step needs the faults of the one before, so that healing leads back to that. */
+  /**
+   * Whether the step depends on the faults of the previous step. If so, healing the faults takes the learner back to
+   * the step that injected them.
+   */
   readonly follows?: boolean;
   /** Whether the step makes the history non-linearizable, so that the verdict must be reset. */
   readonly isSpoilt?: boolean;
 }
 
-/** A request of the lesson, and what came of it. */
+/** A request that the lesson has sent, and its outcome. */
 export interface Exchange {
   readonly request: string;
   /** Null while the request is open. */
@@ -36,7 +39,7 @@ export const exchanges = signal<readonly Exchange[]>([]);
 let leaderBefore = '';
 /** Aborted when the learner leaves the step, so that its requests do not spill into another one. */
 let current = new AbortController();
-/** The timeout of a write to the minority, which cannot commit it. */
+/** The timeout for a write that is sent to the minority side, which cannot commit the write. */
 const GIVE_UP_MS = 2_500;
 const RETRY_MS = 250;
 const ACCEPTED = 'accepted';
@@ -52,7 +55,10 @@ export function beginStep(): void {
   exchanges.value = [];
 }
 
-/** Lists a request, and repeats `attempt` until it has a response. Throws when the learner leaves the step. */
+/**
+ * Adds a request to the displayed list, and repeats `attempt` until it returns a response. Throws if the learner leaves
+ * the step.
+ */
 async function exchange(
   request: string,
   attempt: (signal: AbortSignal) => Promise<string>,
@@ -92,12 +98,15 @@ function get(path: string, signal: AbortSignal): Promise<string> {
   return send(path, { method: 'GET', signal });
 }
 
-/** Writes to the majority until it accepts; a put of the same value is idempotent. */
+/**
+ * Writes to the majority side, and retries until the write is accepted. Retrying is safe, because a put of the same
+ * value is idempotent.
+ */
 function write(value: string, where = ''): Promise<void> {
   return exchange(`Write colour = ${value}${where}`, (signal) => put('', value, signal));
 }
 
-/** Cuts the leader off, with one other node. Returns its name. */
+/** Partitions the leader and one other node from the rest. Returns the leader's name. */
 async function cutOffWithLeader(frame: Frame): Promise<string> {
   const leader = leaderOf(frame);
   const other = [...frame.nodes.keys()].find((name) => name !== leader) ?? '';

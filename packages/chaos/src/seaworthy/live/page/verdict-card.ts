@@ -6,7 +6,9 @@ import type { LiveVerdict } from '../checked-load.ts';
 import { faultStatus, injectFault } from './fault-feed.ts';
 
 const MAX_VIOLATIONS = 5;
-/** An operation's index in the history, which the live page does not keep. */
+/**
+ * Matches an operation's history index in a message. The live page does not keep the history that the index refers to.
+ */
 const POSITION = / \(index [^)]*\)/g;
 
 /** How many operations were checked, and since which reset, if any. */

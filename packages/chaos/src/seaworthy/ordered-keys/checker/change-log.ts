@@ -35,7 +35,7 @@ export function changeLogOf(watchLogs: readonly WatchLog[], scope: string): Chan
   return { changes, ...spanOf(all), violations };
 }
 
-/** The longest span from the first watched revision that the watches cover without a gap. */
+/** The range of revisions that the watches cover without a gap, beginning at the first watched revision. */
 function spanOf(watchLogs: readonly WatchLog[]): { readonly since: number; readonly through: number } {
   const all = watchLogs
     .filter(({ parts }) => parts.length > 0)
@@ -45,7 +45,7 @@ function spanOf(watchLogs: readonly WatchLog[]): { readonly since: number; reado
     }))
     .sort((a, b) => a.since - b.since);
   const spans = all.filter((span) => span.through >= span.since);
-  // No key may have changed since the watches began.
+  // `spans` is empty if no key has changed since the watches began.
   const since = (spans[0] ?? all.at(-1))?.since ?? 0;
   let through = since - 1;
   for (const span of spans) if (span.since <= through + 1) through = Math.max(through, span.through);

@@ -21,7 +21,7 @@ async function judged(seed: number, spoil?: Spoil, operations = 500): Promise<Ke
 
 describe('the check of revisions', () => {
   it.each([1, 2, 3, 4])(
-    'finds nothing wrong with a server that does what it should, seed %i',
+    'finds no violation on a correct server, with seed %i',
     async (seed) => {
       const results = await judged(seed);
       expect(results?.violations).toEqual([]);
@@ -106,7 +106,7 @@ describe('the check of revisions', () => {
   });
 });
 
-/** Operations one after another, each a hundred milliseconds long. */
+/** Builds a history of sequential operations that begin 100 ms apart. */
 function historyOf(steps: readonly (readonly [KeysRequest, KeysAnswer])[]): readonly OperationEvent[] {
   return steps.flatMap(([request, answer], position): OperationEvent[] => {
     const event = { process: position % 3, f: 'txn', key: '', value: null, request } as const;
@@ -190,7 +190,7 @@ describe('the check of locks', () => {
     { did: 'txn', succeeded: true, revision, results: [] },
   ];
 
-  it('allows the next waiter to hold the lock once the previous holder has left', () => {
+  it('allows the next waiter to hold the lock only after the previous holder has released it', () => {
     const changes = [place(1, 1), place(2, 2), gone(place(1, 1).key, 3)];
     expect(sentences(lock(1, 1), lock(2, 2), sees(3), watched(...changes))).toEqual([]);
     expect(sentences(lock(1, 1), lock(2, 2), sees(2), watched(...changes.slice(0, 2)))).toEqual([
@@ -206,7 +206,7 @@ describe('the check of locks', () => {
     expect(sentences(lock(1, 1), changes)).toEqual([expect.stringMatching(/which no operation asked for$/)]);
   });
 
-  it('does not report a holder that may have released the lock after the change log ends', () => {
+  it('does not report a holder that may have released the lock after the end of the change log', () => {
     const changes = watched(place(1, 1), place(2, 2));
     expect(sentences(lock(1, 1), lock(2, 2), sees(9), changes)).toEqual([]);
     expect(sentences(lock(1, 1), lock(2, 2), changes)).toEqual([]);
@@ -251,7 +251,7 @@ describe('the check of moves', () => {
   const judge = (history: readonly OperationEvent[]): readonly string[] | undefined =>
     checkKeys({ history, clocks: CLOCKS })?.violations.map(({ sentence }) => sentence);
 
-  it('attributes a revision to the acknowledged move, not to an equal move that got no answer', () => {
+  it('attributes a revision to the acknowledged move, not to an identical move that got no answer', () => {
     const history = historyOf([[move, moved(5)], [move, moved(5)], later, [watch, told]]);
     expect(judge(history.with(1, { ...(history[1] as OperationEvent), type: 'info' }))).toEqual([]);
   });

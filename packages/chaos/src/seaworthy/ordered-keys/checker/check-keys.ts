@@ -1,6 +1,6 @@
-// Checks the workloads of ordered keys by the store's revisions, so no search is needed. A watch on all keys tells
-// what each revision changed. The operations are replayed on a model against that change log, and the replay is the
-// basis for the checks of real-time order, watches, compaction, leases and locks.
+// Checks the workloads of ordered keys by means of the store's revisions, so no search is needed. A watch on all keys
+// reports what each revision changed. The operations are replayed on a model and compared with that change log. The
+// checks of real-time order, watches, compaction, leases and locks all build on this replay.
 import type { HistoryEvent } from '../../../runner/history/event.ts';
 import type { KeysResults } from '../../../runner/verdict/keys-results.ts';
 import { GUARDED, SCOPE } from '../prefixes.ts';
@@ -58,7 +58,7 @@ export function checkKeysIn(
   const observations = observationsIn(operations, writes, watchLogs);
   const replayed = replay(operations, changeLog, observations);
   const violations = [...changeLog.violations, ...replayed.violations];
-  // After a contradiction, further checks would only repeat it.
+  // If the replay has found a contradiction, the other checks would only report it again.
   if (violations.length === 0) {
     violations.push(
       ...checkOrder(operations, writes, replayed, observations),
@@ -73,7 +73,7 @@ export function checkKeysIn(
   }
   const answered = operations.filter(({ outcome }) => outcome === 'ok');
   const { since, through } = changeLog;
-  // Before the first watched revision there were no such keys.
+  // Revision `since - 1` counts as covered, because none of the checked keys existed before the first watched revision.
   const unseen = answered.filter(({ answer }) => {
     const revision = answer?.did === 'txn' ? answer.revision : undefined;
     return revision !== undefined && (revision > through || revision < since - 1);

@@ -16,9 +16,10 @@ export function checkCompaction(
   });
   return operations.flatMap((operation): readonly KeysViolation[] => {
     const { request, error = '', since: begins, to, from } = operation;
-    // The error begins with its code. The client of another store may set `since` only to resume a watch.
+    // An error message begins with its code. Check that code too, because a client for another store may set `since`
+    // merely to resume a watch.
     if (begins === undefined || !error.startsWith('compacted:')) return [];
-    // A watch can start only after the oldest readable revision.
+    // The earliest revision at which a watch can start is the one after the oldest readable revision.
     const isWatched = request.do === 'watch' || request.do === 'lock';
     const oldest = isWatched ? begins - 1 : begins;
     const revisions = asked.filter((compaction) => compaction.from < to).map(({ revision }) => revision);

@@ -94,7 +94,7 @@ export function isSame(one: Item | undefined, other: Item | undefined): boolean 
   );
 }
 
-/** Whether two lists are the same changes, in whatever order. */
+/** Whether two lists contain the same changes, in any order. */
 export function areSame(one: readonly Item[], other: readonly Item[]): boolean {
   return (
     one.length === other.length &&

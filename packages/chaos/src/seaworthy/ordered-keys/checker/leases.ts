@@ -6,7 +6,7 @@ import { nameOf, type KeysOperation } from './operations.ts';
 import type { Replayed } from './replay.ts';
 import type { VersionedStore } from './versioned-store.ts';
 
-/** How far the clocks that time leases may deviate from the time of the history. */
+/** How far the clocks that measure lease TTLs may deviate from the time in the history. */
 export interface Clocks {
   /** The factor by which a node's clock may run fast. */
   readonly rate: number;
@@ -16,7 +16,7 @@ export interface Clocks {
   readonly healedAt: number;
 }
 
-/** An operation that began a lease or renewed it. */
+/** An operation that granted or renewed a lease. */
 interface Renewal {
   readonly lease: number;
   readonly ttlMs: number;
@@ -28,8 +28,8 @@ interface Renewal {
 const LATE_MS = 10_000;
 
 /**
- * Checks that leased keys stay while the lease is renewed in time, and are deleted some time after. Leases
- * use log time, which never runs faster than the clocks of the nodes.
+ * Checks that the keys of a lease exist for as long as the lease is renewed in time, and are deleted some time after
+ * the renewals stop. Leases use log time, which never runs faster than the clocks of the nodes.
  */
 export function checkLeases(
   operations: readonly KeysOperation[],

@@ -29,7 +29,8 @@ export function checkLocks(
     return [{ operation, name: request.name, key: answer.key, token: answer.token }];
   });
   const violations: KeysViolation[] = [];
-  // A release or an expiry answers with no revision, so only a later write or transaction bounds the revision of a grant.
+  // The release or expiry of a lock reports no revision. So the only upper bound on the revision at which the lock was
+  // granted comes from a later write or transaction.
   const later = new LaterWrites([
     ...revisionsMade(makers),
     ...operations.flatMap(({ from, request, answer }) =>

@@ -8,7 +8,7 @@ export type ExpectedResult =
       readonly isRefused: false;
       readonly succeeded: boolean;
       readonly results: readonly PartResult[];
-      /** By their keys. */
+      /** The changes, by key. */
       readonly changes: ReadonlyMap<string, Item>;
     }
   | { readonly isRefused: true; readonly why: string };
@@ -16,7 +16,10 @@ export type ExpectedResult =
 /** A transaction that must be refused. */
 class ExpectedRejection extends Error {}
 
-/** Carries out a transaction on the keys as they were before `revision`, which its changes get. */
+/**
+ * Carries out a transaction on the keys as they were just before `revision`. The transaction's changes get that
+ * revision.
+ */
 export function applyTransaction(plan: KeysPlan, past: VersionedStore, revision: number): ExpectedResult {
   const draft = new Draft(past, revision);
   try {

@@ -17,7 +17,7 @@ export interface RevisionObservation {
  * one.
  */
 export class ObservedRevisions {
-  /** In the order of the history, each of a higher revision than all before. */
+  /** The observations that raised the highest revision, in history order. */
   readonly #highest: RevisionObservation[] = [];
 
   constructor(observations: readonly RevisionObservation[]) {

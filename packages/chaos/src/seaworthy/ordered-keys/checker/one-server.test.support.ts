@@ -9,7 +9,7 @@ import { WireCalls } from '../../system/wire-calls.ts';
 import { completionOf } from '../keys-generator.ts';
 import { KeysWorkload, type KeysWorkloadOptions } from '../keys-workload.ts';
 
-/** A single node without replication. */
+/** Creates a single node that applies commands without replication. */
 function soleNode(machine: KvStateMachine, clock: VirtualClock): KvNode {
   const id = nodeId('n1');
   let index = 0;

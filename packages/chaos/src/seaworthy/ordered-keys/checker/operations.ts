@@ -10,7 +10,7 @@ export interface KeysOperation {
   readonly outcome: 'ok' | 'fail' | 'info';
   readonly answer: KeysAnswer | undefined;
   readonly error: string | undefined;
-  /** If its revision was compacted: the first one that is still available. */
+  /** If the requested revision was compacted: the first revision that is still available. */
   readonly since: number | undefined;
   /** History indices; `to` is Infinity if the outcome is indeterminate. */
   readonly from: number;
@@ -29,11 +29,11 @@ export interface KeyWrite {
   readonly ended: number;
 }
 
-/** The events that one watch received, and where in the history. */
+/** The events that one watch received, with the points in the history at which they arrived. */
 export interface WatchLog {
   readonly name: string;
   readonly watch: WatchedKeys;
-  /** The first revision that was wanted. */
+  /** The first revision that the watch asked for. */
   readonly since: number;
   readonly parts: readonly WatchBatch[];
 }

@@ -37,9 +37,12 @@ export function revisionsMade(makers: Replayed['makers']): { from: number; revis
   );
 }
 
-/** Bounds the revision at a point of the history by the writes that were invoked after it. */
+/**
+ * Gives an upper bound on the store's revision at a point in the history, based on the writes that were invoked after
+ * that point.
+ */
 export class LaterWrites {
-  /** The writes in the order of their invocations, each with the lowest revision of itself and all later writes. */
+  /** The writes in invocation order. Each entry holds the lowest revision among that write and all later writes. */
   readonly #writes: readonly { readonly from: number; readonly revision: number }[];
 
   constructor(writes: readonly { readonly from: number; readonly revision: number }[]) {
@@ -58,8 +61,8 @@ export class LaterWrites {
 }
 
 /**
- * Real-time order: an operation invoked after another one completed sees no lower revision, and creates a
- * higher one if it writes.
+ * Checks real-time order. If an operation is invoked after another has completed, it must not see a lower revision than
+ * the earlier operation did. If it writes, it must create a higher revision.
  */
 export function checkOrder(
   operations: readonly KeysOperation[],
@@ -68,7 +71,8 @@ export function checkOrder(
   observations: ObservedRevisions,
 ): readonly KeysViolation[] {
   const violations: KeysViolation[] = [];
-  // Prefer operations as witnesses: watches see a revision first, but explain less.
+  // Prefer operations to watches as witnesses. A watch usually sees a revision first, but an operation makes the
+  // violation easier to understand.
   const answered = observationsIn(operations, writes, []);
   const check = (name: string, from: number, revision: number, isMaker: boolean): void => {
     const isTooLow = (one: RevisionObservation | null): boolean =>
@@ -139,7 +143,7 @@ export function checkWithoutRevision(
     const plan = planOf(operation) ?? {};
     const differenceAt = (revision: number): Difference | null =>
       findDifference(applyTransaction(plan, past, revision + 1), answer);
-    // A local read may be of any age, but is usually recent.
+    // Search from the newest revision backwards: a local read may be arbitrarily stale, but is usually recent.
     const match = between.findLast(({ revision }) => differenceAt(revision) === null);
     if (match !== undefined || differenceAt(first) === null) continue;
     violations.push({

@@ -16,7 +16,7 @@ export type RevisionSource = KeysOperation | { readonly lease: number };
 export interface Replayed {
   readonly past: VersionedStore;
   readonly makers: ReadonlyMap<number, RevisionSource>;
-  /** Operations without a known revision that no revision was attributed to. */
+  /** The operations that reported no revision, and to which the replay attributed none. */
   readonly loose: readonly KeysOperation[];
   readonly violations: readonly KeysViolation[];
 }
@@ -44,9 +44,9 @@ export function planOf({ request }: KeysOperation): KeysPlan | null {
 }
 
 /**
- * Replays all operations on a model, in revision order. Each revision must follow from the previous one by
- * exactly one operation or the end of a lease, and each result must be correct at its revision. An
- * indeterminate operation may have created a revision.
+ * Replays all operations on a model, in revision order. Each revision must result from exactly one operation, or from
+ * the end of a lease. Each result must be correct at its revision. An operation with an unknown outcome may have
+ * created a revision.
  */
 export function replay(
   operations: readonly KeysOperation[],
@@ -86,7 +86,8 @@ class Replay {
       else others.push(operation);
     } else if (request.do === 'read') return;
     else if (outcome === 'fail' && request.do !== 'lock') this.#failed.push(operation);
-    // A lock is several transactions, of which some may have been carried out.
+    // Acquiring a lock takes several transactions, so some of them may have been carried out even if the operation
+    // failed.
     else this.#withoutRevision.push(operation);
   }
 
@@ -143,11 +144,12 @@ class Replay {
   }
 
   /**
-   * Two operations may request the same changes. Prefers the one whose results match; the other need not have
-   * happened.
+   * Finds the source of a revision among the operations that reported none. If two operations request the same changes,
+   * the one whose results match is preferred, because the other need not have taken effect.
    */
   #takeWithoutRevision(revision: number, reported: readonly Item[]): KeysOperation | undefined {
-    // They are in the order of their invocations, and those that began after the revision was seen did not make it.
+    // The operations are in invocation order. An operation that began after the revision was observed cannot have
+    // created it.
     const isLate = ({ from }: KeysOperation): boolean =>
       revision <= (this.#observed.before(from)?.revision ?? 0);
     const able = this.#withoutRevision
@@ -159,7 +161,10 @@ class Replay {
     return source;
   }
 
-  /** A waiter whose lease has lapsed in an outage queues again with a new one, until it has the lock. */
+  /**
+   * Finds a lock call that may have created this revision by queueing again. If a waiter's lease expires during an
+   * outage, the waiter queues again with a new lease, until it gets the lock.
+   */
   #requeued(revision: number, reported: readonly Item[]): KeysOperation | undefined {
     return this.#lockCalls.find((operation) => {
       const { answer } = operation;
@@ -176,13 +181,16 @@ class Replay {
     return !run.isRefused && areSame([...run.changes.values()], reported);
   }
 
-  /** Whether an operation without a known revision may have made this one. */
+  /** Whether an operation without a known revision may have created `revision`. */
   #mayMake(operation: KeysOperation, revision: number, reported: readonly Item[]): boolean {
     const before = this.#observed.before(operation.from);
     return revision > (before?.revision ?? 0) && this.#makes(operation, revision, reported);
   }
 
-  /** The lease whose end explains these changes: they delete all of its keys, and change nothing else. */
+  /**
+   * The lease whose end explains the reported changes, or null. The changes must delete all keys of that lease, and
+   * nothing else.
+   */
   #endedLease(revision: number, reported: readonly Item[]): number | null {
     const before = this.#store.find((reported[0] as Item).key, revision - 1);
     const lease = before?.lease ?? 0;

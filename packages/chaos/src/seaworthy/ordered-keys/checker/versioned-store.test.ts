@@ -13,7 +13,7 @@ it('the versioned store has the keys of every past revision, however often they 
   for (let revision = 1; revision <= 600; revision++) {
     const key = `k${random.below(40)}`;
     const item = { ...deletedAt(key, revision), version: random.below(2) };
-    // Other revisions change keys outside of the checked ones.
+    // The remaining revisions stand for changes to keys that are not checked.
     if (random.chance(0.7)) {
       store.add(revision, [item]);
       if (item.version === 0) present.delete(key);

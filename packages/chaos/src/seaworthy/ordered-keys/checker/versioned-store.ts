@@ -5,7 +5,7 @@ import { firstWhere } from './first-where.ts';
 /** The number of revisions that share a list of keys. */
 const SEGMENT_REVISIONS = 64;
 
-/** The keys that exist at any revision from `first` to the next segment, in their order. */
+/** The sorted keys that exist at any revision from `first` up to the start of the next segment. */
 interface Segment {
   readonly first: number;
   readonly keys: string[];
@@ -15,7 +15,10 @@ interface Segment {
 export class VersionedStore {
   /** The versions of each key, oldest first. */
   readonly #items = new Map<string, Item[]>();
-  /** Locks and leases leave many deleted keys, which a read of a range must not have to visit. */
+  /**
+   * Limits a range read to the keys that existed around its revision. Locks and leases leave many deleted keys behind,
+   * and visiting them all would be slow.
+   */
   readonly #segments: Segment[] = [];
   /** In the order of revisions. */
   readonly revisions: { readonly revision: number; readonly changes: readonly Item[] }[] = [];
@@ -50,7 +53,7 @@ export class VersionedStore {
     return item === undefined || item.version === 0 ? null : item;
   }
 
-  /** The keys of a range as they were at `revision`, in their order. */
+  /** The keys of a range as they were at `revision`, in key order. */
   in(range: KeysRange, revision: number): readonly Item[] {
     const segment = this.#segments[firstWhere(this.#segments, ({ first }) => first > revision) - 1];
     return (segment?.keys ?? [])
@@ -65,7 +68,7 @@ export function isIn(key: string, range: KeysRange): boolean {
   return key >= (range.from ?? '') && (range.to === undefined || key < range.to);
 }
 
-/** The order of keys, which are ASCII here. */
+/** Compares two keys. All keys here are ASCII. */
 export function inOrder(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

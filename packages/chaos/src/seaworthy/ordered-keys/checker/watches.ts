@@ -8,9 +8,12 @@ import type { Replayed } from './replay.ts';
 import { isIn } from './versioned-store.ts';
 
 /**
- * Checks a watch against the change log: revisions arrive in order, once and whole; none is skipped across
- * reconnects; no event is outside the watched keys; previous values are correct; and progress is never
- * reported ahead of the events.
+ * Checks a watch against the change log:
+ * - Each revision arrives once, complete and in order.
+ * - No revision is skipped across reconnects.
+ * - No event concerns a key that is not watched.
+ * - Previous values are correct.
+ * - Progress is never reported ahead of the events.
  */
 export function checkWatch(
   watchLog: WatchLog,

@@ -19,11 +19,14 @@ import type { Passwords } from './passwords.ts';
 
 /** The share of requests that change or inspect users, roles, tokens, rules and alarms. */
 const HTTP_SHARE = 0.25;
-/** After this time, a client sends its next request. An answer that comes later is still judged. */
+/**
+ * How long a client waits for an answer before it sends its next request. An answer that arrives later is still
+ * checked.
+ */
 const PATIENCE_MS = 40;
 const HTTP_TIMEOUT_MS = 8_000;
 const WATCH_MS = 1_500;
-/** These answers say nothing about the state. */
+/** Error codes that say nothing about the state of the store. */
 const TRANSIENT: readonly string[] = [
   'not_leader',
   'outcome_unknown',
@@ -41,10 +44,15 @@ export interface AccessClientsOptions {
   readonly passwords: Passwords;
 }
 
-/** Clients that send random requests with random credentials to random nodes, and have every answer judged. */
+/**
+ * Clients that send random requests with random credentials to random nodes. Every answer is checked against the model.
+ */
 export class AccessClients {
   readonly #options: AccessClientsOptions;
-  /** A server caches the authentication of a caller, as it does for a connection, so each credential keeps its caller. */
+  /**
+   * One caller for each credential, reused across requests. A server caches a caller's authentication, just as it does
+   * for a connection.
+   */
   readonly #callers = new Map<string, Caller>();
   /** The revision of the latest reply. */
   #revision = 0;
@@ -61,7 +69,8 @@ export class AccessClients {
       host.spawn(`client ${number}`, async () => {
         while (!this.#isStopped) {
           await Promise.race([this.#request(), host.wait(PATIENCE_MS)]);
-          // Pauses end together, so that requests meet in a batch and overtake changes of their rights.
+          // All clients end their pauses at about the same time. Their requests then land in the same batch, and race
+          // with changes to their permissions.
           const periodMs = (1_000 * clients) / operationsPerSecond;
           await host.wait(periodMs - (host.nowMs % periodMs) + 2 * host.random.fraction());
         }
@@ -116,7 +125,7 @@ export class AccessClients {
       await send({ method: 'DELETE', url: `/v1/backups/${id}` });
   }
 
-  /** Whether the manual lets the node answer by what it knows itself. */
+  /** Whether the manual allows the node to answer this request from its local state. */
   #isLocal(node: StoreNode, request: HttpCall): boolean {
     const { history } = this.#options;
     if (request.do === 'show-access' || request.do === 'etcd-status' || request.do === 'set-alarm')
@@ -146,7 +155,10 @@ export class AccessClients {
     );
   }
 
-  /** Each message of a watch is judged as a read of the state that its node has when it sends the message. A denial may be older. */
+  /**
+   * Opens a watch. Each of its messages is checked as a read of the state that the node has when it sends the message.
+   * A denial may be based on any state since the watch was opened.
+   */
   #watch(node: StoreNode, credential: Credential, range: KeyRange): void {
     const since = this.#revision + 1;
     const body = encodeWatch({ range, since, waitMs: WATCH_MS, previous: false, only: 'all', stays: true });
@@ -159,7 +171,7 @@ export class AccessClients {
           { do: 'watch', range },
           reply.ok ? appliedBy(node) : openedAt,
         );
-        // The model knows no revisions.
+        // The model does not track revisions, so it cannot check these two answers.
         if (answer !== 'compacted' && answer !== 'future_revision')
           toClient(() => this.#end(node, call, answer));
       };
@@ -169,7 +181,10 @@ export class AccessClients {
     });
   }
 
-  /** Runs `task` in the node's process, if it has one. `toClient` runs a task of the client, unless that process has ended. */
+  /**
+   * Runs `task` in the node's process, if the node is running. `toClient` schedules a task on the client's side, unless
+   * the node's process has ended by then.
+   */
   #onNode(node: StoreNode, task: (server: KvServer, toClient: (run: () => void) => void) => void): void {
     const { world, host } = this.#options;
     const { process: server, loop } = node;

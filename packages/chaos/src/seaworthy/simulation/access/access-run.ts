@@ -79,7 +79,8 @@ export class AccessRun implements SimulatedLoad {
 
   async #operate(): Promise<void> {
     const [world, host, rebuilder] = [this.#world, this.#host, this.#rebuilder];
-    // The model describes the newest feature level, which a new cluster reaches before it is ready.
+    // Wait for a ready leader. The model describes only the newest feature level, and a new cluster reaches that level
+    // before it becomes ready.
     while (world.leader?.process?.isReady !== true) await host.wait(world.plan.heartbeatMs);
     this.#clients.start();
     for (const event of this.#load.events.filter(({ atMs }) => atMs < world.plan.durationMs)) {

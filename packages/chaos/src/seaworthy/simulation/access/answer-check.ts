@@ -22,13 +22,14 @@ export interface Call {
 }
 
 /**
- * Judges answers by the model. A write must get the model's answer at its place in the log. A read, or a refusal that is not
- * logged, must get the model's answer in one of the states between its call and its return.
+ * Checks answers against the model. A write must get the answer that the model gives at the write's position in the
+ * log. A read, or a refusal that is not logged, must get the answer that the model gives in some state between the
+ * request and its response.
  */
 export class AnswerCheck {
   readonly #history: ModelHistory;
   readonly #violate: (property: AccessProperty, message: string) => void;
-  /** The highest index whose effect an answer has shown. */
+  /** The highest log index whose effect has been visible in an answer. */
   #acknowledged = 0;
   #cluster = 0;
 
@@ -42,7 +43,10 @@ export class AnswerCheck {
     this.#acknowledged = 0;
   }
 
-  /** `since` is given for a request that a node may answer from its own state: the index that it has applied. */
+  /**
+   * Records the start of a request. If a node may answer the request from its local state, pass the index that the node
+   * has applied as `since`.
+   */
   begin(credential: Credential, request: Request, since: number = this.#acknowledged): Call {
     return { credential, request, since, cluster: this.#cluster };
   }
@@ -65,7 +69,10 @@ export class AnswerCheck {
     );
   }
 
-  /** The answers that the entries from `since` on explain, each with its index, the earliest first. */
+  /**
+   * Yields the answers that the model allows at each log index from `since` on, together with that index, earliest
+   * first.
+   */
   *#possibleAnswers(
     { credential, request }: Call,
     since: number,
@@ -79,14 +86,18 @@ export class AnswerCheck {
       if (request.do === 'login' && !state.isOn) yield [index, ACCESS_OFF];
       const answer = unloggedAnswer(state, credential, request);
       yield [index, answer];
-      // A call over HTTP looks at users and roles a moment after it was authorised.
+      // An HTTP call reads users and roles a moment after it was authorised, so it may see a later state than the one
+      // that authorised it.
       if (wasAuthorised) yield [index, unloggedAnswer(state, { by: 'server' }, request)];
       wasAuthorised ||= !isCommand(request) && !DENIALS.includes(answer);
     }
   }
 }
 
-/** Without an entry in the log, a request can only be refused or change nothing. */
+/**
+ * The model's answer to a request that has no entry in the log. Such a request must either be refused or change
+ * nothing.
+ */
 function unloggedAnswer(state: State, credential: Credential, request: Request): string {
   const { answer, state: after } = execute(state, credential, request, NO_CHOICES);
   return !isOk(answer) || isDeepStrictEqual(after, state) ? answer : 'a success, with an entry in the log';

@@ -8,12 +8,18 @@ const EPISODES = ['restart', 'restart', 'lag', 'lag', 'depose', 'transfer', 'res
 const FIRST_AT_MS = 3_000;
 const EPISODE_MS = 2_500;
 
-/** Whether a seed without `features`, `slowClients` and episodes gets an `accessLoad`, as every third of them does. */
+/**
+ * Whether a seed gets an `accessLoad`. This applies only to seeds without `features`, `slowClients` or episodes, and
+ * every third such seed gets one.
+ */
 export function hasAccessLoad(seed: number): boolean {
   return seed % 9 === 3 || seed % 9 === 7;
 }
 
-/** A plan with an `accessLoad`. Its nodes often take their state from a snapshot, and the leader's settings often change. */
+/**
+ * Draws a plan with an `accessLoad`. In such a plan, nodes often restore their state from a snapshot, and the leader's
+ * settings often change.
+ */
 export function chooseAccessPlan(seed: number): Plan {
   const random = new SeededRandom(seed ^ 0xacce55);
   const size = random.pick([1, 3, 3, 3]);
@@ -37,7 +43,7 @@ export function chooseAccessPlan(seed: number): Plan {
       faults.push({ type: 'partition', atMs, forMs: 520, isolate: [node], direction: 'both' });
       events.push({ type: 'recover', atMs: atMs + 500, forMs: 100, node, isRepeated: false });
     } else if (episode === 'transfer') faults.push({ type: 'transfer', atMs, to: 'follower' });
-    // A leader that wakes finds requests with credentials that only its successor knows.
+    // When the paused leader resumes, it finds requests with credentials that only its successor knows.
     else if (episode === 'depose') faults.push({ type: 'pause', atMs, forMs: 2_000, node: 'leader' });
     else {
       const target = random.pick(['follower', 'leader'] as const);

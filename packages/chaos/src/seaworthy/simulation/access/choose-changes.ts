@@ -7,7 +7,7 @@ import { ROOT } from './model/rights.ts';
 import type { State } from './model/state.ts';
 import type { Passwords } from './passwords.ts';
 
-/** More of each than the generated plans have room for. */
+/** There are more users, roles and alarms here than the capacities of generated plans allow. */
 export const USERS = [ROOT, 'ann', 'bob', 'cy', 'di', 'ed'] as const;
 const ROLES = ['r1', 'r2', 'r3', 'r4', 'r5', 'r6'] as const;
 const ALARMS = ['NOSPACE 1', 'NOSPACE 2', 'CORRUPT 1'] as const;
@@ -44,7 +44,7 @@ export function chooseCall(
   const held = users.get(user)?.roles ?? [];
   const granted = random.pick([...(roles.get(role) ?? []), permission()]);
   const password = random.chance(0.9) ? users.get(user)?.password : null;
-  // Alarms and times without access control are kept short, because few other rules apply during them.
+  // The weights keep alarms and periods without access control short, because few of the other rules apply during them.
   return weighted<HttpCall>(random, [
     [
       users.get(ROOT)?.roles.includes(ROOT) === true ? 0 : 20,

@@ -11,7 +11,7 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 import { only, type Command, type Interval, type Write } from './model/request.ts';
 import type { State } from './model/state.ts';
 
-/** Among them are the keys at the bounds of the intervals, and right beside them. */
+/** These keys include the bounds of the intervals, and keys right next to those bounds. */
 const KEYS = ['a/', 'a/1', 'a/2', 'a/3', 'a0', 'b/1', 'b/2', 'b/22', 'c/1', 'c/2'] as const;
 /** The intervals of permissions and of requests. They overlap, adjoin and contain each other. */
 export const INTERVALS: readonly Interval[] = [
@@ -28,13 +28,13 @@ export const INTERVALS: readonly Interval[] = [
 ];
 const LEASES = [1, 2, 3, 4] as const;
 
-/** Draws commands of the native protocol, which aim at the limits in the model's current state. */
+/** Draws native protocol commands that probe the limits of the model's current state. */
 export class CommandChooser {
   readonly #random: SeededRandom;
   readonly #state: State;
   readonly #revision: number;
 
-  /** `revision` is a recent one of the store. */
+  /** `revision` is a recent revision of the store. */
   constructor(random: SeededRandom, state: State, revision: number) {
     this.#random = random;
     this.#state = state;
@@ -64,7 +64,8 @@ export class CommandChooser {
       key,
       transaction: this.#transaction(action),
     });
-    // The reply to a retry has the form of the first command's, so a session sends only one kind.
+    // The reply to a retry has the same form as the reply to the original command. So a session sends only one kind of
+    // command: transactions.
     if (key !== NO_SESSION) return transaction(() => this.#action());
     return weighted<Write>(random, [
       [3, () => ({ do: random.pick(['put', 'put', 'append'] as const), key, name, value: this.#value() })],
@@ -75,7 +76,10 @@ export class CommandChooser {
     ]);
   }
 
-  /** Alone, nested, or in the branch that is not taken. */
+  /**
+   * Draws a transaction with a compaction. The compaction is its only action, is nested, or is in the branch that is
+   * not taken.
+   */
   #compaction(): Transaction {
     const compact: Action = { do: 'compact', revision: Math.max(1, this.#revision - this.#random.below(20)) };
     const alone: Transaction = { if: [], then: [compact], else: [] };
@@ -86,7 +90,7 @@ export class CommandChooser {
     ]);
   }
 
-  /** Mostly one of the user's own sessions. */
+  /** Picks a session id, usually that of one of the user's own sessions. */
   #session(user: string | null): number {
     const all = [...this.#state.sessions];
     const own = all.filter(([, { owner }]) => owner === user);
@@ -94,7 +98,10 @@ export class CommandChooser {
     return id;
   }
 
-  /** New writes, retries, and writes below the floor. The floor rises so slowly that sessions fill up. */
+  /**
+   * Draws the idempotency key of a new write, of a retry, or of a write whose sequence number is below the session's
+   * `floor`. The floor is raised so rarely that sessions fill up with unacknowledged answers.
+   */
   #idempotencyKey(user: string | null): IdempotencyKey {
     const session = this.#session(user);
     const { floor = 1 } = this.#state.sessions.get(session) ?? {};
@@ -102,7 +109,7 @@ export class CommandChooser {
     return { session, sequence, floor: this.#random.chance(0.2) ? sequence : 1 };
   }
 
-  /** Mostly a single action, since a user seldom has the rights for several. */
+  /** Draws a transaction. Most have a single action, since a user seldom has the permissions for several. */
   #transaction(action: () => Action, depth = 0): Transaction {
     const random = this.#random;
     const part = (): Action =>
@@ -178,7 +185,7 @@ export class CommandChooser {
     return random.chance(0.05) ? 'c/'.padEnd(keyBytes + random.below(2), 'k') : random.pick(KEYS);
   }
 
-  /** A number, a short text, or a text at the limit of values or one byte beyond it. */
+  /** Draws a value: a number, a short text, or a text that is exactly at the size limit or one byte over it. */
   #value(): string {
     const random = this.#random;
     const length = Math.min(1_000, this.#state.settings.valueBytes) + random.pick([0, 0, 1]);

@@ -1,4 +1,5 @@
-// The model's changes and inspections as calls of the HTTP API or of etcd's gateway, and their answers in the model's terms.
+// Translates the model's changes and inspections into calls of the HTTP API or of etcd's gateway, and translates the
+// responses back into the model's answers.
 import type { JsonAnswer, JsonRequest } from '@seaworthy/client';
 
 import { toBase64 } from '../features/etcd-gateway.ts';
@@ -9,7 +10,10 @@ import { only, type Change, type Inspection, type Interval, type Permission } fr
 /** A request that a client can make over HTTP. */
 export type HttpCall = Exclude<Change, { do: 'create-root' }> | Inspection;
 
-/** The model's answers for etcd's messages. Revoking what is not granted changes nothing, which the model calls a success. */
+/**
+ * Maps etcd's error messages to the model's answers. Revoking something that was never granted changes nothing, and the
+ * model counts that as a success.
+ */
 const ETCD_ERRORS: Readonly<Record<string, string>> = {
   'permission denied': 'permission_denied',
   'invalid auth token': 'unauthenticated',
@@ -34,7 +38,7 @@ interface ListedPermission {
   readonly access: 'read' | 'write' | 'readwrite';
 }
 
-/** The fields of all answers; each has only some of them. */
+/** The union of the fields of all response bodies. Each response has only some of them. */
 interface Body {
   readonly code: string | number;
   readonly message: string;
@@ -137,7 +141,7 @@ export function idOfToken(token: string): string {
 }
 
 function describeError({ code, message }: Body): string {
-  // The model does not say when a token that has expired is forgotten.
+  // The model does not specify when a server forgets an expired token, so `token_not_found` counts as a success.
   if (typeof code === 'string') return code === 'token_not_found' ? ok() : code;
   if (code === UNAVAILABLE) return 'outcome_unknown';
   return Object.entries(ETCD_ERRORS).find(([text]) => message.includes(text))?.[1] ?? message;

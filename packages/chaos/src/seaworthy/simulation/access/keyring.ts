@@ -8,7 +8,7 @@ import type { Credential } from './model/request.ts';
 import { ROOT, userOf } from './model/rights.ts';
 import type { State } from './model/state.ts';
 
-/** The number of credentials that are tried again, also after they have lost their validity. */
+/** How many recent credentials are kept for reuse, even after they have become invalid. */
 const RECENT = 16;
 
 /** The credentials that the clients of a run share. */
@@ -26,7 +26,7 @@ export class Keyring {
     this.#tokens.set(idOfToken(token), token);
   }
 
-  /** Mostly a credential that is valid in `state`, or was a moment ago. */
+  /** Picks a credential. Usually it is valid in `state`, or was valid a moment ago. */
   any(state: State): Credential {
     const random = this.#random;
     const valid = this.#valid(state);

@@ -22,14 +22,16 @@ export interface Position {
   readonly steps: readonly Step[];
   /** The state after the entry. */
   readonly state: State;
-  /** A new session's id minus the index of its entry. */
+  /** The offset that is added to a log index to get the id of a session that is opened at that index. */
   readonly sessionBase: number;
 }
 
-/** The states of the model along the committed log, which never passes through a snapshot. */
+/**
+ * The model's state at each entry of the committed log. The model applies every entry, and never restores a snapshot.
+ */
 export class ModelHistory {
   readonly #passwords: Passwords;
-  /** By index. */
+  /** The positions, by log index. */
   readonly #positions: Position[];
   /** The index at which the latest restored or recovered cluster began; 0 for the first cluster. */
   #firstIndex = 0;
@@ -52,7 +54,7 @@ export class ModelHistory {
     return this.#firstIndex;
   }
 
-  /** The entries that have led to the current state, also those of earlier clusters. */
+  /** The entries that have led to the current state, including the entries of earlier clusters. */
   get log(): readonly Entry[] {
     return this.#positions.flatMap(({ entry }) => entry ?? []);
   }
@@ -61,13 +63,16 @@ export class ModelHistory {
     return this.#positions[index] as Position;
   }
 
-  /** The next cluster continues a prefix of the log, and may replace the rest. */
+  /**
+   * Announces a restore or recovery. The next cluster continues from a prefix of the log, and may replace the remaining
+   * entries.
+   */
   expectNewCluster(): void {
     this.#mayFork = true;
     this.#firstIndex = 0;
   }
 
-  /** A node is about to apply this entry, which other nodes may have applied before. */
+  /** Called when a node is about to apply `entry`. Other nodes may have applied the entry already. */
   follow(entry: Entry): void {
     const { index, term, data } = entry;
     const known = this.#positions[index]?.entry ?? undefined;

@@ -1,4 +1,4 @@
-// The model's commands in the native protocol, and their replies in the model's terms.
+// Translates the model's commands into the native protocol, and translates the replies back into the model's answers.
 import {
   decodeOutcomes,
   encodeCommand,
@@ -49,8 +49,8 @@ export function encode(command: UnaryCommand): Uint8Array {
 }
 
 export function describeReply(command: UnaryCommand, reply: Reply): string {
-  // The model knows no revisions, so it treats all outcomes of a compaction alike, provided that rights and alarms
-  // allow the compaction.
+  // The model does not track revisions. It therefore treats all outcomes of a compaction alike, provided that the
+  // permissions and alarms allow the compaction.
   if (!reply.ok) return reply.refusal.code === 'future_revision' ? 'compacted' : reply.refusal.code;
   const { succeeded, current, session, result } = reply.answer;
   if (result !== undefined) {

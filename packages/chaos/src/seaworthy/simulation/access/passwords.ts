@@ -2,7 +2,7 @@ import { scryptSync } from 'node:crypto';
 
 import { LEAST_COST } from '../instant-scrypt.ts';
 
-/** The password that the first start gives the user root. */
+/** The password that the user root gets when the cluster first starts. */
 export const ROOT_PASSWORD = 'the first password';
 
 /** Invents the passwords of a run, and recognises their hashes in the log. */
@@ -10,14 +10,14 @@ export class Passwords {
   readonly #all = [ROOT_PASSWORD];
   readonly #byHash = new Map<string, string>();
 
-  /** No password is used twice, so a password that is set always replaces another. */
+  /** Returns a new password. No password is used twice, so setting a password always changes it. */
   invent(): string {
     const password = `password ${this.#all.length}`;
     this.#all.push(password);
     return password;
   }
 
-  /** The password of which `hash` is the scrypt hash. A hash of no known password stands for itself. */
+  /** Returns the password whose scrypt hash is `hash`. If no known password matches, returns the hash itself. */
   reveal(hash: string): string {
     const [salt = '', key = ''] = hash.split('$').slice(-2);
     const fits = (password: string): boolean =>

@@ -1,4 +1,5 @@
-// Translates the entries of the log into the model's terms. The log tells the model only which commands came in which order.
+// Translates log entries into the model's terms. The model learns only two things from the log: which commands were
+// issued, and in which order.
 import { decodeCommand, decodeTransaction, peekOperation } from '@seaworthy/client/wire';
 import type { Settings } from '@seaworthy/kv-server';
 
@@ -17,7 +18,7 @@ const FIRST_BYTE = { settings: 0xf0, batch: 0xf1, access: 0xf3, succession: 0xf5
 const LENGTH_BYTES = 4;
 const HEADER_BYTES = 32;
 const TIME_OFFSET = 8;
-/** The flag of a command whose server knew that access control is on. */
+/** The flag that is set on a command if the server that received it knew that access control was on. */
 const CHECKED = 128;
 
 export interface LoggedRequest {
@@ -44,7 +45,7 @@ interface LoggedPermission {
   readonly write: boolean;
 }
 
-/** The fields of all changes of access; each has only some of them. */
+/** The union of the fields of all logged access changes. Each change has only some of them. */
 interface LoggedChange {
   readonly do: Exclude<Change['do'], 'login'> | 'open-session';
   readonly name: string;
@@ -63,7 +64,7 @@ interface LoggedChange {
   readonly roles?: readonly string[];
 }
 
-/** The commands of an entry that matter to the model. Levels, checkpoints and traces do not. */
+/** The commands in an entry that matter to the model. Feature levels, checkpoints and traces are skipped. */
 export function readEntry(data: Uint8Array, passwords: Passwords): readonly Logged[] {
   const logged: Logged[] = [];
   let sender: Credential | null = null;
@@ -93,7 +94,7 @@ export function readEntry(data: Uint8Array, passwords: Passwords): readonly Logg
   return logged;
 }
 
-/** The records of a batch, or else the entry as one record. */
+/** Splits a batch into its records. An entry that is not a batch is returned as a single record. */
 export function recordsIn(data: Buffer): readonly Buffer[] {
   if (data[0] !== FIRST_BYTE.batch) return [data];
   const records: Buffer[] = [];

@@ -6,7 +6,10 @@ import type { ProcessContext } from '../../../simulator/engine/world/program.ts'
 import type { AccessLoad } from '../plan.ts';
 import { ROOT_PASSWORD } from './passwords.ts';
 
-/** The options of a server under an {@link AccessLoad}. `onApply` gets the entries that it is about to apply. */
+/**
+ * The options of a server under an {@link AccessLoad}. `onApply` is called with the entries that the server is about to
+ * apply.
+ */
 export function accessOptions(
   { rules, settings, keyBytes, capacities }: AccessLoad,
   { options, loop }: ProcessContext,
@@ -17,7 +20,7 @@ export function accessOptions(
     settings: options.random.pick(settings),
     limits: { ...DEFAULT_LIMITS, keyBytes },
     capacities,
-    // A traced request adds a record to its entry, which every replica must pass over.
+    // A traced request adds a record to its entry, and every replica must skip that record.
     tracing: { ratio: 0.05, send: () => Promise.resolve() },
     watchSteps: (begin) => {
       const watch = options.watchSteps(begin);

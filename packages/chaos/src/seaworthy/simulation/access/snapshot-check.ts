@@ -7,8 +7,11 @@ import type { AccessLoad } from '../plan.ts';
 const RESTORE_EVERY_ENTRIES = 4;
 
 /**
- * Applies a log to two machines, of which one is replaced by its snapshot every few entries, and says where their replies
- * first differ. Nodes restore too seldom to meet every state, and state hashes omit whatever a snapshot omits.
+ * Applies a log to two state machines, and reports where their replies first differ. One of the machines is restored
+ * from its own snapshot every few entries.
+ *
+ * The run itself is not enough to find such a loss. Nodes restore snapshots too rarely to cover every state, and a
+ * state hash omits whatever the snapshot omits.
  */
 export async function findSnapshotLoss(
   log: readonly Entry[],

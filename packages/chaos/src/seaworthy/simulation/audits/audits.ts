@@ -21,7 +21,10 @@ const CLIENT_EVERY_MS = 150;
 /** The time limit for each step of the final audit. */
 const PATIENCE_MS = 20_000;
 
-/** Checks the `AUDIT_PROPERTIES`: what no history of well-behaved clients shows, such as leaks and checks of input. */
+/**
+ * Checks the `AUDIT_PROPERTIES`. They cover what the history of well-behaved clients cannot show, such as resource
+ * leaks and input validation.
+ */
 export class Audits {
   readonly #world: StoreWorld;
   readonly #reference: ReferenceStore;
@@ -51,7 +54,7 @@ export class Audits {
     this.#beginClients();
   }
 
-  /** Runs after the cluster has healed and caught up, and stops its nodes. */
+  /** Runs the final audits after the cluster has healed and caught up. This stops the nodes. */
   async finish(): Promise<void> {
     const world = this.#world;
     try {
@@ -141,6 +144,6 @@ async function stop({ process, loop }: StoreNode): Promise<void> {
   loop.enter();
   await process?.stop();
   if (raft !== null && raft !== undefined) await callStopped(raft);
-  // The connections report their end.
+  // Give the connections time to report that they have closed.
   await new Promise<void>((resolve) => loop.schedule('operator', 1, resolve));
 }

@@ -10,7 +10,7 @@ import { assertAudit } from './properties.ts';
 import { readSnapshot, type Loaded, type StorageCopy } from './storage-copy.ts';
 
 const DAMAGES = 16;
-/** What a file's header and its footer take at most. */
+/** The maximum sizes of a file's header and of its footer. */
 const EDGE_BYTES = [16, 100];
 
 interface Damage {
@@ -25,7 +25,10 @@ interface Contents {
   readonly snapshot: Buffer | null;
 }
 
-/** Damages copies of a storage that was closed. A run restarts a node only a few times, and survives only one kind of damage. */
+/**
+ * Damages copies of a closed storage, and checks that the damage is noticed. The run itself covers few such cases: it
+ * restarts a node only a few times, and can survive only one kind of damage.
+ */
 export async function auditDamage(intact: StorageCopy, random: SeededRandom): Promise<void> {
   const written = await intact.use(contentsOf);
   for (let count = 0; count < DAMAGES; count++) {
@@ -48,7 +51,8 @@ export async function auditDamage(intact: StorageCopy, random: SeededRandom): Pr
       () => `the log is not repaired as it should be after ${what}`,
     );
     const again = await damaged.use(contentsOf, true).catch(storageErrorOf);
-    // Saved entries are only a shortcut, and some go with the damaged segment once a snapshot covers its intact part.
+    // Ignore the salvaged entries, which are only an optimization. Some of them are deleted with the damaged segment,
+    // once a snapshot covers the intact part of that segment.
     assertAudit(
       isDeepStrictEqual(withoutSaved(again), withoutSaved(repaired)),
       'damage-noticed',
@@ -59,7 +63,10 @@ export async function auditDamage(intact: StorageCopy, random: SeededRandom): Pr
   }
 }
 
-/** A repaired log reports its loss until it has its last entry again, and no longer. */
+/**
+ * Checks that a repaired log reports its loss until it has regained its last entry, and stops reporting the loss after
+ * that.
+ */
 async function auditRefill(repaired: StorageCopy, { base, entries }: StoredLog): Promise<void> {
   const refill = (part: readonly Entry[], isFirst: boolean): Promise<boolean> =>
     repaired.use(async ({ logStore, log }) => {
@@ -90,7 +97,10 @@ function storageErrorOf(error: unknown): StorageError {
   throw error;
 }
 
-/** A log that lacks entries may be an earlier one, with entries that were replaced since. */
+/**
+ * Whether the second log is a valid repair of `written`. If it has lost entries, it may have reverted to an earlier
+ * version, and so may contain entries that were later replaced.
+ */
 function isRepairOf(
   written: StoredLog,
   { hardState, entries, base, lost, salvaged = [] }: StoredLog,
@@ -115,7 +125,7 @@ function keepsRest(written: StoredLog, { entries, lost, salvaged = [] }: StoredL
   return entries.length + salvaged.length >= written.entries.length - 1;
 }
 
-/** Damages one file, and says how. */
+/** Damages one file, and returns a description of the damage. */
 async function damage(disk: SimulatedFileSystem, random: SeededRandom): Promise<Damage> {
   const suffix = random.pick(['.wal', '.wal', '.wal', '.snap', '.snap', '/watermark']);
   const files = disk.files().filter((path) => path.endsWith(suffix));
@@ -129,7 +139,7 @@ async function damage(disk: SimulatedFileSystem, random: SeededRandom): Promise<
   else if (kind === 'cut') disk.put(path, bytes.subarray(0, at));
   else if (kind === 'growth') disk.put(path, Buffer.concat([bytes, Uint8Array.of(1)]));
   else if (kind === 'swap') disk.put(path, disk.contents(random.pick(files)));
-  // Only the node can tell that a snapshot is missing.
+  // Never remove a snapshot: only the node could notice that it is missing, and the storage alone cannot.
   else if (kind === 'removal' && suffix !== '.snap') await disk.remove(path);
   else disk.flipBit(path, at, random.below(8));
   return {

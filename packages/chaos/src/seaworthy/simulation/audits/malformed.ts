@@ -1,13 +1,13 @@
 import type { Configuration, Message, SnapshotOffer } from '@seaworthy/core';
 
-/** Beyond the terms and the indices that a node accepts. */
+/** A term and an index that are too large for a node to accept. */
 const FAR_TERM = 2 ** 41;
 const FAR_INDEX = 2 ** 52 + 1;
 /** The messages that a node without a term can send. */
 const MAY_LACK_TERM =
   /^(pre-vote-response|vote-response|append-accepted|append-rejected|heartbeat-response|entries-response)$/;
 
-/** Copies of a message that no node can have sent, each with one mistake. */
+/** Returns malformed copies of a message. Each copy has one mistake that no correct node could make. */
 export function malformedMessages(message: Message): readonly Message[] {
   const { term } = message;
   const changes: object[] = [{ term: FAR_TERM }, ...(MAY_LACK_TERM.test(message.type) ? [] : [{ term: 0 }])];
@@ -33,7 +33,10 @@ export function malformedMessages(message: Message): readonly Message[] {
   return changes.map((change) => ({ ...message, ...change }));
 }
 
-/** Offers of a snapshot, each with one mistake, from a leader of `term` whose members are `configuration`. */
+/**
+ * Returns malformed snapshot offers, each with one mistake. They claim to come from a leader in `term` with the given
+ * `configuration`.
+ */
 export function malformedOffers(term: number, configuration: Configuration): readonly SnapshotOffer[] {
   const meta = { index: 1_000_000, term, id: 'offered', configuration };
   const { voters } = configuration;

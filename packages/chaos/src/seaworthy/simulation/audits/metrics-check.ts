@@ -2,7 +2,7 @@ import type { Effect, Input, NodeMetrics } from '@seaworthy/core';
 
 import { assertAudit } from './properties.ts';
 
-/** The metrics that count the effects of one type. */
+/** For each type of effect, the metric that counts it. */
 const COUNTED: Readonly<Partial<Record<Effect['type'], keyof NodeMetrics>>> = {
   persist: 'writes',
   refused: 'proposalsRefused',
@@ -15,7 +15,9 @@ const COUNTED: Readonly<Partial<Record<Effect['type'], keyof NodeMetrics>>> = {
 };
 const GAUGES = /^(logMemory|uncommitted|unapplied)Bytes$/;
 
-/** Counts the steps of one process, and compares the sums with its metrics. */
+/**
+ * Counts the inputs and effects in the steps of one process, and compares the totals with the metrics of that process.
+ */
 export class MetricsCheck {
   readonly #counts = new Map<string, number>();
 
@@ -35,7 +37,10 @@ export class MetricsCheck {
     }
   }
 
-  /** The node must not be sending a snapshot, which it counts a moment after its step. */
+  /**
+   * Do not call this while the node is sending a snapshot, because the node counts a sent snapshot slightly later than
+   * the step that sends it.
+   */
   compare(id: string, { snapshotsSent: _sent, snapshotsFailed: _failed, ...metrics }: NodeMetrics): void {
     const shown = new Map<string, unknown>();
     for (const [name, value] of Object.entries(metrics)) {

@@ -20,12 +20,12 @@ export interface SharedAudits {
   readonly snapshots: SnapshotCheck;
 }
 
-/** Follows the processes of one node, and gives them malformed messages. */
+/** Observes the successive processes of one node, and sends them malformed messages. */
 export class NodeAudit {
   readonly #node: StoreNode;
   readonly #shared: SharedAudits;
   readonly #files: OpenFiles;
-  /** The types of message of which the node has got malformed copies. */
+  /** The message types for which the node has already received malformed copies. */
   readonly #tried = new Set<string>();
   #malformed: object | null = null;
   #metrics = new MetricsCheck();
@@ -76,7 +76,9 @@ export class NodeAudit {
     if (raft !== null && raft !== undefined) this.#metrics.compare(raft.id, raft.metrics());
   }
 
-  /** The process has stopped by itself. */
+  /**
+   * Checks that a process which has shut down on its own has left no timers, open files or surplus snapshots behind.
+   */
   assertNothingLeft(): void {
     const files = this.#node.disk.files();
     const snapshots = files.filter((path) => path.endsWith('.snap'));
@@ -109,14 +111,18 @@ export class NodeAudit {
       });
     transport.send = (to, message) => {
       if (message.type !== 'propose-accepted' || !isCut(to)) return send(to, message);
-      // The answer to a forwarded write is late instead of lost, so that a snapshot with that write can overtake it.
+      // Delay the answer to a forwarded write instead of dropping it, so that a snapshot which contains the write can
+      // arrive first.
       const delayMs = (world.plan.electionTimeoutMs * (1 + random.fraction())) / 2;
       loop.schedule(to, delayMs, () => send(to, message));
     };
     return transport;
   }
 
-  /** The copies come right before the message itself, when the node is most ready to act on them. */
+  /**
+   * Delivers malformed copies just before the real message, because that is when the node is most likely to act on
+   * them.
+   */
   #sendMalformed(handler: TransportHandler, from: NodeId, message: Message): void {
     const type = 'entries' in message && message.entries.length === 0 ? 'probe' : message.type;
     const configuration = this.#tried.has(type) ? undefined : this.#node.configuration?.configuration;
@@ -128,7 +134,7 @@ export class NodeAudit {
     }
     for (const offer of type === 'heartbeat-request' ? malformedOffers(message.term, configuration) : []) {
       this.#malformed = offer;
-      // The step shows whether the offer was refused.
+      // Ignore the rejection. The node's step shows whether it refused the offer.
       handler.onSnapshotOffer(from, offer).catch(() => undefined);
     }
     this.#malformed = null;

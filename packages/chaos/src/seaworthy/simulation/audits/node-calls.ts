@@ -5,7 +5,10 @@ import { assertAudit, outcomeOf, type AuditProperty } from './properties.ts';
 
 type RaftNode = NonNullable<KvServer['node']>;
 
-/** Makes the calls of a leader that the server never makes, or never with such arguments. Its cluster must be idle. */
+/**
+ * Tests a leader's API with calls that the server never makes, and with arguments that the server never passes. The
+ * cluster must be idle.
+ */
 export async function callLeader(raft: RaftNode): Promise<void> {
   const { voters } = raft.status();
   const wrongChanges: readonly unknown[] = [
@@ -42,7 +45,7 @@ export async function callLeader(raft: RaftNode): Promise<void> {
   assertAudit(raft.status().role !== 'leader', 'call-kept', () => `${raft.id} does not step down`);
 }
 
-/** As {@link callLeader}, on a follower that knows its leader. */
+/** Like {@link callLeader}, but for a follower that knows its leader. */
 export async function callFollower(raft: RaftNode, hasLeases: boolean): Promise<void> {
   await expectOutcome('read()', raft.read(), 'success');
   const change = raft.changeMembership([{ type: 'remove', id: raft.id }]);
@@ -56,7 +59,7 @@ export async function callFollower(raft: RaftNode, hasLeases: boolean): Promise<
   );
 }
 
-/** As {@link callLeader}, on a node that has stopped. */
+/** Like {@link callLeader}, but for a node that has stopped. */
 export async function callStopped(raft: RaftNode): Promise<void> {
   await expectOutcome('propose() after stop()', raft.propose(Uint8Array.of(0)), 'stopped');
   await expectOutcome('read() after stop()', raft.read(), 'stopped');

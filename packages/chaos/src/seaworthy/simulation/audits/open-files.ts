@@ -21,7 +21,7 @@ export class OpenFiles {
     return [...this.#paths.values()];
   }
 
-  /** The process has ended, and its files with it. */
+  /** Called when the process has ended, which closes all its files. */
   clear(): void {
     this.#paths.clear();
   }

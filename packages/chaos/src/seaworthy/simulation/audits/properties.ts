@@ -1,6 +1,6 @@
 import { assertProperty } from '../../../simulator/engine/safety/observed-node.ts';
 
-/** What a plan with `hasAudits` checks besides, by the name that a violation reports. */
+/** The additional properties that a plan with `hasAudits` checks, by the name that a violation reports. */
 export const AUDIT_PROPERTIES = {
   'bad-input-refused':
     'a malformed message or a call with a wrong argument is refused with its error, and has no effect',

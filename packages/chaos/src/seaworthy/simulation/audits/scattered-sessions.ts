@@ -5,14 +5,15 @@ import type { StoreWorld } from '../store-world.ts';
 
 const KEY = Buffer.from('scattered');
 const MAX_SEQUENCE = 0xffff_ffff;
-/** How far above the floor a new sequence number lies at most. */
+/** Choices for how far a new sequence number may lie above the session's `floor`. */
 const SPREADS = [2, 4, 4, 9, 40, 5_000, 2 ** 31];
 const WRITES_PER_ROUND = 6;
 const ROUND_MS = 200;
 
 /**
- * A client of the wire protocol that numbers its writes as the library never does: with gaps, out of order, and again after they
- * were answered or acknowledged. The model of `session-rules` judges the answers.
+ * A wire protocol client that numbers its writes in ways that the client library never does. It leaves gaps, sends
+ * numbers out of order, and reuses numbers that were already answered or acknowledged. The model behind `session-rules`
+ * checks the answers.
  */
 export class ScatteredSessions {
   readonly #world: StoreWorld;
@@ -36,7 +37,10 @@ export class ScatteredSessions {
     throttle.after(ROUND_MS * this.#random.fraction(), () => this.start());
   }
 
-  /** Leaves two sessions unused, and writes in about the millisecond between their ends. */
+  /**
+   * Opens two sessions 2 ms apart and leaves them unused. Then sends a write that is timed to fall between their two
+   * expiries.
+   */
   #writeAtExpiry(): void {
     const { scheduler, plan } = this.#world;
     const ttlMs = plan.limits?.sessionTtlMs ?? Infinity;
@@ -60,7 +64,7 @@ export class ScatteredSessions {
     this.#used = [...this.#used.slice(-12), sequence];
     if (random.chance(0.2))
       this.#floor = Math.max(this.#floor, Math.min(sequence, this.#floor + random.pick(SPREADS)));
-    // The answer to a compare-and-set that fails holds a value, which counts for the session's memory.
+    // The answer to a failed compare-and-set contains a value, which counts towards the session's memory.
     const request: Request = random.chance(0.7)
       ? { op: 'put', key: KEY, value: Buffer.alloc(random.pick([0, 128])) }
       : { op: 'cas', key: KEY, expected: KEY, value: KEY };

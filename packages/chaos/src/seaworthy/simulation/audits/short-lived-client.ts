@@ -11,25 +11,34 @@ import { WireCheck } from './wire-check.ts';
 
 const KEY_BYTES = 24;
 const VALUE_BYTES = 40;
-/** The frame of a put whose key and value are as long as they may be: a type, the header of an item, and the command. */
+/**
+ * The frame size of a put with the longest allowed key and value. The frame holds a type byte, an item header and the
+ * command.
+ */
 const FRAME_BYTES =
   1 +
   8 +
   encodeCommand({ op: 'put', key: new Uint8Array(KEY_BYTES), value: new Uint8Array(VALUE_BYTES) }).length;
 const SIZE_ERRORS: ReadonlySet<string> = new Set(['key_too_long', 'value_too_large', 'frame_too_large']);
 const MAX_BACKOFF_MS = 40;
-/** A client may have to back off for a call, then for a connection, and then for a session. */
+/**
+ * The longest time that a client may stay idle. It may have to back off for a call, then for a connection, and then for
+ * a session.
+ */
 const MAX_IDLE_MS = 5 * MAX_BACKOFF_MS;
 /** Deadlines are rounded up, so that calls share timers. */
 const DEADLINE_SLACK_MS = 50;
 const POLL_MS = 50;
 
-/** A write to a key of its own, and what its caller was told: null if that is unknown. */
+/**
+ * For each write, identified by its unique key, whether the caller was told that it took effect. Null if the outcome is
+ * unknown.
+ */
 export type WriteOutcomes = Map<string, boolean | null>;
 
 /**
- * A client of the library that makes a few calls at and beyond small limits, and is closed. With so few calls, no other call
- * hides one that the client has forgotten.
+ * A library client that makes a few calls at and beyond small limits, and is then closed. It makes so few calls that,
+ * if it forgets one, the activity of other calls cannot hide the mistake.
  */
 export class ShortLivedClient {
   readonly #world: StoreWorld;
@@ -118,7 +127,7 @@ export class ShortLivedClient {
     ])();
   }
 
-  /** `key`: the key that the call writes. `refusal`: the error that its size calls for. */
+  /** `key` is the key that the call writes. `refusal` is the error that the call must get because of its size. */
   #call(make: (options: CallOptions) => Promise<unknown>, key?: string, refusal?: string): void {
     const timeoutMs = this.#random.pick([60, 400, 3_000, 3_000, 3_000]);
     const deadline = { atMs: this.#world.scheduler.nowMs + timeoutMs };

@@ -13,11 +13,17 @@ interface Written {
   readonly appliedMeanwhile: number;
 }
 
-/** Compares snapshots with the state at their indices. Most are replaced before any node restores them, so a flaw stays unseen. */
+/**
+ * Compares each checked snapshot with the state at its log index. Most snapshots are replaced before any node restores
+ * them, so a flaw in them would otherwise go unnoticed.
+ */
 export class SnapshotCheck {
   #written: readonly Written[] = [];
 
-  /** `applied`: how far the node has applied its log by now. `pause`: waits, so that it applies more before the first chunk. */
+  /**
+   * Records the snapshots that are written to `store`. `applied` returns the index that the node has applied so far.
+   * `pause` delays the first chunk, so that the node applies more entries in the meantime.
+   */
   follow(host: string, store: SnapshotStore, applied: () => number, pause: () => Promise<void>): void {
     const write = store.write.bind(store);
     store.write = async (meta, source) => {

@@ -15,17 +15,17 @@ import { assertAudit, outcomeOf } from './properties.ts';
 import { streamOf } from './snapshot-check.ts';
 import { readSnapshot, SEGMENT_BYTES, type Loaded, type StorageCopy } from './storage-copy.ts';
 
-/** The unit of a snapshot's file, in which an interrupted transfer is kept. */
+/** The chunk size of a snapshot file. An interrupted transfer keeps only whole chunks. */
 const CHUNK_BYTES = 256 * 1024;
 const KEPT_ENTRIES = 20;
 const LARGEST_SEGMENT_BYTES = 65_536;
-/** The storage asks for space again within this time. */
+/** The storage checks again for free space within this time. */
 const RETRY_MS = 1_100;
 const FAILURES = 8;
 
 /**
- * Subjects copies of a stopped node's storage to wrong calls, shortages and damage. During a run, these would stop the
- * node.
+ * Tests copies of a stopped node's storage with invalid calls, resource shortages and damage. These cannot be injected
+ * during a run, because they would stop the node.
  */
 export async function auditStorage(
   copy: StorageCopy,
@@ -46,11 +46,11 @@ export async function auditStorage(
   await auditDamage(copy, random);
 }
 
-/** Leaves a few segments and one small snapshot, so that each copy is quick to read. */
+/** Shrinks the storage to a few segments and one small snapshot, so that each copy is quick to read. */
 async function shorten(storage: Loaded, configuration: Configuration): Promise<SnapshotMeta> {
   const { logStore, snapshotStore } = storage;
   const [first, ...rest] = entriesAfter(storage, KEPT_ENTRIES) as [Entry, ...Entry[]];
-  // No segment of the node has room for this entry, so the rest go into new, small ones.
+  // This entry does not fit in any of the node's segments, so the remaining entries go into new, small segments.
   const entries = [{ ...first, data: Buffer.alloc(LARGEST_SEGMENT_BYTES) }];
   const { index, term: ofTerm } = first;
   const meta = { index, term: ofTerm, id: 'audit', configuration };
@@ -66,7 +66,7 @@ function lastOf({ log }: Loaded): LogPosition {
   return log.entries.at(-1) ?? log.base;
 }
 
-/** Entries that continue the log, about six to a segment. */
+/** Entries that continue the log. About six of them fit in one segment. */
 function entriesAfter(storage: Loaded, count: number): readonly Entry[] {
   const last = lastOf(storage);
   return Array.from({ length: count }, (_, position) => ({
@@ -114,7 +114,7 @@ async function auditWrongCalls(copy: StorageCopy, meta: SnapshotMeta): Promise<v
     await refuses(() => log.compact(meta), 'closed');
     await refuses(() => log.load(), 'closed');
   });
-  // Each of these ends the store.
+  // Each of the following invalid writes makes the store fail permanently.
   const append = (storage: Loaded, ...changes: readonly object[]): Promise<void> => {
     const entries = entriesAfter(storage, changes.length).map((entry, at) => ({ ...entry, ...changes[at] }));
     return storage.logStore.append({ hardState: null, entries });
@@ -218,7 +218,10 @@ async function assertPostponed(
   );
 }
 
-/** The power fails at any call of the file system, or some time after that call has failed. */
+/**
+ * Checks that no acknowledged entry is lost in a power failure. The power fails either at a random file system call, or
+ * some time after a random call has failed with an I/O error.
+ */
 async function auditFailure(copy: StorageCopy, meta: SnapshotMeta, random: SeededRandom): Promise<void> {
   let acknowledged = 0;
   if (random.chance(0.5)) copy.disk.cutPowerAfter(1 + random.below(160));

@@ -11,7 +11,7 @@ import { OpenFiles } from './open-files.ts';
 import { assertAudit, outcomeOf } from './properties.ts';
 
 export const SEGMENT_BYTES = 4_096;
-/** Longer than any pause of the storage. */
+/** The time limit for one use of the storage. It is longer than any delay that the storage itself waits for. */
 const PATIENCE_MS = 10_000;
 
 /** A storage that has loaded its log. */
@@ -42,7 +42,7 @@ export class StorageCopy {
     return new StorageCopy(this.disk, this.#nodeId);
   }
 
-  /** Opens the storage for `work`, and closes it. Fails with the error of either. */
+  /** Opens the storage, runs `work`, and closes the storage again. Rejects if opening the storage or `work` fails. */
   async use<Value>(work: (storage: Loaded) => Promise<Value>, repair = false): Promise<Value> {
     const before = this.#segmentSizes();
     const using = this.#use(work, repair);
@@ -60,7 +60,8 @@ export class StorageCopy {
       () =>
         `the storage of ${this.#nodeId} is closed, and has ${timers} timers and the open files [${paths.join(', ')}]`,
     );
-    // Space for a segment is taken in advance, so that a full disk cannot fail a recovery.
+    // A segment's space is allocated in advance, so that recovery cannot fail on a full disk. No segment may therefore
+    // grow.
     for (const [path, bytes] of this.#segmentSizes())
       assertAudit(
         bytes <= (before.get(path) ?? bytes),
@@ -70,7 +71,7 @@ export class StorageCopy {
     return await using;
   }
 
-  /** Resolves after `ms` of virtual time, within {@link use}. */
+  /** Resolves after `ms` of virtual time. It works only inside {@link use}. */
   after(ms: number): Promise<void> {
     return new Promise((resolve) => this.#scheduler.schedule(ms, resolve));
   }
@@ -95,7 +96,7 @@ export class StorageCopy {
     try {
       return await work({ ...storage, log: await storage.logStore.load() });
     } finally {
-      // What was acknowledged before is what counts.
+      // Ignore a failure to close. Only the writes that were acknowledged earlier matter.
       await outcomeOf(storage.close());
     }
   }

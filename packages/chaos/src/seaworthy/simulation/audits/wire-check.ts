@@ -28,7 +28,7 @@ export class WireCheck {
   readonly #limits: Limits;
   readonly #open = new Set<Open>();
   readonly #reader = new CommandReader();
-  /** For each session in which the client has written, whether that was after {@link replaceCluster}. */
+  /** For each session in which the client has written, whether it wrote after {@link replaceCluster} was called. */
   readonly #sessions = new Map<number, boolean>();
   #isReplaced = false;
   #activeAtMs = 0;
@@ -56,7 +56,7 @@ export class WireCheck {
     this.#activeAtMs = this.#world.scheduler.nowMs;
   }
 
-  /** From now on, the servers seem to be those of a cluster that was restored from the one before. */
+  /** From now on, makes the servers appear to belong to a new cluster that was restored from the previous one. */
   replaceCluster(): void {
     this.#isReplaced = true;
     for (const open of [...this.#open]) if (this.#open.has(open)) open.break();

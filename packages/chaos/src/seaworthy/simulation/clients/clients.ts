@@ -25,11 +25,17 @@ const USUAL_LOAD: Load = { pipeline: 1, impatience: 0, valueBytes: 0, operations
 const PROBE_AGAIN_MS = 200;
 /** A client that cancels a call does so within this time. */
 const CANCEL_AFTER_MS = 30;
-/** Pipelined calls, other than the first, come in bursts of this length, period and rate. */
+/**
+ * A client's additional pipelined calls come in bursts. These constants give the length, the period and the call rate
+ * of the bursts.
+ */
 const BURST_MS = 1_000;
 const BURST_EVERY_MS = 15_000;
 const BURST_RATE = 20;
-/** With load throttling (`lulls`), they come once per this many bursts of the throttle instead. */
+/**
+ * If the load is throttled (`lulls`), the pipelined calls instead come during every nth burst of the throttle. This is
+ * the default for n.
+ */
 const PEAK_EVERY_BURSTS = 6;
 
 /** A process in Jepsen's sense: one call at a time. Several processes may share a client. */
@@ -45,8 +51,8 @@ interface Process {
 }
 
 /**
- * The clients of a run: half of them use the client library and its sessions, with several calls at a time or one, the others talk
- * to one node each.
+ * The clients of a run. Half of them use the client library and its sessions, and make one or several calls at a time.
+ * Each of the others talks to a single node.
  */
 export class Clients {
   readonly #world: StoreWorld;
@@ -76,8 +82,8 @@ export class Clients {
     let others = plan.clients;
     for (let number = 0; number < plan.clients; number++) {
       const [client, loop] = this.#makeClient(number);
-      // Every fourth client only reads: a writer would block on a partitioned leader and send it no more
-      // reads.
+      // Every fourth client only reads. A client that also writes would get stuck in a write to a partitioned leader,
+      // and would send that leader no more reads.
       const begin = (process: number): void => {
         const inBursts = process !== number;
         const pace = new Stagger(plan.seed + process, inBursts ? BURST_RATE : rate, 0);
@@ -130,7 +136,10 @@ export class Clients {
     this.#transactions?.stop();
   }
 
-  /** Node retains the signals of open watches, and through them the memory of the whole run. */
+  /**
+   * Closes the clients. Otherwise Node would retain the abort signals of open watches, which keep the whole run in
+   * memory.
+   */
   close(): void {
     this.stop();
     this.#keys?.close();
@@ -158,7 +167,7 @@ export class Clients {
       routing: 'follow',
       timeoutMs: 60_000,
     });
-    // With a low session limit, other clients may evict its session.
+    // Retry after a failure: with a low session limit, other clients may evict this client's session.
     const write = (): void => {
       loop.enter();
       const { signal } = new AbortController();
@@ -183,11 +192,11 @@ export class Clients {
     next();
   }
 
-  /** A client, and its process. */
+  /** Creates a client and the event loop in which it runs. */
   #makeClient(number: number, random?: SeededRandom): readonly [TestClient, EventLoop] {
     const world = this.#world;
     const { scheduler, nodes } = world;
-    // Ordered keys are not reached over HTTP here.
+    // The simulator does not use HTTP for ordered keys.
     const isAlone = number % 2 === 1 && (random === undefined || world.connections === null);
     if (!isAlone) return this.#makeLibraryClient(number, random);
     const loop = new EventLoop(scheduler);
@@ -236,7 +245,7 @@ export class Clients {
     return invocation;
   }
 
-  /** The signal for one call: now and then, one that aborts early. */
+  /** Returns the abort signal for one call. Occasionally this is a signal that aborts the call early. */
   #signalForCall(usual: AbortSignal): AbortSignal {
     if (this.#load.impatience === 0 || !this.#cancelRandom.chance(this.#load.impatience)) return usual;
     const cancellation = new AbortController();

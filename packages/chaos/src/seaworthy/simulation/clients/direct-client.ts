@@ -21,8 +21,8 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /**
- * Sends to one node, leader or not, without a session, so that the history has each of its responses and
- * errors.
+ * A client that sends every request to the same node, whether or not it leads. It uses no session, so that the history
+ * contains each of that node's responses and errors.
  */
 export class DirectClient implements TestClient {
   readonly #send: SendCommand;

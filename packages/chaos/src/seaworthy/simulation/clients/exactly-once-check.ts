@@ -13,7 +13,7 @@ export class ExactlyOnceCheck {
   /** The revision at which each token was written. */
   readonly #revisions = new Map<string, number>();
 
-  /** The store wrote `token` at `revision`. Throws if it did so at another revision, too. */
+  /** Records that the store wrote `token` at `revision`. Throws if the store also wrote it at another revision. */
   written(token: string, revision: number): void {
     const first = this.#revisions.get(token) ?? revision;
     assertProperty(
@@ -45,7 +45,7 @@ export class ExactlyOnceCheck {
   }
 }
 
-/** What an invocation is to write; null for one that writes no value. */
+/** The token that an invocation writes, or null if it writes no value. */
 function tokenOf({ f, value }: OperationEvent): string | null {
   const written: unknown = f === 'cas' && Array.isArray(value) ? value[1] : value;
   return typeof written === 'string' ? written : null;

@@ -38,7 +38,7 @@ interface Process {
   readonly signal: AbortSignal;
 }
 
-/** Makes a client and its process; see `Clients`. */
+/** Creates a client and the event loop in which it runs; see `Clients`. */
 export type MakeProcess = (number: number) => readonly [TestClient, EventLoop];
 
 /** Clients of a run that use ordered keys. */

@@ -4,7 +4,10 @@ import type { StoreOperation } from '../../../runner/clients/client.ts';
 const FILLING = '.';
 const EVERY = 8;
 
-/** Pads about every eighth token of a value to `bytes`. A given token is always padded or never. */
+/**
+ * Pads about one in eight of a value's tokens to `bytes`. The choice depends only on the token, so the same token is
+ * always treated in the same way.
+ */
 function lengthen(value: string, bytes: number): string {
   const tokens = value.split(/(?=\+)/);
   return tokens

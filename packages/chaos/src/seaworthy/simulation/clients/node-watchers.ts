@@ -19,8 +19,8 @@ interface NodeWatcher {
   next: number;
   watch: { readonly told: number | null } | null;
   /**
-   * No further change happened up to this revision. The next progress notification would say so, but the node
-   * may die first.
+   * The watch is known to have no further changes up to this revision. The next progress notification would report
+   * that, but the node may crash before sending it.
    */
   quietThrough: number;
   log: (WatchLog & { readonly parts: WatchBatch[] }) | null;

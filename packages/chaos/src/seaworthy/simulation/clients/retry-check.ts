@@ -5,13 +5,14 @@ const CALM_MS = 2_000;
 const POLL_MS = 50;
 
 /**
- * Checks `retried-in-time`: a call of the client library fails only if it is cancelled, its session has expired, or a fault
- * was in force in its last two seconds. A call that fails without need breaks no other property.
+ * Checks `retried-in-time`. A call of the client library may fail only if it is cancelled, if its session has expired,
+ * or if a fault was active in the call's last two seconds. This needs its own check, because an unnecessary failure
+ * violates no other property.
  */
 export class RetryCheck {
   readonly #world: StoreWorld;
   readonly #timeoutMs: number;
-  /** When a fault was last seen in force, or the nodes did not agree on their leader. */
+  /** The last time at which a fault was active, or at which the nodes disagreed about the leader. */
   #disturbedAtMs = 0;
 
   constructor(world: StoreWorld, timeoutMs: number) {
@@ -24,9 +25,10 @@ export class RetryCheck {
     poll();
   }
 
-  /** A call of a library client that began at `beganMs` has ended. */
+  /** Called when a library client's call has ended. The call began at `beganMs`. */
   ended(client: number, beganMs: number, { type, error = '' }: StoreCompletion): void {
-    // After a lost answer, only the session could have told whether the write happened.
+    // If an answer was lost and the session has since ended, the call must fail: only the session could have told
+    // whether the write happened.
     if (type === 'ok' || /^aborted|a later attempt was refused \(.*session/.test(error)) return;
     const { nowMs } = this.#world.scheduler;
     const hadTimeLeft = nowMs - beganMs < this.#timeoutMs / 2;

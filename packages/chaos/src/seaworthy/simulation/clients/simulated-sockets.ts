@@ -10,11 +10,17 @@ export interface ClientNetwork {
   reaches(client: number, node: number): boolean;
   /** Whether what the node sends now is lost. */
   losesAnswer(): boolean;
-  /** Whether the node notices at once that a connection broke, instead of by its silence. */
+  /**
+   * Whether the node notices a broken connection at once. Otherwise it notices only that the connection has gone
+   * silent.
+   */
   readonly resetsServer: boolean;
 }
 
-/** One connection between a client and a node, each behind a loop of its own. Nothing is reordered on it. */
+/**
+ * One connection between a client and a node, each of which has its own event loop. The connection never reorders
+ * messages.
+ */
 export class Connection {
   readonly #network: ClientNetwork;
   readonly #client: number;

@@ -4,12 +4,12 @@ import { expect, it } from 'vitest';
 import { choosePlan } from '../choose-plan.ts';
 import { simulate } from '../simulate.ts';
 
-it('generated plans have transactions of both models, and some have none', () => {
+it('generated plans include both transaction models, and some plans have no transactions', () => {
   const models = Array.from({ length: 30 }, (_, seed) => choosePlan(seed).transactionLoad?.model);
   expect(new Set(models)).toEqual(new Set([...TRANSACTION_MODELS, undefined]));
 });
 
-it('a run checks plans and functions across the crash of a leader', async () => {
+it('a run checks transactions in the form of plans, functions and range reads across the crash of a leader', async () => {
   const lines: string[] = [];
   const plan = choosePlan(1, {
     size: 3,

@@ -15,7 +15,7 @@ import type { StoreWorld } from '../store-world.ts';
 
 /** The first process number of these clients. */
 const FIRST = 20_000;
-/** Short lists leave room in the history of a server with a small `historyBytes`. */
+/** Keeps the lists short, so that they fit in the history of a server with a small `historyBytes`. */
 const WRITES_PER_KEY = 12;
 const KEYS_PER_FINAL_READ = 8;
 
@@ -27,8 +27,9 @@ interface Process {
 }
 
 /**
- * Clients of the library that perform `list-append` or `rw-register` transactions. They start together, in rounds, so
- * that few transactions give many conflicts. Their history is their own, and has no revisions.
+ * Library clients that perform `list-append` or `rw-register` transactions. They start their transactions together, in
+ * rounds, so that even a few transactions produce many conflicts. They record a separate history, which has no
+ * revisions.
  */
 export class TransactionClients {
   readonly #world: StoreWorld;
@@ -96,7 +97,10 @@ export class TransactionClients {
     for (const process of this.#processes) next(process);
   }
 
-  /** Violates `strict-serializable` with the first anomaly, its transactions and its edges. */
+  /**
+   * Checks the history. If it has an anomaly, reports a violation of `strict-serializable` that describes the first
+   * anomaly with its transactions and dependency edges.
+   */
   judge(): void {
     if (this.#recorder.events.length === 0) return;
     const events = this.#recorder.events.map((event) => ({ ...event, key: null }));
@@ -108,7 +112,8 @@ export class TransactionClients {
   #scheduleRound(): void {
     const { scheduler, throttle, plan } = this.#world;
     const { clients, operationsPerSecond } = this.#load;
-    // About one round trip to a majority, so that some transactions overlap and others follow closely.
+    // Spread the starts over about one round trip to a majority, so that some transactions overlap and others follow
+    // each other closely.
     const spreadMs = 2 + 2 * plan.link.maxDelayMs;
     throttle.after((this.#random.fraction() * 2_000 * clients) / operationsPerSecond, () => {
       if (this.#stopped) return;
@@ -148,7 +153,10 @@ export class TransactionClients {
   }
 }
 
-/** The workload's own final reads pause and repeat for replicas that lag, which a strictly serializable store has none of. */
+/**
+ * Final reads that read each key only once. The workload's own final reads pause and repeat to allow for lagging
+ * replicas, which is unnecessary for a strictly serializable store.
+ */
 function readEachKeyOnce(): OperationSource {
   const unread = new Set<Step[1]>();
   return {

@@ -9,7 +9,7 @@ import { lastToken } from './long-values.ts';
 
 /** The keys of `KvWorkload`. */
 const RANGE = { key: Buffer.from('k'), end: Buffer.from('l') };
-/** Long, because progress notifications are of no use here and each costs a simulation step. */
+/** This wait is long, because progress notifications are of no use here and each costs a simulation step. */
 const WAIT_MS = 30_000;
 
 /** A watch on one process. */
@@ -34,7 +34,7 @@ export class WriteWatcher {
     this.#world = world;
   }
 
-  /** Moves to `node` if it is the newest leader. */
+  /** Moves the watch to `node` if that node is the newest leader. */
   refresh(node: StoreNode): void {
     const { process: server, loop } = node;
     const before = this.#watch;

@@ -50,7 +50,7 @@ describe('a log store', () => {
     [entry(1, 1), entry(2, 2)],
   ];
 
-  it('may lose a write only until it has acknowledged it', () => {
+  it('may lose a write only before acknowledging it', () => {
     for (const entries of [OLD, NEW])
       expect(() => truncating().check.loaded(stored(entries), 'none')).not.toThrow();
     const { check, acknowledge } = truncating();
@@ -64,7 +64,7 @@ describe('a log store', () => {
     expect(() => truncating().check.read(1, [entry(1, 1, Uint8Array.of(9))])).toThrow('was not given');
   });
 
-  it('reports how far a damaged log reached, in a later term', () => {
+  it('must load a damaged log in a later term, and report how far the log had reached', () => {
     const load = (inTerm: number, last: LogPosition | null): LogStoreCheck => {
       const { check } = truncating();
       check.loaded({ ...stored([entry(1, 1)], inTerm), lost: { term: term(2), last } }, 'reported');
@@ -100,7 +100,7 @@ describe('a node that lost entries', () => {
     expect(() => tick(view(null), at(2, 8))).toThrow('takes its log for whole at 2/8');
   });
 
-  it('does not campaign, and votes only for a candidate whose log reaches as far as its own did', () => {
+  it('must not campaign, and may vote only for a candidate whose log reaches as far as its own log did before the loss', () => {
     expect(() => tick(view(LOST, 'pre-candidate'), at(2, 3))).toThrow('is a pre-candidate');
     expect(() => vote(LOST, at(2, 9))).not.toThrow();
     expect(() => vote(LOST, at(2, 8))).toThrow('supports n2, whose log ends at 2/8');
@@ -122,14 +122,14 @@ describe('a proposal that was appended in term 1 at index 5', () => {
     return settle;
   };
 
-  it('is refused only if another entry was committed there', () => {
+  it('is refused only if another entry was committed at that index', () => {
     const refusal = { ok: false, error: new RaftError('not_leader', 'replaced') } as const;
     expect(() => append(2)(refusal)).not.toThrow();
     expect(() => append(1)({ ok: false, error: new RaftError('outcome_unknown', 'gone') })).not.toThrow();
     expect(() => append(1)(refusal)).toThrow('is committed, though it was refused');
   });
 
-  it('succeeds only with its own result', () => {
+  it('may succeed only if it was committed, and only with the result of its own entry', () => {
     const success = (revision: number) =>
       ({ ok: true, index: logIndex(5), result: [changedAt(revision)] }) as const;
     expect(() => append(1)(success(7))).not.toThrow();
@@ -158,13 +158,13 @@ describe('a session', () => {
     check.applied(entry(1, 3, write), [reply], { settings, logTime, sessions });
   };
 
-  it('repeats its answer while it lasts', () => {
+  it('gives a retry the same answer until the session expires', () => {
     expect(() => retry(100, changedAt(1), 1)).not.toThrow();
     expect(() => retry(100, changedAt(2), 1)).toThrow('instead of success at revision 1');
     expect(() => retry(100, EXPIRED, 0)).toThrow('with session_expired');
   });
 
-  it('ends when its time is over', () => {
+  it('expires when its TTL has passed', () => {
     expect(() => retry(101, EXPIRED, 0)).not.toThrow();
     expect(() => retry(101, EXPIRED, 1)).toThrow('1 sessions are open after entry 3, where 0 should be');
   });

@@ -11,7 +11,7 @@ export class ContractChecks {
   readonly #world: StoreWorld;
   readonly reference = new ReferenceStore();
   readonly #proposals = new ProposalCheck(this.reference);
-  /** By disk: a disk that replaces another has a history of its own. */
+  /** These checks are kept per disk, because a replacement disk has its own history. */
   readonly #logStores = new WeakMap<object, LogStoreCheck>();
   readonly #restarts = new WeakMap<object, RestartCheck>();
 
@@ -19,7 +19,10 @@ export class ContractChecks {
     this.#world = world;
   }
 
-  /** The checks of a process that starts; null on a computer that runs a copy of another's disk. */
+  /**
+   * Creates the checks for a starting process. Returns null on a computer that runs on a copy of another computer's
+   * disk.
+   */
   of(context: ProcessContext): ProcessChecks | null {
     const node = this.#world.nodes.find(({ host }) => host === context.host);
     if (node === undefined) return null;

@@ -3,12 +3,14 @@ import type { Entry, HardState, LogPosition, LogWrite, StoredLog } from '@seawor
 import { assertContract } from './properties.ts';
 
 /**
- * What faults have done to a disk, as of one start. `reported`: the store found damage in its log. `detectable`: it found
- * none, and the watermark would have shown a loss. `unknown`: it found none, and may have lost its last write.
+ * What faults have done to a disk, as seen at one start of the node.
+ * - `reported`: the store found damage in its log.
+ * - `detectable`: the store found no damage, and its watermark would have revealed any loss.
+ * - `unknown`: the store found no damage, but may have lost its last write.
  */
 export type Damage = 'none' | 'reported' | 'detectable' | 'unknown';
 
-/** One change of a log that becomes durable as a whole. */
+/** One change to a log, which becomes durable atomically. */
 type Change =
   | { readonly type: 'hard-state'; readonly hardState: HardState }
   | { readonly type: 'entry'; readonly entry: Entry }
@@ -21,7 +23,10 @@ interface Outline {
   readonly last: LogPosition;
 }
 
-/** The election restriction: a log that ends at `one` is at least as up to date as one that ends at `other`. */
+/**
+ * Whether a log that ends at `one` is at least as up to date as a log that ends at `other`. This is Raft's election
+ * restriction.
+ */
 export function reaches(one: LogPosition, other: LogPosition): boolean {
   return one.term > other.term || (one.term === other.term && one.index >= other.index);
 }
@@ -31,18 +36,19 @@ export function describePosition({ term, index }: LogPosition): string {
 }
 
 /**
- * Follows the calls of the log store on one disk, across restarts. Raft's properties see only what a store does to
- * committed entries; this check also sees an entry that returns after its truncation, or data that changed.
+ * Observes the calls to the log store on one disk, across restarts. Raft's safety properties cover only what a store
+ * does to committed entries. This check also catches an entry that reappears after it was truncated, and an entry whose
+ * data has changed.
  */
 export class LogStoreCheck {
   readonly #host: string;
-  /** What was acknowledged; null before the first load. */
+  /** The state that the store has acknowledged; null before the first load. */
   #durable: Outline | null = null;
   /** The calls that were not acknowledged, in order. */
   #pending: (readonly Change[])[] = [];
   /** Every entry that the store was given, by its position. */
   readonly #entries = new Map<string, Entry>();
-  /** The term of the entry before each of them. */
+  /** For each of those entries, the term of the preceding entry. */
   readonly #parents = new Map<string, number>();
   #newest: number[] = [];
   #owed: LogPosition | null = null;
@@ -51,12 +57,14 @@ export class LogStoreCheck {
     this.#host = host;
   }
 
-  /** Where the log ended before damage shortened it; null if it has reached that far again. */
+  /** Where the log ended before damage shortened it. Null once the log has grown back to that point. */
   get owed(): LogPosition | null {
     return this.#owed;
   }
 
-  /** Each of these three returns the function to call when the store has acknowledged the call. */
+  /**
+   * `append`, `compact` and `reset` each return a function, which must be called when the store acknowledges the call.
+   */
   append({ hardState, entries }: LogWrite): () => void {
     for (const entry of entries) this.#remember(entry);
     const changes = entries.map((entry): Change => ({ type: 'entry', entry }));
@@ -72,7 +80,7 @@ export class LogStoreCheck {
     return this.#call([{ type: 'reset', position }]);
   }
 
-  /** The store has returned entries, which follow each other from index `from` on. */
+  /** Checks the consecutive entries that the store has returned, starting at index `from`. */
   read(from: number, entries: readonly Entry[]): void {
     for (const [offset, entry] of entries.entries()) {
       const name = describePosition(entry);
@@ -99,7 +107,8 @@ export class LogStoreCheck {
     for (const entry of salvaged) this.read(entry.index, [entry]);
     const possible = this.#possible();
     if (possible.length > 0 && damage === 'none') this.#assertKept(found, possible);
-    // An earlier process may have repaired the log, and ended before it had loaded it.
+    // An earlier process may have repaired the log and then ended before it finished loading. In that case no damage is
+    // reported now, but the loss is still recorded.
     const isRepaired = damage === 'reported' || (stored.lost !== undefined && !possible.some(matches(found)));
     // The watermark lags behind the log while calls are pending.
     const isDetectable = damage === 'detectable' && this.#pending.length === 0;
@@ -140,7 +149,9 @@ export class LogStoreCheck {
     if (this.#owed !== null && reaches(durable.last, this.#owed)) this.#owed = null;
   }
 
-  /** What a crash may leave: the acknowledged state, or that after any prefix of the other changes. */
+  /**
+   * The states that a crash may leave behind: the acknowledged state, plus any prefix of the unacknowledged changes.
+   */
   #possible(): readonly Outline[] {
     if (this.#durable === null) return [];
     const outlines = [this.#durable];
@@ -167,7 +178,8 @@ export class LogStoreCheck {
       .map(({ last }) => last)
       .reduce((one, other) => (reaches(one, other) ? other : one));
     this.#owe(least);
-    // In its old term, the node could vote again, and its leader would count on what it had acknowledged.
+    // After a loss, the node must move to a higher term. In its old term it could vote a second time, and its leader
+    // would still rely on the entries that it had acknowledged.
     assertContract(
       hardState.term > acknowledged.hardState.term &&
         (lost === undefined || (lost.term >= least.term && reaches(lost.last ?? least, least))),
@@ -178,7 +190,10 @@ export class LogStoreCheck {
   }
 }
 
-/** A store may keep entries that it was allowed to forget. */
+/**
+ * Returns a test of whether `found` matches an outline. `found` may have a lower base, because a store may keep entries
+ * that it was allowed to discard.
+ */
 function matches(found: Outline): (outline: Outline) => boolean {
   return ({ hardState, base, last }) =>
     hardState.term === found.hardState.term &&

@@ -4,13 +4,15 @@ import { describePosition, reaches } from './log-store-check.ts';
 import { assertContract } from './properties.ts';
 
 /**
- * Follows one process whose log may lack entries that it had acknowledged. A wrong vote of such a node loses data only if
- * it decides an election, which is rare; this check reports the vote itself.
+ * Observes one process whose log may lack entries that it had acknowledged. If such a node votes wrongly, data is lost
+ * only in the rare case that this vote decides an election. This check therefore reports the wrong vote itself.
  */
 export class LossCheck {
-  /** Where the log ended before the damage, as the simulator saw it; null once it reaches that far again. */
+  /**
+   * Where the log ended before the damage, according to the simulator. Null once the log has grown back to that point.
+   */
   #owed: LogPosition | null;
-  /** What the node itself took for lost before the current step. */
+  /** The entries that the node itself considered lost before the current step. */
   #lost: LostEntries | null;
 
   constructor(owed: LogPosition | null, { lost }: RaftView) {

@@ -23,7 +23,10 @@ import type { ReferenceStore } from './reference-store.ts';
 
 /** Raft ticks five times for each heartbeat. */
 const TICKS_PER_HEARTBEAT = 5;
-/** A node gives up a proposal after two election timeouts without a leader, but each short-lived leader restarts that wait. */
+/**
+ * How many election timeouts a request may wait for its outcome. A node gives up on a proposal after two timeouts
+ * without a leader, but each short-lived leader restarts that wait.
+ */
 const SETTLE_TIMEOUTS = 10;
 
 /** The calls of a Raft node, as the server makes them. */
@@ -47,8 +50,8 @@ export interface SharedChecks {
 }
 
 /**
- * Connects the checks to one process. They only observe: they schedule nothing, and add no step to a chain of promises, so
- * a run has the same trace with and without them.
+ * Connects the checks to one process. The checks only observe: they schedule nothing, and add no step to any promise
+ * chain. A run therefore has the same trace with and without them.
  */
 export class ProcessChecks {
   readonly #node: StoreNode;
@@ -73,7 +76,7 @@ export class ProcessChecks {
       watchSteps: (begin) => this.#follow(begin),
       openStorage: () => {
         const opening = this.#context.options.openStorage();
-        // The server handles a failure.
+        // The server itself handles a failure to open the storage.
         opening.then(({ logStore }) => this.#followLog(logStore)).catch(() => undefined);
         return opening;
       },
@@ -83,7 +86,7 @@ export class ProcessChecks {
   #followLog(store: LogStore): void {
     const { logStore: check, run } = this.#shared;
     const after = <Value>(call: Promise<Value>, look: (value: Value) => void): Promise<Value> => {
-      // The server handles a failure.
+      // The server itself handles a failure of the call.
       call.then((value) => run(() => look(value))).catch(() => undefined);
       return call;
     };
@@ -129,7 +132,8 @@ export class ProcessChecks {
     const { reference, proposals } = this.#shared;
     if (!this.#followsCalls) this.#followCalls();
     const { process, mayBeBeyondRepair } = this.#node;
-    // Such damage may remove the end of the log without a trace.
+    // Skip the check if the damage may be beyond repair, because such damage can remove the end of the log without a
+    // trace.
     if (process !== null && !mayBeBeyondRepair) this.#shared.restarts.look(process);
     proposals.look(id, input, effects);
     for (const effect of effects) {
@@ -174,7 +178,8 @@ export class ProcessChecks {
     this.#followsCalls = true;
     const [propose, read] = [raft.propose.bind(raft), raft.read.bind(raft)];
     raft.propose = (command, settle, finish) => {
-      // Without `finish` the node copies the bytes, by which the check knows a proposal.
+      // The check identifies a proposal by its buffer. Without `finish` the node copies that buffer, so the proposal
+      // cannot be tracked.
       if (settle === undefined || finish === undefined) return propose(command, settle, finish);
       const check = this.#shared.proposals.proposed(this.#node.id, command);
       return propose(command, this.#await('proposal', settle, check), finish);

@@ -1,6 +1,6 @@
 import { assertProperty } from '../../../simulator/engine/safety/observed-node.ts';
 
-/** What the parts of a node promise each other, by the name that a violation reports. */
+/** The guarantees that the parts of a node give each other, by the name that a violation reports. */
 export const CONTRACT_PROPERTIES = {
   'log-kept':
     'a log store returns what it was given: all that it acknowledged, and after a crash at most a prefix of the rest',

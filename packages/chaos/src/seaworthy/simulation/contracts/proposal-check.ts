@@ -8,20 +8,21 @@ import { describeReply } from './replies.ts';
 
 interface Proposal {
   readonly proposer: string;
-  /** Where a leader appended it. */
+  /** The position at which a leader appended the proposal. */
   position: LogPosition | null;
-  /** The error by which its proposer was told that it had no effect. */
+  /** The error that told the proposer that the proposal had no effect, if any. */
   refusal: string | null;
 }
 
 /**
- * Follows each proposal from its node into a leader's log, and compares its outcome with what was committed there. A client
- * with a session retries after a wrong refusal and gets the right answer, so its history shows nothing.
+ * Tracks each proposal from its node into a leader's log, and compares the reported outcome with the entry that was
+ * committed at that position. The history would not reveal a wrong refusal, because a client with a session retries and
+ * then gets the right answer.
  */
 export class ProposalCheck {
   readonly #reference: Pick<ReferenceStore, 'at'>;
   readonly #byCommand = new WeakMap<Uint8Array, Proposal>();
-  /** By the sender, incarnation and id of the request that carries them to the leader. */
+  /** Forwarded proposals, keyed by the sender, incarnation and id of the request that carries them to the leader. */
   readonly #forwarded = new Map<string, readonly (Proposal | undefined)[]>();
   readonly #byPosition = new Map<string, Proposal>();
 
@@ -29,7 +30,10 @@ export class ProposalCheck {
     this.#reference = reference;
   }
 
-  /** `proposer` hands these very bytes to its Raft node. Returns the function to call with the outcome. */
+  /**
+   * Called when `proposer` passes `command` to its Raft node. `command` must be the same buffer, not a copy. Returns
+   * the function to call with the outcome.
+   */
   proposed(proposer: string, command: Uint8Array): (outcome: ProposalOutcome<readonly Reply[]>) => void {
     const proposal: Proposal = { proposer, position: null, refusal: null };
     this.#byCommand.set(command, proposal);
@@ -54,7 +58,7 @@ export class ProposalCheck {
     }
   }
 
-  /** The reference has applied the entry at `position`. */
+  /** Called when the reference store has applied the entry at `position`. */
   committed(position: LogPosition): void {
     const proposal = this.#byPosition.get(describePosition(position));
     if (proposal !== undefined) this.#assertNoEffect(proposal);

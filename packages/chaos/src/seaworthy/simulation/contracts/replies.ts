@@ -2,7 +2,10 @@ import { createHash } from 'node:crypto';
 
 import { encodeAnswer, type Reply } from '@seaworthy/client/wire';
 
-/** A short text that is equal for equal replies: the code of a refusal, or the revision and a digest of an answer. */
+/**
+ * Summarizes a reply in a short string, which is the same for equal replies. For a refusal this is the error code. For
+ * an answer it is the revision and a digest.
+ */
 export function describeReply(reply: Reply): string {
   if (!reply.ok) return reply.refusal.code;
   const { succeeded, revision, current, session, result } = reply.answer;

@@ -6,7 +6,7 @@ import { assertContract } from './properties.ts';
 /** Checks `never-goes-back` for the processes that run on one disk, one after the other. */
 export class RestartCheck {
   #node: KvServer['node'] = null;
-  /** The highest index that an earlier process has applied, and so may have served. */
+  /** The highest index that an earlier process has applied. That process may have served reads at this index. */
   #served = 0;
 
   look({ node, service }: KvServer): void {

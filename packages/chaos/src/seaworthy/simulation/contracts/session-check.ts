@@ -6,9 +6,9 @@ import { recordsIn } from '../access/read-entry.ts';
 import { assertContract } from './properties.ts';
 import { describeReply } from './replies.ts';
 
-/** The first byte of an entry with several commands, each behind its length. */
+/** The first byte of an entry that holds several commands, each prefixed by its length. */
 const BATCH = 0xf1;
-/** What all replicas count for an answer besides its values. */
+/** The fixed number of bytes that every replica counts for an answer, in addition to its values. */
 const ANSWER_OVERHEAD_BYTES = 128;
 
 interface ModelSession {
@@ -21,11 +21,12 @@ interface ModelSession {
 type Machine = Pick<KvStateMachine, 'logTime' | 'sessions' | 'settings'>;
 
 /**
- * A plain model of client sessions (thesis §6.3), which says how each command of a session must be answered. The replicas
- * would all make the same mistake, and a session that ends too early or never shows in no history.
+ * A simple model of client sessions (thesis §6.3), which determines how each command of a session must be answered.
+ * Other checks would miss a bug in sessions: all replicas would make the same mistake, and a history does not show that
+ * a session expired too early or never expired.
  */
 export class SessionCheck {
-  /** The one that was used least recently first. */
+  /** Ordered from the least recently used session to the most recently used. */
   #sessions: ModelSession[] = [];
   #logTime = 0;
   readonly #reader = new CommandReader();
@@ -42,7 +43,7 @@ export class SessionCheck {
         this.#sessions = this.#sessions.filter(({ usedAt }) => logTime - usedAt <= settings.sessionTtlMs);
       this.#logTime = logTime;
       if (isRequest) this.#execute(this.#reader.read(command), replies[position] as Reply, settings, index);
-      // The answers of these two can be long, so the limit applies within an entry too.
+      // These two operations can have long answers, so the limit is also enforced between the commands of one entry.
       if (operation === 'append' || operation === 'txn') this.#limitMemory(settings);
     }
     this.#sessions = this.#sessions.slice(-settings.maxSessions);
@@ -72,7 +73,7 @@ export class SessionCheck {
     }
   }
 
-  /** The answer that a write of a session must get; `reply` if it is to be carried out. */
+  /** The answer that a write in a session must get. This is `reply` itself if the write should be executed. */
   #answer({ session: id, sequence, floor }: CommandReader, reply: Reply, settings: Settings): string {
     const session = this.#close(id);
     if (session === undefined) return 'session_expired';
@@ -97,7 +98,10 @@ export class SessionCheck {
     return position === -1 ? undefined : this.#sessions.splice(position, 1)[0];
   }
 
-  /** Closes sessions that use at least the average amount of memory, beginning with the least recently used one. */
+  /**
+   * While the sessions exceed the memory limit, closes those that use at least the average amount, beginning with the
+   * least recently used.
+   */
   #limitMemory({ maxAnswerMemoryBytes: maxBytes = Infinity }: Settings): void {
     const total = (): number => this.#sessions.reduce((sum, session) => sum + memoryOf(session), 0);
     while (total() > maxBytes) {

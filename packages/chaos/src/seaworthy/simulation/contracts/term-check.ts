@@ -2,7 +2,10 @@ import type { Effect, Input, Message, RaftView } from '@seaworthy/core';
 
 import { assertContract } from './properties.ts';
 
-/** The messages of replication, whose terms bind every receiver. A request for a vote does not, while a leader is alive. */
+/**
+ * The replication messages. Every receiver must adopt a newer term from such a message. That does not apply to a vote
+ * request while a leader is alive.
+ */
 const BINDING: ReadonlySet<Message['type']> = new Set([
   'append-request',
   'append-accepted',
@@ -11,7 +14,10 @@ const BINDING: ReadonlySet<Message['type']> = new Set([
   'heartbeat-response',
 ]);
 
-/** A leader that overlooked a newer term would never get that follower back, and the next fault would hide it (Raft §5.1). */
+/**
+ * Checks that a node adopts a newer term (Raft §5.1). A leader that overlooked a follower's newer term would never win
+ * that follower back, but the next fault would hide the problem.
+ */
 export function assertTermAdopted(input: Input, effects: readonly Effect[], { id, term }: RaftView): void {
   if (input.type !== 'receive' || input.message.term <= term || !BINDING.has(input.message.type)) return;
   const { from, message } = input;

@@ -9,7 +9,10 @@ const EVERY_SEEDS = 3;
 const KINDS = Object.keys(EPISODES) as readonly EpisodeKind[];
 const EPISODES_PER_PLAN = 6;
 const FIRST_AT_MS = 2_000;
-/** How long before an episode the leadership is transferred, so that its faults can name the nodes by number. */
+/**
+ * How long before an episode leadership is transferred to a known node. The episode's faults can then refer to the
+ * nodes by number.
+ */
 const TRANSFER_MS = 300;
 
 /** Whether a seed without `features` and `slowClients` gets a plan of episodes. */
@@ -26,18 +29,20 @@ export function chooseEpisodePlan(seed: number): Plan {
   const random = new SeededRandom(seed ^ 0xe915);
   const main = KINDS[Math.floor(seed / EVERY_SEEDS) % KINDS.length] as EpisodeKind;
   const size = random.chance(main === 'damage' ? 0.6 : main === 'truncation' ? 0.4 : 0.1) ? 5 : 3;
-  // An interrupted snapshot is resumed only after a whole chunk of its file, which has 256 KiB.
+  // Resumption needs a large state, because an interrupted snapshot transfer is resumed only if a whole 256 KiB chunk
+  // has arrived.
   const hasLargeState = main === 'resumption';
-  // Two damaged nodes need each other's saved entries only where no snapshot has replaced them.
+  // Two damaged nodes need each other's salvaged entries only if no snapshot has replaced those entries.
   const keepsLog = hasLargeState || (main === 'damage' && size === 5);
   const faults: Fault[] = [];
   const lostAnswers: NonNullable<Plan['lostAnswers']>[number][] = [];
-  // Disks are damaged on the same minority for the whole run, so that a majority keeps what they lose.
+  // Throughout the run, only the disks of one fixed minority are damaged, so that a majority still has the lost
+  // entries.
   const fragile = shuffle(random, numbersTo(size)).slice(0, (size - 1) / 2);
   // No membership changes with disk damage: removing the intact nodes would lose committed entries.
   const others = KINDS.filter((kind) => kind !== (main === 'membership' ? 'damage' : 'membership'));
   let atMs = FIRST_AT_MS;
-  // The clients cannot even open their sessions at first.
+  // The answers are lost from the start, so the clients cannot even open their sessions at first.
   if (main === 'session' && random.chance(0.3)) {
     lostAnswers.push({ atMs: 0, forMs: 3_500 });
     atMs += 2_500;
@@ -79,7 +84,7 @@ export function chooseEpisodePlan(seed: number): Plan {
     keepEntries: random.pick([0, 0, 5]),
     maxAppendBytes: random.pick([1, 200, 262_144, 262_144]),
     maxLogMemoryBytes: random.pick([0, 4_000, 1_000_000]),
-    // With ten clients, each of three nodes has one that writes to it directly.
+    // With ten clients, each of three nodes has a client that writes to it directly.
     clients: 10,
     operationsPerSecond: hasLargeState ? 40 : random.pick([40, 80]),
     keys: 5,
@@ -94,7 +99,8 @@ export function chooseEpisodePlan(seed: number): Plan {
       impatience: random.pick([0, 0.05, main === 'session' ? 0.5 : 0]),
       valueBytes,
       operationsPerKey: 6,
-      // A session that later writes have filled refuses an earlier write until its deadline.
+      // With very few answers per session, later writes can fill the session. An earlier write is then refused until
+      // its deadline, so retries cannot be checked.
       checksRetries: limits.maxSessionAnswers > 2,
     },
     keysLoad: { clients: 3, operationsPerSecond: 6, keys: 3, bulk: 0, compaction: 0 },
@@ -111,11 +117,11 @@ function chooseLimits(random: SeededRandom, valueBytes: number, hasTightSessions
     { sessionTtlMs: 1_000 },
     { maxSessions: 3 },
     { maxSessionAnswers: 2 },
-    // Ten answers without values take exactly this much.
+    // Ten answers without values use exactly this much memory.
     { maxAnswerMemoryBytes: 1_280 },
   ]);
   return {
-    // Some segments must have room for records behind a long value.
+    // Some segments must be large enough to hold further records after a long value.
     segmentBytes: random.pick(valueBytes > 4_096 ? [4_096, 65_536, 65_536] : [4_096, 4_096, 16_384]),
     sessionTtlMs: 900_000,
     maxSessions: 4_096,

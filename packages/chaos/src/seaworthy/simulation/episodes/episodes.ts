@@ -3,11 +3,11 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 import { DISK_PARTS, type Fault, type Moment, type Target } from '../../../simulator/engine/plan.ts';
 import type { Plan } from '../plan.ts';
 
-/** The numbers of the nodes, by what they are when an episode begins. */
+/** The numbers of the nodes, grouped by their roles at the start of an episode. */
 export interface Roles {
   readonly all: readonly number[];
   readonly leader: number;
-  /** The followers whose disks may be damaged: the largest minority. */
+  /** The followers whose disks may be damaged. They form the largest possible minority. */
   readonly fragile: readonly number[];
   /** The other followers. */
   readonly sound: readonly number[];
@@ -32,7 +32,10 @@ export const EPISODES = {
 
 export type EpisodeKind = keyof typeof EPISODES;
 
-/** Followers return with damaged disks, often when the leader is gone and the other followers lack what they had acknowledged. */
+/**
+ * Followers restart with damaged disks. Often the leader is unreachable by then, and the other followers lack the
+ * entries that the damaged followers had acknowledged.
+ */
 function chooseDamage(random: SeededRandom, roles: Roles): Episode {
   if (roles.fragile.length > 1 && random.chance(0.4)) return chooseMutualRepair(roles);
   const { leader, fragile, sound } = roles;
@@ -49,13 +52,16 @@ function chooseDamage(random: SeededRandom, roles: Roles): Episode {
     ...sometimes(random, 0.25, { ...damage(random.pick(fragile)), atMs: 1_300 }),
     ...sometimes(random, 0.8, cut(750, random.pick([1_400, 2_000]), [leader], 'both')),
     ...sometimes(random, 0.4, crash(random, 1_250 + random.below(1_500), fragile)),
-    // The repaired node receives a few entries at a time, and is interrupted before it has all.
+    // The repaired node receives a few entries at a time, and crashes before it has received all of them.
     ...sometimes(random, 0.3, { ...crash(random, 2_100, ['here']), when: 'append' }),
   ];
   return { faults, forMs: 2_800 };
 }
 
-/** Two damaged nodes give each other the entries that they have saved: the leader is gone, and the others lag too far to be elected. */
+/**
+ * Two damaged nodes must exchange the entries that they have salvaged. The leader is unreachable, and the other nodes
+ * lag too far behind to be elected.
+ */
 function chooseMutualRepair({ leader, fragile, sound }: Roles): Episode {
   const faults = [
     cut(300, 700, sound, 'both'),
@@ -66,7 +72,10 @@ function chooseMutualRepair({ leader, fragile, sound }: Roles): Episode {
   return { faults, forMs: 5_500 };
 }
 
-/** A follower misses the commit of what it has forwarded, and then gets a snapshot instead, while its own writes are pending. */
+/**
+ * A follower forwards writes, but misses their commit. It then receives a snapshot instead of the entries, while those
+ * writes are still pending.
+ */
 function chooseSnapshot(random: SeededRandom, roles: Roles): Episode {
   if (random.chance(0.25)) return chooseLateAnswer(random, roles);
   const { all, leader, follower } = roles;
@@ -75,7 +84,7 @@ function chooseSnapshot(random: SeededRandom, roles: Roles): Episode {
   const faults = [
     ...all.map((node) => slowDisk(0, 160, node, 100)),
     cut(150, awayMs, [follower], random.pick(['in', 'both', 'both', 'out'])),
-    // The leader keeps the entries of a follower until it has been silent for an election timeout.
+    // The leader keeps the entries that a follower needs until that follower has been silent for an election timeout.
     { type: 'snapshot', atMs: backAtMs - random.pick([20, 150]), node: leader } as const,
     ...sometimes(
       random,
@@ -102,19 +111,25 @@ function chooseSnapshot(random: SeededRandom, roles: Roles): Episode {
   return { faults, forMs: backAtMs + 700 };
 }
 
-/** A follower that hears nothing forwards writes, and gets a snapshot with them while it still waits for the leader's answers. */
+/**
+ * A follower forwards writes while it cannot receive messages. It then gets a snapshot that contains those writes,
+ * while it is still waiting for the leader's answers to them.
+ */
 function chooseLateAnswer(random: SeededRandom, { leader, follower }: Roles): Episode {
   const backAtMs = random.pick([510, 560]);
   const faults: readonly Fault[] = [
     cut(0, backAtMs, [follower], 'in'),
-    // A transfer to the leader itself only brings the clients to their full rate.
+    // Transferring leadership to the current leader has only one effect: it brings the clients up to their full rate.
     { type: 'transfer', atMs: 350, to: leader },
     { type: 'snapshot', atMs: backAtMs - 10, node: leader },
   ];
   return { faults, forMs: backAtMs + 500 };
 }
 
-/** A large snapshot is on its way to a slow disk when its transfer breaks off, or when another leader makes it needless. */
+/**
+ * While a large snapshot is being sent to a node with a slow disk, the transfer breaks off, or a new leader makes the
+ * snapshot unnecessary.
+ */
 function chooseResumption(random: SeededRandom, { all, leader, follower }: Roles): Episode {
   const atMs = 1_050 + random.below(600);
   const other = random.pick(all.filter((node) => node !== leader && node !== follower));
@@ -132,8 +147,8 @@ function chooseResumption(random: SeededRandom, { all, leader, follower }: Roles
 }
 
 /**
- * Writes take effect, but their answers are lost. Before the clients retry, their sessions expire, move to a new
- * leader, or pass through a snapshot.
+ * Writes take effect, but their answers are lost. Before the clients retry, their sessions expire, are taken over by a
+ * new leader, or are restored from a snapshot.
  */
 function chooseSession(random: SeededRandom, { all, leader, follower }: Roles): Episode {
   const forMs = random.pick([30, 150, 500, 1_200, 1_200, 3_200]);
@@ -148,7 +163,10 @@ function chooseSession(random: SeededRandom, { all, leader, follower }: Roles): 
   return { faults: meanwhile, lostAnswers: [{ atMs: 0, forMs }], forMs: Math.max(forMs, 800) };
 }
 
-/** A leader that is cut off appends entries, and loses them to its successor: at times before they are durable. */
+/**
+ * A leader that is cut off appends entries, which its successor then overwrites. Sometimes that happens before the
+ * entries are durable.
+ */
 function chooseTruncation(random: SeededRandom, { all, leader, follower }: Roles): Episode {
   const forMs = random.pick([900, 1_300]);
   const isolated = all.length > 3 && random.chance(0.8) ? [leader, follower] : [leader];
@@ -156,7 +174,7 @@ function chooseTruncation(random: SeededRandom, { all, leader, follower }: Roles
   const faults = [
     cut(0, forMs, isolated, random.pick(['out', 'out', 'both'])),
     ...sometimes(random, 0.5, slowDisk(0, random.pick([100, 1_500]), leader, random.pick([400, 2_500]))),
-    // The follower is a voter again afterwards, also if the change has survived.
+    // The second change makes the follower a voter again, in case the first change was not truncated.
     ...(random.chance(0.25)
       ? [membership, { ...membership, atMs: forMs + 700, add: [follower], addLearners: [] }]
       : []),
@@ -184,7 +202,8 @@ function chooseRecovery(random: SeededRandom, { all, leader, follower, sound }: 
     { ...crash(random, 0, ['here']), when: when() },
     { ...crash(random, 0, all), when: when() },
     { type: 'crash', atMs: 0, forMs: 300, nodes: [node], survival: null },
-    // A node with a damaged disk would not be started again after its failure.
+    // Only nodes with intact disks are chosen, because a node with a damaged disk would not be restarted after this
+    // failure.
     { type: 'sync-failure', atMs: 0, node: random.pick([leader, ...sound]) },
     { type: 'disk-full', atMs: 0, forMs: random.pick([400, 1_300]), node: random.pick([leader, ...sound]) },
   ]);

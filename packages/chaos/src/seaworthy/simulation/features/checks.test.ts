@@ -149,12 +149,12 @@ describe('the checks of features', () => {
         checks.watches.delivered(watch(true), put(1), 20);
       },
     ],
-  ])('find %s', (_what, property, act) => {
+  ])('detect %s', (_what, property, act) => {
     act();
     expect([...violated]).toEqual([property]);
   });
 
-  it('do not count an outage against a watch', () => {
+  it('do not count the time of an outage towards the deadline of a watch', () => {
     watch();
     put(1);
     nowMs += 3_600_000;
@@ -162,7 +162,7 @@ describe('the checks of features', () => {
     expect([...violated]).toEqual([]);
   });
 
-  it('let a new cluster lack writes, and end watches and locks', () => {
+  it('allow a new cluster to lack earlier writes, and to end watches and locks', () => {
     const [open, loss] = [watch(), new AbortController()];
     put(1);
     hold('job/1', loss.signal);

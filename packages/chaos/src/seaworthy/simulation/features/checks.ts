@@ -18,7 +18,7 @@ export class Checks {
   readonly holders: HolderCheck;
   readonly elections: ElectionCheck;
   readonly watches: WatchCheck;
-  /** One for each mirror, once it has read its keys. */
+  /** One check for each mirror, added once the mirror has read its keys. */
   readonly mirrors: MirrorCheck[] = [];
   /** For each writer, how many of its writes were acknowledged or failed for good. */
   readonly #answers = new Map<string, number>();
@@ -36,7 +36,7 @@ export class Checks {
     this.watches = new WatchCheck(this.deadlines, violate);
   }
 
-  /** Grows with every restore, recovery and wipe. */
+  /** The number of the current cluster. It grows with every restore, recovery and wipe. */
   get cluster(): number {
     return this.#cluster;
   }
@@ -46,7 +46,7 @@ export class Checks {
     this.#answers.set(client, (this.#answers.get(client) ?? 0) + 1);
   }
 
-  /** The old cluster is gone, its last answers have arrived, and the new one is about to start. */
+  /** Called when the old cluster is gone, its last answers have arrived, and the new cluster is about to start. */
   onNewCluster(nowMs: number, isEmpty = false): void {
     this.#cluster++;
     if (isEmpty)

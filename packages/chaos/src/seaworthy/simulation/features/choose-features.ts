@@ -7,19 +7,25 @@ import { boundSeconds } from './scenario.ts';
 
 /** The share of seeds whose plans have {@link Features}. */
 const SHARE = 1 / 8;
-/** Among plans with neither access control nor a quiet time, the share that ends with a wiped cluster. */
+/**
+ * The share of plans that end with a wiped cluster, among the plans that have neither access control nor a quiet
+ * period.
+ */
 const WIPE_SHARE = 0.5;
 const MINUTE_MS = 60_000;
 /**
- * The first three times exceed the default history retention, a session's TTL and a login's lifetime. The last is two
- * hours.
+ * The lengths of quiet periods. The first three exceed the default history retention, a session's TTL and a login's
+ * lifetime, respectively. The last is about two hours.
  */
 const QUIET_MINUTES = [7, 20, 65, 130] as const;
 const USUAL_PACE = { heartbeatMs: 100, electionTimeoutMs: 500 } as const;
-/** Heartbeats are most of what a quiet time costs. */
+/** Slow heartbeats for plans with a quiet period, because heartbeats account for most of the cost of simulating one. */
 const QUIET_PACE = { heartbeatMs: 2_500, electionTimeoutMs: 7_500 } as const;
 const { sessionTtlMs, maxSessions, maxSessionAnswers } = INITIAL_SETTINGS;
-/** The default time limits. Segments are small, as a full disk stops a log only when it needs the next one. */
+/**
+ * The time limits are the server's defaults. Segments are small, because a full disk stops a log only when the log
+ * needs a new segment.
+ */
 const LIMITS: Limits = {
   sessionTtlMs,
   maxSessions,
@@ -57,7 +63,7 @@ export function chooseFeaturePlan(seed: number): Plan | null {
   if (isQuiet) episodes.splice(random.below(2), 0, 'quiet');
   const timeline = new Timeline(random, size, pace.electionTimeoutMs);
   for (const episode of episodes) timeline.add(episode);
-  // A wipe comes last, because revisions and ids are no longer checked after it.
+  // A wipe comes last, because revisions and ids cannot be checked after a wipe.
   if (!isQuiet && !settings.hasAccessControl && random.chance(WIPE_SHARE)) timeline.add('wipe');
   return {
     seed,
@@ -178,7 +184,7 @@ class Timeline {
     const atMs = this.#reserve(forMs + 1_000);
     const node = random.pick(['leader', 'leader', 'random'] as const);
     const when = random.pick(['write', 'sync'] as const);
-    // Shortly before the fault ends, its node is furthest behind.
+    // Sample shortly before the fault ends, when the affected node is furthest behind.
     this.events.push({ type: 'sample-backups', atMs: atMs + forMs - 100 });
     this.faults.push(
       random.pick<Fault>([
@@ -192,12 +198,14 @@ class Timeline {
   /** Disables one node for longer than a watch may stay silent. */
   #longFault(): void {
     const random = this.#random;
-    // A stall begins 5 s late, and a watch must then have time to connect to the stalled node.
+    // The fault needs extra time: a stall takes 5 s to begin, and a watch must then have time to connect to the stalled
+    // node.
     const forMs = 1_000 * (boundSeconds(this.#electionTimeoutMs) + 13);
     const atMs = this.#reserve(forMs + 2_000);
     const node = 1 + random.below(this.#size);
     this.events.push({ type: 'sample-backups', atMs: atMs + 4_000 });
-    // A follower with a full disk applies entries from its memory. It stalls when it has missed enough to need a snapshot.
+    // A full disk alone does not stall a follower, which still applies entries from memory. It stalls only once it has
+    // missed so many entries that it needs a snapshot.
     const stall: readonly Fault[] = [
       { type: 'partition', atMs, forMs: 5_000, isolate: [node], direction: 'both' },
       { type: 'disk-full', atMs, forMs, node },

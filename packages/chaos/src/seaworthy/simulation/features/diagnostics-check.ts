@@ -2,7 +2,10 @@ import { isSeaworthyError, type Client } from '@seaworthy/client';
 
 import { attempt } from './host.ts';
 
-/** What `doctor` and `status` get wrong about a cluster whose members all run; null if nothing. */
+/**
+ * Describes a wrong report by `doctor` or `status` about a cluster whose members are all running. Null if the reports
+ * are correct.
+ */
 export async function findDiagnosticsError(client: Client): Promise<string | null> {
   const findings = await attempt(client.examine());
   if (isSeaworthyError(findings)) return `doctor failed: ${findings.message}`;

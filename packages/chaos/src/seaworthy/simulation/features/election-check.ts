@@ -2,7 +2,7 @@ import type { Leader } from '@seaworthy/client';
 
 import type { Violate } from './properties.ts';
 
-/** What the check needs of an observed leader. */
+/** The fields of an observed leader that the check needs. */
 export type Observed = Pick<Leader, 'key' | 'token' | 'version' | 'text'>;
 
 /** Checks the order of the leaders of one election, as they see themselves and as one observer sees them. */
@@ -17,7 +17,7 @@ export class ElectionCheck {
     this.#violate = violate;
   }
 
-  /** What the observer has reported last. */
+  /** The leader that the observer reported last. */
   get observed(): Observed | null {
     return this.#current;
   }
@@ -47,12 +47,15 @@ export class ElectionCheck {
     this.#lastLeader = leader;
   }
 
-  /** A restored cluster shows the leader of its backup until that one's lease has expired. */
+  /**
+   * Called when the observer has moved to a new cluster. A restored cluster shows the leader from its backup until that
+   * leader's lease expires.
+   */
   onObserverMoved(): void {
     this.#lastLeader = null;
   }
 
-  /** Tokens are given out again. */
+  /** Called when the cluster is replaced by an empty one, which issues the same tokens again. */
   onEmptyCluster(): void {
     this.#keys.clear();
     this.#highestElected = 0;

@@ -7,7 +7,7 @@ import type { HeldLease, HeldLock } from './store-client.ts';
 const RENEWALS = 3;
 const RETRY_MS = 300;
 
-/** A lease that is renewed until it is disposed of, as `concurrency.Session` of etcd's Go client. */
+/** Grants a lease and renews it until it is disposed of, like `concurrency.Session` in etcd's Go client. */
 export async function etcdSession(host: Host, gateway: EtcdGateway, ttlMs: number): Promise<HeldLease> {
   const requestedMs = host.nowMs;
   const call = await gateway.underOneLogin();
@@ -57,7 +57,7 @@ export async function etcdMutex(gateway: EtcdGateway, session: HeldLease, name: 
   }
 }
 
-/** Waits until no key of the lock is left that was created at or before `revision`. */
+/** Waits until all keys of the lock that were created at or before `revision` have been deleted. */
 async function waitForDeletions(
   gateway: EtcdGateway,
   name: string,

@@ -4,7 +4,7 @@ import { passwordOf } from './accounts.ts';
 import type { Headers, Host } from './host.ts';
 import type { Access } from './native-client.ts';
 
-/** Numbers of 64 bits are text in the gateway's JSON, and fields with a default value are left out. */
+/** In the gateway's JSON, 64-bit numbers are strings, and fields that have their default value are omitted. */
 export interface EtcdKeyValue {
   readonly key: string;
   readonly value?: string;
@@ -26,11 +26,17 @@ export interface EtcdAnswer {
   readonly cancel_reason?: string;
 }
 
-/** gRPC's `UNKNOWN`, `DEADLINE_EXCEEDED`, `INTERNAL` and `UNAVAILABLE`; every other status says that nothing was done. */
+/**
+ * gRPC's `UNKNOWN`, `DEADLINE_EXCEEDED`, `INTERNAL` and `UNAVAILABLE`, which leave the outcome uncertain. Every other
+ * status means that the request had no effect.
+ */
 const UNCERTAIN: ReadonlySet<number | undefined> = new Set([2, 4, 13, 14, undefined]);
 const RECONNECT_MS = 200;
 const INVALID_TOKEN = 'invalid auth token';
-/** As `WithRequireLeader` of the Go client: without it, etcd too leaves a watch silent on a member that is cut off. */
+/**
+ * The equivalent of `WithRequireLeader` in the Go client. Without this header, a watch on a partitioned member stays
+ * silent, as it does in etcd itself.
+ */
 const REQUIRE_LEADER = { 'grpc-metadata-hasleader': 'true' } as const;
 
 export function toBase64(text: string): string {
@@ -101,8 +107,8 @@ export class EtcdGateway {
   }
 
   /**
-   * Watches until `signal` is aborted. Like the Go client, it resumes behind the last event when a stream breaks, and fails when the
-   * server cancels the watch.
+   * Watches until `signal` is aborted. Like the Go client, it resumes after the last event if a stream breaks, and
+   * fails if the server cancels the watch.
    */
   async watch(
     keys: object,
@@ -148,7 +154,8 @@ export class EtcdGateway {
         }
       }
     } catch (error) {
-      // A connection that is refused, reset or aborted has a code, as has a failed login, and only ends the stream.
+      // An error with a `code` comes from a refused, reset or aborted connection, or from a failed login. Such an error
+      // only ends the stream.
       if (!(error instanceof Error && 'code' in error)) throw error;
     }
   }

@@ -40,11 +40,11 @@ describe('plans with features', () => {
     for (const { seed } of PLANS) expect(choosePlan(seed, { size: 3 }).features).toBeUndefined();
   });
 
-  it('can be written and read back', () => {
+  it('survive a round trip through JSON', () => {
     for (const plan of PLANS) expect(readPlan(JSON.parse(JSON.stringify(plan)), 'plan')).toEqual(plan);
   });
 
-  it('have every kind of event, and hours of quiet', () => {
+  it('include every kind of event, and quiet periods that last for hours', () => {
     const events = PLANS.flatMap(({ features }) => features?.events ?? []);
     expect(new Set(events.map(({ type }) => type))).toEqual(
       new Set([
@@ -64,7 +64,7 @@ describe('plans with features', () => {
 });
 
 describe('a run with features', { timeout: 300_000 }, () => {
-  it('keeps its properties across a restore and a recovery, with the same trace each time', async () => {
+  it('violates no property across a restore and a recovery, and has the same trace each time', async () => {
     const plan = shortest((each) => has(each, 'restore') && has(each, 'recover') && has(each, 'revoke'));
     const result = await simulate(plan);
     expect(result.violation).toBeNull();
@@ -74,7 +74,7 @@ describe('a run with features', { timeout: 300_000 }, () => {
     expect(await simulate(plan, { trace: () => undefined })).toEqual(result);
   });
 
-  it('keeps its properties when the store was idle for longer than it retains history', async () => {
+  it('violates no property when the store is idle for longer than it retains history', async () => {
     const { violation, exercised } = await simulate(shortest((each) => has(each, 'quiet')));
     expect(violation).toBeNull();
     expect(exercised.quietMinutes).toBeGreaterThan(5);

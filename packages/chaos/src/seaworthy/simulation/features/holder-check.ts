@@ -6,12 +6,15 @@ export interface Holding {
   readonly client: string;
   readonly signal: AbortSignal;
   readonly ttlMs: number;
-  /** Null for a lease. `isNotifiedOfDeletion`: the mutex of etcd's client watches only its lease. */
+  /**
+   * Null for a lease. `isNotifiedOfDeletion` is false for the mutex of etcd's client, which watches only its lease and
+   * so does not notice that its key was deleted.
+   */
   readonly lock: {
     readonly name: string;
     readonly key: string;
     readonly isNotifiedOfDeletion: boolean;
-    /** For a permit of a semaphore: the number of permits that its holder assumes. */
+    /** For a semaphore permit: the total number of permits that the holder assumes the semaphore to have. */
     readonly permits?: number;
   } | null;
 }
@@ -21,9 +24,9 @@ export class HolderCheck {
   readonly #deadlines: LivenessCheck;
   readonly #violate: Violate;
   readonly #held = new Set<Holding>();
-  /** Holdings that are lost, so that their signal must abort. */
+  /** The leases and locks that have been lost. Their signals must abort. */
   readonly #lost = new Set<Holding>();
-  /** Keys of locks that the operator has tried to delete, and whether that was acknowledged. */
+  /** The lock keys that the operator has tried to delete, each with whether the deletion was acknowledged. */
   readonly #deletions = new Map<string, boolean>();
 
   constructor(deadlines: LivenessCheck, violate: Violate) {
@@ -43,8 +46,8 @@ export class HolderCheck {
   }
 
   /**
-   * Whether the holder still awaits its loss signal. It must not release, or a missing signal would go
-   * unnoticed.
+   * Whether the holder is still waiting for the signal that reports its loss. Until then the holder must not release
+   * its lease or lock, or a missing signal would go unnoticed.
    */
   isOwedSignal(holding: Holding): boolean {
     return this.#lost.has(holding) && !holding.signal.aborted;
@@ -63,7 +66,10 @@ export class HolderCheck {
     for (const holding of this.#held) this.#checkDeletion(holding);
   }
 
-  /** Lease ids, and so the keys of locks, are given out again. */
+  /**
+   * Called when the cluster is replaced by an empty one. That cluster issues the same lease ids again, and therefore
+   * the same lock keys.
+   */
   onEmptyCluster(): void {
     this.#deletions.clear();
   }
@@ -78,8 +84,8 @@ export class HolderCheck {
   }
 
   /**
-   * Whether the holding must exclude other holders. A lost lock need not: its holder learns of the loss late,
-   * and fencing tokens cover that gap.
+   * Whether the holding must exclude other holders. A lost lock is exempt, because its holder learns of the loss with a
+   * delay. Fencing tokens cover that gap.
    */
   #excludes(holding: Holding): boolean {
     const { lock, signal } = holding;

@@ -41,14 +41,17 @@ export class Host {
     return new Promise((resolve) => this.clock.schedule(ms, resolve));
   }
 
-  /** Runs a task beside the others. Tasks handle the errors that the API documents, so any other one is a violation. */
+  /**
+   * Runs a task concurrently with the others. Tasks handle all errors that the API documents, so any error that a task
+   * throws is a violation.
+   */
   spawn(name: string, task: () => Promise<void>): void {
     this.clock.schedule(0, () => {
       task().catch((error: unknown) => this.#run.violate('crash', `${name} failed: ${String(error)}`));
     });
   }
 
-  /** Sends a request, and resolves when the answer begins. */
+  /** Sends a request, and resolves when the response headers have arrived. */
   send({ method, url, body }: JsonRequest, headers: Headers, signal: AbortSignal): Promise<IncomingMessage> {
     const json = body === undefined ? {} : { 'content-type': 'application/json' };
     const options = { method, signal, agent: this.#agent, headers: { ...headers, ...json } };
@@ -78,8 +81,8 @@ export class Host {
   }
 
   /**
-   * Registers a cleanup. Node retains the signals of open calls, and through them the memory of the whole
-   * run.
+   * Registers a cleanup function. Without a cleanup, Node would retain the abort signals of open calls, which keep the
+   * whole run in memory.
    */
   onClose(close: () => void): void {
     this.#closers.push(close);

@@ -5,13 +5,13 @@ import type { RunContext } from './run-context.ts';
 
 const ROUNDS = 3;
 const LEASE_MS = 2_000;
-/** Only root may write it. */
+/** A key that only root may write. */
 const KEY = 'private/leased';
 
 /**
- * Root attaches a key to a lease while a guest, who may write no key, revokes that lease. Whichever comes
- * second in the log must be refused. A server that authorizes the guest only on arrival would see the lease
- * still empty.
+ * Root attaches a key to a lease while a guest revokes the same lease. The guest has no permission to write any key.
+ * Whichever request comes second in the log must be refused. A server that authorized the guest only when the request
+ * arrived would still see a lease without keys, and would wrongly allow the revocation.
  */
 export async function raceForLease(run: RunContext, root: Client, guest: Client): Promise<void> {
   for (let round = 0; round < ROUNDS; round++) {

@@ -6,7 +6,7 @@ export interface Expectation {
   /** The violation's message if the condition is not met. */
   readonly failure: string;
   readonly isMet: () => boolean;
-  /** Seconds that it may take beyond the usual bound. Default 0. */
+  /** How many seconds the condition may take beyond the usual bound. Default 0. */
   readonly extraSeconds?: number;
   /** Replaces the default bound. */
   readonly boundSeconds?: number;
@@ -39,7 +39,7 @@ export class LivenessCheck {
     return () => expected.every(({ isMet }) => isMet());
   }
 
-  /** The cluster has acknowledged a write. */
+  /** Called when the cluster has acknowledged a write. */
   onProgress(nowMs: number): void {
     const second = Math.floor(nowMs / 1_000);
     if (second === this.#lastSecond) return;

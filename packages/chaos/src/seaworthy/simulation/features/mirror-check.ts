@@ -3,10 +3,10 @@ import type { KeyValue, Mirror, MirrorChange } from '@seaworthy/client';
 import type { LivenessCheck } from './liveness-check.ts';
 import type { Violate } from './properties.ts';
 
-/** What the check needs of a mirror. */
+/** The parts of a mirror that the check needs. */
 type Copy = Pick<Mirror, 'revision' | 'current'> & Iterable<KeyValue>;
 
-/** Keys in order, with all that the store knows of each. */
+/** Describes keys in the given order, each with its value, revisions and version. */
 export function describeKeys(items: Iterable<KeyValue>): string {
   const lines = [...items].map(
     ({ key, text, createRevision, modRevision, version }) =>
@@ -23,7 +23,7 @@ export class MirrorCheck {
   readonly #violate: Violate;
   /** The keys according to the mirror's events. */
   readonly #replayed: Map<string, KeyValue>;
-  /** The writes of the present cluster, oldest first. */
+  /** The acknowledged writes of the current cluster, oldest first. */
   #acknowledged: { readonly revision: number; readonly atMs: number }[] = [];
 
   constructor(mirror: Copy, maxLagMs: number, deadlines: LivenessCheck, violate: Violate) {
@@ -47,7 +47,10 @@ export class MirrorCheck {
       );
   }
 
-  /** `held` is an iterator of the mirror that was begun at `revision`; `stored` is a read at that revision. */
+  /**
+   * Compares the mirror with the store. `held` is an iterator over the mirror that was created at `revision`. `stored`
+   * is the result of reading the store at that revision.
+   */
   compare(revision: number, held: Iterable<KeyValue>, stored: Iterable<KeyValue>): void {
     const [ours, theirs] = [describeKeys(held), describeKeys(stored)];
     if (ours !== theirs)

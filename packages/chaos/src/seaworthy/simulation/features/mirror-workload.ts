@@ -8,9 +8,15 @@ import type { RunContext } from './run-context.ts';
 import { MIRRORED_PREFIX } from './store-client.ts';
 import type { Workload } from './workload.ts';
 
-/** `maxLagMs` in election timeouts: less than a node that is cut off or stalled goes on serving its watches. */
+/**
+ * The mirror's `maxLagMs`, in election timeouts. It is shorter than the time for which a partitioned or stalled node
+ * continues to serve its watches.
+ */
 const LAG_TIMEOUTS = 3;
-/** The share of runs in which the writer compacts the history, which ends other clients' watches early too. */
+/**
+ * The share of runs in which the writer compacts the history. A compaction also ends the watches of other clients
+ * early.
+ */
 const COMPACTING_SHARE = 0.3;
 const KEYS = ['a', 'b', 'c', 'd', 'e'];
 
@@ -19,9 +25,9 @@ export interface MirrorWorkloadOptions {
   readonly host: Host;
   readonly checks: Checks;
   readonly workload: Workload;
-  /** Writes and compacts, with all permissions. */
+  /** The client that writes and compacts. It has all permissions. */
   readonly writer: Client;
-  /** Keeps the mirror; with access control it has rights on prefixes only. */
+  /** The client that maintains the mirror. With access control, it has permissions only on certain prefixes. */
   readonly reader: Client;
 }
 
@@ -77,11 +83,11 @@ export class MirrorWorkload {
     await attempt(writer.compact(result.revision));
   }
 
-  /** To be called only while the mirror's revision counts in the cluster that the reader uses. */
+  /** Call this only while the mirror's revision belongs to the cluster that the reader is connected to. */
   #compareWithStore(mirror: Mirror, check: MirrorCheck): void {
     const { host, reader } = this.#options;
     const [{ revision }, switches] = [mirror, this.#switches];
-    // Consumed only after the read, so that later changes have their chance to disturb it.
+    // The iterator is consumed only after the read, to test that changes made in the meantime do not affect it.
     const held = mirror[Symbol.iterator]();
     const readAll = async (): Promise<KeyValue[]> => {
       const items: KeyValue[] = [];

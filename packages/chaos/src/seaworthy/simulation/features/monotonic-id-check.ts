@@ -15,21 +15,26 @@ export class MonotonicIdCheck {
     this.#violate = violate;
   }
 
-  /** The highest that any client has seen. A call notes it when it begins, as its floor. */
+  /**
+   * The highest number that any client has seen. A call records this value when it begins, as the lower bound (`floor`)
+   * for its result.
+   */
   get highest(): number {
     return this.#highest;
   }
 
   /**
-   * Turns the check off: an empty cluster starts at 1 again, while calls in flight have floors from the old
-   * cluster.
+   * Turns the check off. An empty cluster starts counting at 1 again, but calls in flight still have lower bounds from
+   * the old cluster.
    */
   onEmptyCluster(): void {
     this.#highest = 0;
     this.#isChecked = false;
   }
 
-  /** `owner` got a new number from a call that began at `floor`. */
+  /**
+   * Records that `owner` was given a new number. `floor` is the highest number that had been seen when the call began.
+   */
   given(number: number, owner: string, floor: number): void {
     const other = this.#owners.get(number) ?? owner;
     if (this.#isChecked && other !== owner)
@@ -38,7 +43,7 @@ export class MonotonicIdCheck {
     this.seen(number, owner, floor + 1);
   }
 
-  /** `who` received the current number, which must not be below `least`. */
+  /** Records that `who` received the current number, which must be at least `least`. */
   seen(number: number, who: string, least: number): void {
     if (this.#isChecked && number < least)
       this.#violate('numbers-grow', `${who} got ${this.#kind} ${number}, but at least ${least} was due`);

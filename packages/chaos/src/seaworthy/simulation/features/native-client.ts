@@ -9,7 +9,10 @@ export interface Access {
   readonly endpoints: readonly string[];
   /** Null without access control. */
   readonly token: string | null;
-  /** The token's user. Clients of etcd's API log in as this user instead; null without access control. */
+  /**
+   * The user that the token belongs to. Clients of etcd's API log in as this user instead of sending the token. Null
+   * without access control.
+   */
   readonly user: string | null;
   /** The timeout of one attempt at one server. */
   readonly attemptTimeoutMs: number;
@@ -21,7 +24,7 @@ export function headersOf({ token }: Access): Headers {
   return token === null ? {} : { authorization: `Bearer ${token}` };
 }
 
-/** The client library on simulated connections. It is closed with its host. */
+/** Creates a library client that uses simulated connections. The client is closed when its host is closed. */
 export function connectLibrary(host: Host, access: Access): Client {
   const { endpoints, token, attemptTimeoutMs } = access;
   const headers = headersOf(access);

@@ -11,11 +11,12 @@ import { HELD_PREFIX, NOTICE_KEY } from './store-client.ts';
 import type { Workload } from './workload.ts';
 
 /**
- * Below the 10 s after which a server sends progress to an idle watch, which would end a denied watch anyway.
+ * The deadline for refusing a watch. It is less than the 10 s after which a server sends progress to an idle watch,
+ * because that would end a denied watch anyway.
  */
 const REFUSAL_SECONDS = 7;
 
-/** Takes backups and replaces the cluster. Only simulated plans have events for the optional methods. */
+/** Takes backups and replaces the cluster. The optional methods are needed only by the events of simulated plans. */
 export type Rebuilds = Pick<Rebuilder, 'backUp' | 'restore' | 'recover'> &
   Partial<Pick<Rebuilder, 'sampleBackups' | 'wipe'>>;
 
@@ -34,7 +35,10 @@ export interface OperatorOptions {
 /** Carries out the events of a plan, one after the other. */
 export class Operator {
   readonly #options: OperatorOptions;
-  /** Whether a grant has failed with an unknown outcome, and so may undo any later revocation. */
+  /**
+   * Whether a grant of permissions has failed with an unknown outcome. Such a grant may still take effect, and undo a
+   * later revocation.
+   */
   #isGrantPending = false;
 
   constructor(options: OperatorOptions) {
@@ -110,8 +114,8 @@ export class Operator {
   }
 
   /**
-   * Starts a guest's watch at a change that already exists. No later change follows that could make the
-   * server end the watch.
+   * Starts a guest's watch at an existing change. No further change follows, so the server must end the watch without
+   * being prompted by one.
    */
   async #watchNotice(since: number): Promise<void> {
     const { run, checks, connectGuest } = this.#options;

@@ -11,7 +11,7 @@ import type { Headers, Host } from './host.ts';
 
 const BACKUP_MS = 3_000;
 const SAMPLE_MS = 900;
-/** The last answers of the old cluster have arrived by then. */
+/** The minimum outage between two clusters. The last answers from the old cluster arrive within this time. */
 const MIN_OUTAGE_MS = 50;
 
 export interface RebuilderOptions {
@@ -37,7 +37,7 @@ export interface BackupSample {
 export class Rebuilder {
   readonly #options: RebuilderOptions;
   #backup: readonly Uint8Array[] | null = null;
-  /** A copy of the disk from which the cluster was recovered last, as it was before. */
+  /** A copy of the disk that the last recovery used, taken before that recovery. */
   #survivor: { readonly node: StoreNode; readonly disk: SimulatedFileSystem } | null = null;
 
   constructor(options: RebuilderOptions) {
@@ -59,7 +59,10 @@ export class Rebuilder {
     this.#backup = null;
   }
 
-  /** Begins a backup of each consistency on every node, and ends it again. Nodes that refuse or are silent are left out. */
+  /**
+   * On every node, starts a backup at each consistency level and then ends it. Nodes that refuse or do not answer are
+   * omitted from the result.
+   */
   async sampleBackups(): Promise<readonly BackupSample[]> {
     const { world, host } = this.#options;
     const send = (method: 'POST' | 'DELETE', url: string): Promise<JsonAnswer | null> =>
@@ -79,7 +82,7 @@ export class Rebuilder {
     return (await Promise.all(samples)).flat();
   }
 
-  /** Nothing happens with access control. */
+  /** Replaces the cluster with an empty one. Does nothing if access control is on. */
   async wipe({ forMs }: FeatureEvent & { readonly type: 'wipe' }): Promise<void> {
     const { world, authorization } = this.#options;
     const [first] = world.nodes;
@@ -88,7 +91,7 @@ export class Rebuilder {
     this.#startCluster(first, null);
   }
 
-  /** Nothing happens without a backup. */
+  /** Replaces the cluster with one that is restored from the backup. Does nothing if there is no backup. */
   async restore({ node: number, forMs }: FeatureEvent & { readonly type: 'restore' }): Promise<void> {
     const { world, host } = this.#options;
     const [node, backup] = [world.find(number), this.#backup];
@@ -111,7 +114,10 @@ export class Rebuilder {
     this.#startCluster(node, disk);
   }
 
-  /** Nothing happens unless the survivor is one of several voters: `recover` leaves a single one as it is. */
+  /**
+   * Recovers the cluster from the disk of one surviving node. Does nothing unless that node is one of several voters,
+   * because `recover` leaves a sole voter unchanged.
+   */
   async recover({
     node: number,
     forMs,
@@ -174,7 +180,7 @@ export class Rebuilder {
   }
 }
 
-/** Says how many nodes have joined a new cluster as voters, unless all have. */
+/** Describes how many nodes have joined a new cluster as voters. Returns null if all of them have. */
 export function whyIncomplete({ leader, nodes }: StoreWorld): string | null {
   const voters = leader?.configuration?.configuration.voters.length ?? 0;
   return voters === nodes.length ? null : `${voters} of ${nodes.length} nodes are voters`;

@@ -7,15 +7,15 @@ import type { RunContext } from './run-context.ts';
 import { HELD_PREFIX } from './store-client.ts';
 import type { Workload } from './workload.ts';
 
-/** Also a lock of the other clients, through both APIs. */
+/** The name of the election. The other clients use the same name for a lock, through both APIs. */
 const ELECTION = `${HELD_PREFIX}b`;
 const SEMAPHORE = `${HELD_PREFIX}semaphore`;
 const PERMITS = 2;
 const POLL_MS = 500;
 
 /**
- * Clients of the library's semaphore, election and registration. All their keys are among those that the operator
- * deletes.
+ * Clients that use the library's semaphore, election and registration. The operator's deletion of lock keys covers all
+ * of their keys too.
  */
 export class RecipeWorkload {
   readonly #run: RunContext;
@@ -128,7 +128,7 @@ export class RecipeWorkload {
     });
   }
 
-  /** Polls until `holds`, which must be soon after a lease could have expired. */
+  /** Polls until `holds` returns true. That must happen within the usual liveness bound plus the TTL of a lease. */
   async #expect(
     what: Pick<Expectation, 'property' | 'failure'>,
     holds: () => boolean | Promise<boolean>,

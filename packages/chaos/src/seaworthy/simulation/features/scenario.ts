@@ -13,12 +13,12 @@ import type { RunContext } from './run-context.ts';
 import { sampleSessionId } from './sessions.ts';
 import { Workload } from './workload.ts';
 
-/** A healed cluster must have met all expectations after this many bounds. */
+/** A healed cluster must meet all expectations within this multiple of the liveness bound. */
 const FINISH_BOUNDS = 6;
 
 /**
- * How long a client may wait for a change or a signal: an idle watch receives progress every 10 s, and an
- * election may add to that.
+ * How long a client may have to wait for a change or a signal. An idle watch receives a progress notification every 10
+ * s, and an election can add to that delay.
  */
 export function boundSeconds(electionTimeoutMs: number): number {
   return 12 + Math.ceil((6 * electionTimeoutMs) / 1_000);
@@ -29,13 +29,13 @@ export interface ScenarioOptions {
   readonly host: Host;
   readonly features: Features;
   /**
-   * Whether an extra client holds a lease until it is lost. A single run needs this; among many seeds, some
-   * lose a lease by chance.
+   * Whether an extra client holds a lease until the lease is lost. A single run needs this client to be sure of testing
+   * such a loss. Across many seeds, some clients lose a lease by chance.
    */
   readonly hasKeeper?: boolean;
   /** The endpoints of clients, as `host:port`. */
   readonly addresses: readonly string[];
-  /** `token` is that of root, if any; `onNewCluster` is to be called right before a new cluster starts. */
+  /** `token` is root's token, or null. `onNewCluster` must be called just before a new cluster starts. */
   readonly makeRebuilder: (token: string | null, onNewCluster: (isEmpty?: boolean) => void) => Rebuilds;
 }
 
@@ -61,8 +61,8 @@ export class Scenario {
   }
 
   /**
-   * Keeps clients running until all pending watch events and loss signals have arrived. `waitFor` resolves
-   * with whether a condition held in time.
+   * Keeps the clients running until all pending watch events and loss signals have arrived. `waitFor` resolves with
+   * true if the condition became true in time.
    */
   async finish(waitFor: (limitMs: number, condition: () => boolean) => Promise<boolean>): Promise<void> {
     const { run } = this.#options;
@@ -90,7 +90,8 @@ export class Scenario {
     if (hasAccessControl) this.#tokens = await this.#createUsers();
     const root = this.connectRoot();
     if (hasAccessControl) await retryUntilSuccess(host, () => root.access.enable());
-    // History begins with feature level 2, as ranges do: no watch can deliver a write from before that.
+    // Wait until range reads work. Both ranges and history require feature level 2, and no watch can deliver a write
+    // made before that level was reached.
     await retryUntilSuccess(host, () => root.count({ prefix: 'data/' }));
     this.#startClients();
     const rebuilder = makeRebuilder(this.#tokens.root, (isEmpty) => checks.onNewCluster(host.nowMs, isEmpty));
@@ -108,7 +109,7 @@ export class Scenario {
     const [host, workload] = [this.#options.host, this.#workload];
     const { nativeClients, etcdClients, endpoints, hasAccessControl, events } = this.#options.features;
     const has = (type: FeatureEvent['type']): boolean => events.some((event) => event.type === type);
-    // A login expires only in a quiet time, which a lease must span.
+    // A login expires only during a quiet period, so a lease must be held throughout that period.
     if (hasAccessControl && etcdClients > 0 && has('quiet'))
       workload.addLongHolder(etcdClient('etcd-keeper', host, this.#accessOf('app')));
     if (this.#options.hasKeeper === true)
@@ -118,8 +119,8 @@ export class Scenario {
       const [api, connect] = isNative ? ['native', nativeClient] : ['etcd', etcdClient];
       const client = connect(`${api}-${number}`, host, this.#accessOf('app'));
       workload.addWriter(client);
-      // As with etcd itself, leases and watches of etcd clients cannot detect that the cluster was replaced
-      // by an empty one.
+      // Skip these workloads for etcd clients if the plan has a wipe. As with etcd itself, their leases and watches
+      // cannot detect that the cluster was replaced by an empty one.
       if (!isNative && has('wipe')) continue;
       workload.addHolder(client);
       const isGuest = hasAccessControl && number % 2 === 1;
@@ -154,7 +155,7 @@ export class Scenario {
     });
   }
 
-  /** Anonymous as long as there are no users. */
+  /** The connection settings for a user. They are anonymous until the users have been created. */
   #accessOf(name: keyof Tokens): Access {
     const { addresses, run } = this.#options;
     const endpoints = addresses.map((address) => `http://${address}`);

@@ -5,7 +5,7 @@ import { simulatedAgent } from '../clients/simulated-agent.ts';
 import type { StoreWorld } from '../store-world.ts';
 import { Host } from './host.ts';
 
-/** What the operator's wall clock shows at the beginning. */
+/** The time on the operator's wall clock at the start of the run. */
 const WALL_MS = 1_800_000_000_000;
 
 /** A {@link Host} in a simulated world. */

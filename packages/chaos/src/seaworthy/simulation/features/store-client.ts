@@ -1,13 +1,13 @@
 /** Values are written below this prefix, and watched there. */
 export const DATA_PREFIX = 'data/';
-/** Keys of locks and leases are below this one. */
+/** The prefix of the keys of locks and leases. */
 export const HELD_PREFIX = 'held/';
 /** The keys that a mirror follows. */
 export const MIRRORED_PREFIX = 'mirrored/';
 /** A key that only the operator writes, after revoking the guests' permissions. */
 export const NOTICE_KEY = 'notice';
 
-/** A value as a write left it. Revisions are native ones, whichever API returned them. */
+/** The value that a write stored. Revisions use the native API's numbering, whichever API returned them. */
 export interface Change {
   readonly key: string;
   readonly value: string;
@@ -15,7 +15,7 @@ export interface Change {
 }
 
 export interface Reading {
-  /** Null where the key does not exist. */
+  /** Null if the key does not exist. */
   readonly found: Change | null;
   /** The revision of the store. */
   readonly revision: number;
@@ -25,7 +25,7 @@ export interface HeldLease {
   readonly id: number;
   /** Aborted when the lease has ended, or may have. */
   readonly signal: AbortSignal;
-  /** What `await using` does at the end of its block. */
+  /** Releases the lease, as `await using` does at the end of its block. */
   dispose(): Promise<void>;
 }
 
@@ -34,7 +34,9 @@ export interface HeldLock extends Omit<HeldLease, 'id'> {
   readonly token: number;
 }
 
-/** What the workload does through either API. Every call fails with a `SeaworthyError`. */
+/**
+ * The operations that the workload performs through either API. If a call fails, it rejects with a `SeaworthyError`.
+ */
 export interface StoreClient {
   readonly name: string;
   readonly api: 'native' | 'etcd';

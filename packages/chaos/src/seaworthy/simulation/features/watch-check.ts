@@ -4,14 +4,14 @@ import type { LivenessCheck } from './liveness-check.ts';
 import type { Violate } from './properties.ts';
 import type { Change } from './store-client.ts';
 
-/** A watch that was idle for longer may have to resume from a compacted revision. */
+/** A watch that was idle for longer than this may find that the revision from which it resumes has been compacted. */
 const RECENT_MS = 120_000;
 /** The client library gives up a watch that no server has served for this long. */
 const MAX_SILENCE_MS = 30_000;
 
 export interface WatchStart {
   readonly client: string;
-  /** Whether the operator takes the user's right to read away now and then. */
+  /** Whether the operator revokes this user's read permission from time to time. */
   readonly isGuest: boolean;
   readonly since: number;
   /** When the store was known to be at `since`. */
@@ -21,7 +21,7 @@ export interface WatchStart {
 /** What is known of one watch. */
 export interface OpenWatch extends WatchStart {
   readonly delivered: Set<number>;
-  /** Acknowledged changes that it has not delivered yet, by their revisions. */
+  /** The acknowledged changes that the watch has not delivered yet, by revision. */
   readonly owed: Map<number, Change>;
   last: number;
   isOfOldCluster: boolean;
@@ -61,8 +61,8 @@ export class WatchCheck {
   }
 
   /**
-   * Whether a watch still has to deliver or end. Its client must keep it open, or a silent watch would go
-   * unnoticed.
+   * Whether a watch must still deliver a change, or must still end. Its client must keep such a watch open, or a watch
+   * that stays silent would go unnoticed.
    */
   isBehind({ owed, isOfOldCluster, isOver }: OpenWatch): boolean {
     return !isOver && (isOfOldCluster || owed.size > 0);
@@ -97,7 +97,7 @@ export class WatchCheck {
     for (const change of owed.values()) this.#checkSkip(watch, change);
   }
 
-  /** `code` is null where the client itself ended the watch. */
+  /** `code` is null if the client itself ended the watch. */
   ended(watch: OpenWatch, code: SeaworthyErrorCode | null, nowMs: number): void {
     watch.isOver = true;
     this.#open.delete(watch);
@@ -111,7 +111,7 @@ export class WatchCheck {
   onNewCluster(nowMs: number): void {
     this.#acknowledged = [];
     this.#clusterBeganMs = nowMs;
-    // The new cluster has the rights of some earlier time.
+    // The new cluster has the permissions of some earlier time, so the guests may be allowed to read again.
     this.revokedAtMs = null;
     for (const watch of this.#open) {
       watch.isOfOldCluster = true;

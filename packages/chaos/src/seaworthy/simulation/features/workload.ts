@@ -12,7 +12,7 @@ const POLL_MS = 250;
 const RETRY_MS = 500;
 const SHORT_WATCH_MS = 2_000;
 const LONG_WATCH_MS = 10_000;
-/** After a quiet time, how long watchers read and watch before the first write. */
+/** After a quiet period, how long the watchers get to read and start watching before the first write. */
 const HEAD_START_MS = 1_000;
 /** The TTL of a lease, in election timeouts. */
 const TTL_TIMEOUTS = 12;
@@ -35,7 +35,7 @@ export class Workload {
     this.ttlMs = TTL_TIMEOUTS * run.plan.electionTimeoutMs;
   }
 
-  /** No client changes a key until then. Watches stay open, and so do some leases. */
+  /** Starts a quiet period: no client changes a key until `untilMs`. Watches stay open, and some leases stay held. */
   keepQuiet(untilMs: number): void {
     this.#quietUntilMs = untilMs;
   }
@@ -60,7 +60,8 @@ export class Workload {
   }
 
   /**
-   * Each watch is short and uses a new connection, so that some watch starts on a node soon after it stalls.
+   * Adds a watcher whose watches are short and each use a new connection. If a node stalls, some watch will then start
+   * on that node soon afterwards.
    */
   addRoamingWatcher(name: string, connect: (turn: number) => StoreClient & AsyncDisposable): void {
     this.#host.spawn(name, async () => {
@@ -98,7 +99,10 @@ export class Workload {
     });
   }
 
-  /** Holds each lease until it is lost, so that some client holds one whenever the cluster is replaced. */
+  /**
+   * Adds a client that holds each lease until the lease is lost. This ensures that some client holds a lease whenever
+   * the cluster is replaced.
+   */
   addLongHolder(client: StoreClient): void {
     this.#repeat(client, async () => {
       await this.#lease(client, true);
@@ -144,21 +148,24 @@ export class Workload {
     return reading.revision;
   }
 
-  /** Null where the client has no revision to watch from. */
+  /** Chooses the revision at which a watch starts. Resolves with null if the client has no revision to watch from. */
   async #findStart(client: StoreClient): Promise<Pick<WatchStart, 'since' | 'readAtMs'> | null> {
     const { random } = this.#host;
     const revision = await this.#read(client);
-    // The recipes of etcd's Go client watch from the revision of the read, most other programs from the next one.
+    // The recipes in etcd's Go client start a watch at the revision of the read. Most other programs start at the next
+    // revision.
     if (!isSeaworthyError(revision))
       return { since: Math.max(1, revision + random.below(2)), readAtMs: this.#host.nowMs };
-    // A user who has lost its right may still resume a watch, with changes waiting.
+    // A user who has lost the read permission may still try to resume a watch for which changes are waiting.
     const latest = this.#latestPut;
     return revision.code === 'permission_denied' && latest?.cluster === this.#checks.cluster
       ? { since: latest.revision, readAtMs: latest.atMs }
       : null;
   }
 
-  /** The watch stays open for up to one of `spansMs`, and then until it has caught up. */
+  /**
+   * Runs one watch. It stays open for at most one of the durations in `spansMs`, and after that until it has caught up.
+   */
   async #watch(client: StoreClient, isGuest: boolean, spansMs: readonly number[]): Promise<void> {
     const host = this.#host;
     const { watches, writes } = this.#checks;
@@ -213,7 +220,10 @@ export class Workload {
     await this.hold(client, lock, { name, key, isNotifiedOfDeletion: client.api === 'native' });
   }
 
-  /** Holds a lease or a lock for a while, and until any signal that it is owed; then disposes of it. */
+  /**
+   * Holds a lease or a lock for a while, and then disposes of it. If the holder is due a loss signal, it waits for that
+   * signal first.
+   */
   async hold(
     { name }: Pick<StoreClient, 'name'>,
     held: Omit<HeldLease, 'id'>,
@@ -226,7 +236,8 @@ export class Workload {
     const { cluster } = this.#checks;
     held.signal.addEventListener('abort', () => {
       const reason: unknown = held.signal.reason;
-      // A new cluster may not know the login.
+      // Losing a lease to `unauthenticated` is a violation only within one cluster, because a new cluster may not know
+      // the login.
       if (isSeaworthyError(reason) && reason.code === 'unauthenticated' && cluster === this.#checks.cluster)
         violate('lease-outlives-login', `${name} has lost its lease: ${reason.message}`);
     });

@@ -4,23 +4,23 @@ import type { MonotonicIdCheck } from './monotonic-id-check.ts';
 import type { Violate } from './properties.ts';
 import type { Change, Reading } from './store-client.ts';
 
-/** One put. Its value is written by no other. */
+/** One put. No other put writes the same value. */
 export interface Write {
   readonly key: string;
   readonly value: string;
   readonly beganMs: number;
-  /** The highest revision that was known when it began. */
+  /** The highest revision that was known when the put began. */
   readonly floor: number;
   /** Null until a client has seen the write take effect. */
   revision: number | null;
   /**
-   * The revision that an acknowledgement or a watch reported; a recovery changes only the revision that reads
-   * return.
+   * The revision that an acknowledgement or a watch reported for the write. It is kept separately, because a recovery
+   * changes only the revision that reads return.
    */
   announced: number | null;
-  /** How many clusters had been replaced when it was last seen. */
+  /** How many clusters had been replaced when the write was last observed. */
   cluster: number;
-  /** Whether its error said that it has not taken effect, and will not. */
+  /** Whether the write failed with an error which guarantees that it has not taken effect, and never will. */
   isDenied: boolean;
 }
 
@@ -29,7 +29,7 @@ export class WriteCheck {
   readonly #revisions: MonotonicIdCheck;
   readonly #violate: Violate;
   readonly #byValue = new Map<string, Write>();
-  /** Of each key, the latest change that the present cluster is known to hold. */
+  /** For each key, the latest change that the current cluster is known to hold. */
   #latest = new Map<string, Change>();
   #cluster = 0;
 
@@ -68,7 +68,7 @@ export class WriteCheck {
     this.#checkDenial(write);
   }
 
-  /** Some client has seen a change. Returns the write that made it. */
+  /** Records that some client has seen a change. Returns the write that made the change. */
   observed({ key, value, revision }: Change, isRead = false): Write | null {
     const write = this.#byValue.get(value);
     if (write?.key !== key) {
@@ -87,7 +87,7 @@ export class WriteCheck {
     return write;
   }
 
-  /** A read begins. Returns the check of its answer. */
+  /** Called when a read begins. Returns a function that checks the read's answer. */
   beginRead(client: string, key: string): (reading: Reading) => void {
     const [latest, floor] = [this.#latest, this.#revisions.highest];
     const due = latest.get(key);
@@ -102,7 +102,7 @@ export class WriteCheck {
     };
   }
 
-  /** A backup or a survivor may lack any of the writes so far. */
+  /** Forgets the latest changes, because a restored or recovered cluster may lack any of the writes made so far. */
   onNewCluster(): void {
     this.#latest = new Map();
     this.#cluster++;

@@ -11,7 +11,7 @@ export interface Job {
 export type Answer =
   { readonly id: number; readonly result: RunResult } | { readonly id: number; readonly error: string };
 
-/** Runs a plan in a worker: {@link simulate}, except in tests. */
+/** The function with which a worker runs a plan. It is {@link simulate}, except in tests. */
 export type Engine = (
   plan: Plan,
   options?: { readonly trace?: (line: string) => void; readonly onProgress?: () => void },

@@ -14,7 +14,9 @@ export function serveJobs(engine: Engine): void {
 /** A worker's heartbeat during a job. */
 export const PROGRESS = 'progress';
 
-/** Makes this process a worker: it runs one job of its parent at a time, and exits with its parent. */
+/**
+ * Makes this process a worker. It runs the jobs that its parent sends, one at a time, and exits when the parent does.
+ */
 export function serveParent<Job, Reply extends object>(
   answer: (job: Job, onProgress: () => void) => Promise<Reply>,
 ): void {
@@ -23,8 +25,8 @@ export function serveParent<Job, Reply extends object>(
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   process.on('disconnect', () => process.exit(0));
   process.on('message', (job: Job) => {
-    // In an event handler Node runs `nextTick` callbacks before promise callbacks, but inside a promise
-    // callback after them. Always start from a promise, so that a run does not depend on its caller.
+    // After an event handler, Node runs `nextTick` callbacks before promise callbacks. Inside a promise callback, the
+    // order is reversed. Always start from a promise, so that a run does not depend on how it was called.
     void Promise.resolve()
       .then(() => answer(job, onProgress))
       .then((reply) => process.send?.(reply));
@@ -45,7 +47,9 @@ async function answer(engine: Engine, { id, plan, traceFile }: Job, onProgress: 
   }
 }
 
-/** Written as the run goes on, so that a run that ends its worker leaves a trace too. */
+/**
+ * A trace file that is written while the run is in progress, so that even a run which kills its worker leaves a trace.
+ */
 class TraceFile {
   readonly #file: number;
   #buffer = '';

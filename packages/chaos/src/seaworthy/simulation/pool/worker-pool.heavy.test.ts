@@ -34,7 +34,7 @@ describe('a pool of workers', () => {
     ['ends its process', SEEDS.exits, /exit code 7\ngoing down$/],
     ['throws', SEEDS.throws, /^Error: the engine is broken\n/],
     ['forgets a rejection', SEEDS.rejects, /exit code 1\n[\s\S]*unhandled on purpose/],
-  ])('reports a run that %s, and goes on', async (_, seed, reason) => {
+  ])('reports a run that %s, and continues with the next run', async (_, seed, reason) => {
     const outcome = await pool.run(planOf(seed));
     expect(outcome).toEqual({ type: 'crash', reason: expect.stringMatching(reason) as string });
     expect(await pool.run(planOf(1))).toMatchObject({ type: 'result' });
@@ -47,7 +47,7 @@ describe('a pool of workers', () => {
     small.close();
   });
 
-  it('gives up a run that never ends', async () => {
+  it('aborts a run that hangs', async () => {
     const hasty = new WorkerPool({ size: 1, program: SCRIPTED_WORKER, limitMs: 1_000 });
     expect(await hasty.run(planOf(SEEDS.hangs))).toEqual({
       type: 'crash',
@@ -75,7 +75,7 @@ describe('a pool of workers', () => {
     wrong.close();
   });
 
-  it('begins urgent runs before others that wait', async () => {
+  it('starts urgent runs before other queued runs', async () => {
     const single = new WorkerPool({ size: 1, program: SCRIPTED_WORKER });
     const order: number[] = [];
     const run = async (seed: number, urgent: boolean): Promise<void> => {

@@ -3,8 +3,8 @@ import type { Answer, Job } from './protocol.ts';
 import { WORKER, WorkerLostError, WorkerProcess } from './worker-process.ts';
 
 /**
- * A run is aborted if its virtual time stands still for this long. A busy computer takes a minute to load the
- * worker.
+ * A run is aborted if its virtual time does not advance for this long. The limit is generous, because a busy computer
+ * can take a minute to load the worker.
  */
 const LIMIT_MS = 300_000;
 
@@ -15,7 +15,7 @@ export interface WorkerPoolOptions {
   readonly program?: string;
   /** Milliseconds without progress after which a run is given up. Default: five minutes. */
   readonly limitMs?: number;
-  /** What each process may use before it is out of memory, in MiB. Default 1024. */
+  /** The heap limit of each process, in MiB. Default 1024. */
   readonly heapMib?: number;
 }
 
@@ -48,7 +48,7 @@ export class WorkerPool {
     this.#options = options;
   }
 
-  /** Never rejects. An urgent run is begun before any other that waits. */
+  /** Runs a plan, and never rejects. An urgent run starts before all other queued runs. */
   run(
     plan: Plan,
     { traceFile = null, urgent = false }: { traceFile?: string | null; urgent?: boolean } = {},

@@ -13,7 +13,9 @@ const STDERR_TAIL_LENGTH = 4_000;
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
 const PACKAGE = fileURLToPath(new URL('../../../..', import.meta.url));
 
-/** The worker of this package, as source or built, as this module is. */
+/**
+ * The worker program of this package: the source file if this module runs from source, and otherwise the built file.
+ */
 export const WORKER = fileURLToPath(
   new URL(RUNS_FROM_SOURCE ? './worker.ts' : './worker.js', import.meta.url),
 );
@@ -46,8 +48,8 @@ export class WorkerProcess<Job extends object, Answer> {
       `--max-old-space-size=${heapMib}`,
       // Most objects of a run are short-lived.
       '--max-semi-space-size=32',
-      // Short-lived buffers would trigger full collections, which also flush bytecode that the next run
-      // needs.
+      // Avoid full garbage collections, which short-lived buffers would trigger. They would also flush bytecode that
+      // the next run needs.
       '--heap-growing-percent=400',
       '--no-flush-bytecode',
       // There are as many workers as cores, so GC threads would only compete with them.
@@ -61,7 +63,8 @@ export class WorkerProcess<Job extends object, Answer> {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       stderrLength: STDERR_TAIL_LENGTH,
     });
-    // A worker notices the end of its parent only between two steps, and never if it is stuck in one.
+    // Kill the worker when this process exits. A worker notices that its parent has gone only between two steps, so a
+    // worker that is stuck in a step would never exit.
     const { pid } = this.#child;
     if (pid !== undefined)
       this.#child.process.once('exit', removeAtExit({ kind: 'processes', tree: ProcessTree.of(pid).record }));

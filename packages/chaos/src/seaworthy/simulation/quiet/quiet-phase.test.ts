@@ -10,7 +10,7 @@ import { playQuietPhase } from './quiet-phase.ts';
 const PUT: QuietWork = { type: 'put', node: 'leader', afterMs: 100 };
 const LEASE: QuietWork = { type: 'lease', node: 'leader', afterMs: 100, ttlMs: 500 };
 
-/** `impair` gets the leader and a follower when the phase has begun. */
+/** Plays the quiet phase. `impair` is called with the leader and a follower just after the phase has begun. */
 async function violationOf(
   quietWork: readonly QuietWork[],
   impair: (leader: StoreNode, follower: StoreNode) => void = () => undefined,
@@ -38,7 +38,7 @@ describe('the quiet phase', () => {
     expect(violation?.message).toMatch(/the answer of \S+ to a get/);
   });
 
-  it('reports an event that one follower lacks', async () => {
+  it('reports a watch event that one follower does not deliver', async () => {
     const violation = await violationOf([PUT], (_, follower) => follower.pause());
     expect(violation?.message).toContain('the event for the put');
   });
@@ -48,7 +48,7 @@ describe('the quiet phase', () => {
     expect(violation?.message).toContain('the event for the expiry');
   });
 
-  it('demands nothing of a cluster whose upgrade is incomplete', async () => {
+  it('checks nothing on a cluster whose upgrade is incomplete', async () => {
     const run = await ScriptedRun.start({ size: 3, isOld: true, quietWork: [PUT, LEASE] });
     await run.isolate(3);
     await run.inject({ type: 'upgrade', nodes: [1, 2, 3] });
@@ -58,7 +58,7 @@ describe('the quiet phase', () => {
     expect(run.world.exercised.quietPhases).toBe(0);
   });
 
-  it('demands nothing once a process has ended', async () => {
+  it('stops checking once a process has ended', async () => {
     expect(await violationOf([PUT], (leader) => leader.crash(null))).toBeNull();
   });
 });

@@ -21,17 +21,18 @@ import type { StoreWorld } from '../store-world.ts';
 import { answerDuringPauseMs, answerMs, eventMs, leaseMs, sessionMs } from './time-limits.ts';
 
 const PREFIX = 'quiet/';
-/** Long, so that no progress notification wakes a node. */
+/** This wait is long, so that no progress notification wakes a node. */
 const WATCH_WAIT_MS = 30_000;
 
 /**
- * Checks `timeliness`: sends the plan's `quietWork` to a cluster that has healed and caught up, and demands each answer,
- * event and expiry within its stated time. Under load the next request wakes a node that missed one, which hides the bug.
+ * Checks `timeliness`. It sends the plan's `quietWork` to a cluster that has healed and caught up, and requires each
+ * answer, event and expiry to come within its documented time. The cluster must be idle: under load, the next request
+ * would wake a node that had missed a wake-up, and so hide the bug.
  */
 export async function playQuietPhase(world: StoreWorld): Promise<void> {
   const { quietWork = [], faults, durationMs } = world.plan;
   if (world.violation !== null || quietWork.length === 0) return;
-  // Healing does not cancel the faults that a plan has after its end.
+  // Skip the phase if the plan has faults after its end, because healing does not cancel them.
   if (faults.some(({ atMs }) => atMs >= durationMs)) return;
   await new QuietPhase(world).play(quietWork);
 }
@@ -40,10 +41,13 @@ class QuietPhase {
   readonly #world: StoreWorld;
   readonly #members: readonly StoreNode[];
   readonly #cluster: string;
-  /** What the watches have reported, as `eventName` puts it. */
+  /** The events that the watches have reported, in the format of `eventName`. */
   readonly #events = new Set<string>();
   #openDemands = 0;
-  /** A cluster has no watches and leases while a member runs an old release, or was lost before its upgrade. */
+  /**
+   * False if the cluster does not support watches and leases yet. That is the case while a member runs an old release,
+   * or if a member was lost before it was upgraded.
+   */
   #isUpgraded = true;
 
   constructor(world: StoreWorld) {
@@ -68,7 +72,10 @@ class QuietPhase {
     world.note(`the quiet phase ${this.#isDisturbed ? 'was disturbed' : 'is over'}`);
   }
 
-  /** Some faults act after the healing, such as a sync that was set to fail, or an operator's remedy. */
+  /**
+   * Whether the cluster has been disturbed since the phase began. Some faults take effect after the healing, such as a
+   * sync that was set up to fail, or a repair by an operator.
+   */
   get #isDisturbed(): boolean {
     return !this.#isUpgraded || describeCluster(this.#world) !== this.#cluster;
   }
@@ -99,8 +106,8 @@ class QuietPhase {
   }
 
   /**
-   * This is the only request for which Raft needs a timer, so no other request shows whether the leader's tick is
-   * brought forward.
+   * Reads on the leader while a follower is paused. This is the only request for which Raft needs a timer. So no other
+   * request shows whether the leader schedules its next tick early when it needs to.
    */
   async #readDuringPause(leader: StoreNode, key: string): Promise<void> {
     const world = this.#world;
@@ -122,7 +129,8 @@ class QuietPhase {
     if (granted?.did !== 'lease') return this.#violate(`${node.id} granted no lease`);
     this.#demandEvents('expiry', key, leaseMs(ttlMs, node !== this.#world.leader));
     await this.#call(node, transactionOf({ put: key, value: key, lease: granted.lease }));
-    // A further write would carry the time, and so end the lease in place of the leader's timer.
+    // Wait without writing. Another write would advance the log time and so expire the lease, but this test is about
+    // the leader's timer.
     await this.#passDeadlines();
   }
 

@@ -1,37 +1,51 @@
-// The times of docs/concepts/guarantees.md on the simulator's healed network and disks. They are not imported from the
-// server, whose mistakes they would then follow.
+// The time limits from docs/concepts/guarantees.md, applied to the simulator's healed network and disks. They are
+// deliberately not imported from the server, because they would then share its mistakes.
 import type { Plan } from '../plan.ts';
 
-/** The longest time of a message, between nodes or to a client, and of a sync, in a plan without a site. */
+/**
+ * The longest delay of a message (between nodes, or to a client) and the longest duration of a sync, in a plan without
+ * a site.
+ */
 const MESSAGE_MS = 1.1;
 const SYNC_MS = 1.2;
-/** A write may find another one in progress, and may have to begin a new segment of the log. */
+/**
+ * A write can need several syncs: it may have to wait for another write, and it may have to start a new log segment.
+ */
 const SYNCS_PER_WRITE = 6;
 const TICKS_PER_HEARTBEAT = 5;
 const LEASE_LATE_MS = 100;
 const MIN_SESSION_LATE_MS = 2_000;
 
-/** Three round trips: from the client to a follower, to the leader, and to a majority. It leaves no room for a timer. */
+/**
+ * The time limit for an answer. It allows three round trips: from the client to a follower, from there to the leader,
+ * and from the leader to a majority. It allows no time for waiting on a timer.
+ */
 export function answerMs({ site }: Plan): number {
   return 6 * MESSAGE_MS + 2 * (site?.roundTripMs ?? 0) + SYNCS_PER_WRITE * (site?.syncMs ?? SYNC_MS);
 }
 
-/** A read on the leader may have asked the silent follower, and asks the others at the next tick. */
+/**
+ * The time limit for a read while a follower is paused. The leader may first ask the paused follower to confirm the
+ * read, and asks the other followers only at its next tick.
+ */
 export function answerDuringPauseMs(plan: Plan): number {
   return answerMs(plan) + plan.heartbeatMs / TICKS_PER_HEARTBEAT;
 }
 
-/** From the sending of a write to its event on a node. */
+/** The time limit from sending a write until a node reports its watch event. */
 export function eventMs(plan: Plan, isLeader: boolean): number {
   return answerMs(plan) + (isLeader ? 0 : plan.heartbeatMs);
 }
 
-/** From the answer to a grant until the leader writes the expiry. A forwarded grant first waits for a log time. */
+/**
+ * The time limit from the answer to a lease grant until the leader logs the expiry. A forwarded grant takes longer,
+ * because its TTL starts only with the next log time.
+ */
 export function leaseMs(ttlMs: number, isForwarded: boolean): number {
   return ttlMs + LEASE_LATE_MS * (isForwarded ? 2 : 1);
 }
 
-/** From the last answer in a session until the leader writes the expiry. */
+/** The time limit from the last answer in a session until the leader logs the session's expiry. */
 export function sessionMs(ttlMs: number): number {
   return ttlMs + Math.max(MIN_SESSION_LATE_MS, ttlMs / 2);
 }

@@ -29,7 +29,7 @@ function describeFeatures({ nativeClients, etcdClients, endpoints, hasAccessCont
   ].join(', ');
 }
 
-/** The faults and events of a plan; with events, in the order of their times. */
+/** The faults and events of a plan. If the plan has events, the list is sorted by time. */
 export function scheduleOf({ faults, features, accessLoad }: Plan): readonly (Fault | FeatureEvent)[] {
   const events = (features ?? accessLoad)?.events;
   return events === undefined ? faults : [...faults, ...events].sort((a, b) => a.atMs - b.atMs);

@@ -46,7 +46,7 @@ describe('the page of many runs', () => {
     startedAt: '2026-03-01',
   });
 
-  it('shows the verdict, failures with links to their files, and what proved nothing', () => {
+  it('shows the verdict, the failures with links to their files, and the inconclusive seeds', () => {
     expect(page).toContain('<h1>Simulation: <span class="invalid">invalid</span></h1>');
     expect(page).toContain('Seed 7: crash');
     expect(page).toContain('transfer to &#34;lagging&#34;');
@@ -59,7 +59,7 @@ describe('the page of many runs', () => {
     expect(page).toContain('&#60;script&#62;');
   });
 
-  it('stays short however many runs failed', () => {
+  it('stays small no matter how many runs failed', () => {
     const failures = Array.from({ length: 5_000 }, () => results.failures[0]).flatMap((one) => one ?? []);
     const long = renderSeedsPage({ ...results, failures }, { command: '', startedAt: '' });
     expect(long.length).toBeLessThan(200_000);

@@ -51,7 +51,7 @@ const failure: FailureReport = {
 };
 
 describe('the summary of many runs', () => {
-  it('is a table of what was exercised, a verdict and how long it took', () => {
+  it('shows a table of what was exercised, the verdict and the duration', () => {
     const text = summarizeSeeds(results, options);
     expect(text).toMatch(/^exercised +total {2}in runs$/m);
     expect(text).toMatch(/^elections +1,234,567 {2}97 \(97 %\)$/m);
@@ -77,7 +77,7 @@ describe('the summary of many runs', () => {
           seaworthy-chaos run --env sim --plan store/sim/now/seed-7/plan.json`);
   });
 
-  it('says so when a run does not repeat', () => {
+  it('warns if the replay of a failure gave a different trace', () => {
     const kept = failure.kept === null ? null : { ...failure.kept, repeats: false };
     const text = summarizeSeeds({ ...results, failures: [{ ...failure, kept }] }, options);
     expect(text).toContain('gave a different trace');
@@ -104,7 +104,7 @@ describe('the summary of many runs', () => {
     );
   });
 
-  it('says that it was interrupted', () => {
+  it('says so if the runs were interrupted', () => {
     expect(summarizeSeeds({ ...results, interrupted: true, done: 1 }, options)).toContain(
       'Interrupted after 1 of 100 seeds.',
     );

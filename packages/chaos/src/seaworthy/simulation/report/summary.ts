@@ -14,7 +14,7 @@ const MAX_NOTES_SHOWN = 5;
 const MAX_FAULTS_SHOWN = 12;
 
 export interface SummaryOptions {
-  /** The flags beyond `--seeds` that a seed needs to give the same plan again; null where no seed gives it. */
+  /** The flags, besides `--seeds`, that reproduce a seed's plan. Null if the plan cannot be reproduced from a seed. */
   readonly flags: string | null;
   /** The folder that printed paths are relative to. */
   readonly from: string;
@@ -64,7 +64,10 @@ function exercisedTable({ exercised, runsWith, done }: SeedsResults): string[] {
   ];
 }
 
-/** In how many runs each fault came in each phase of the protocol. */
+/**
+ * A table that shows, for each fault and each phase of the protocol, in how many runs the fault struck during that
+ * phase.
+ */
 function faultPhaseTable({ met }: SeedsResults): string[] {
   const faults = [...new Set(Object.keys(met).map((pair) => pair.split(' × ')[0] ?? ''))].sort();
   if (faults.length === 0) return [];
@@ -137,7 +140,7 @@ function formatNotes(
   return [...told, ...(more.length === 0 ? [] : [`More ${what} seeds: ${more.join(', ')}`]), ''];
 }
 
-/** The flags that give a seed's plan again, if any do. */
+/** The flags that reproduce a seed's plan. Empty if the plan cannot be reproduced from its seed. */
 function replayOf(seed: number, { flags }: SummaryOptions): string[] {
   return flags === null ? [] : [`--seeds ${seed}${flags}`];
 }
@@ -147,7 +150,7 @@ function pathFrom({ from }: SummaryOptions, path: string): string {
   return short.startsWith('..') || short === '' ? path : short;
 }
 
-/** `1234567` as `1,234,567`. */
+/** Formats `1234567` as `1,234,567`. */
 export function grouped(value: number): string {
   return String(value).replaceAll(/\B(?=(\d{3})+$)/g, ',');
 }

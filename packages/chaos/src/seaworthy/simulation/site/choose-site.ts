@@ -12,12 +12,15 @@ const QUICKEST: Limits = { roundTripMs: 0.2, syncMs: 0.1 };
 const SLOWEST: Limits = { roundTripMs: 1_000, syncMs: 200 };
 /** The zones of one region, with cloud disks. */
 const NEAR: Limits = { roundTripMs: 10, syncMs: 5 };
-/** A run on a slow site has few operations and elections, so it seldom meets the bugs that need a rare order of events. */
+/**
+ * The share of runs that may get a slow site. It is limited, because such a run has few operations and elections, and
+ * so seldom hits bugs that need a rare order of events.
+ */
 const SHARE_OF_SLOW_SITES = 1 / 3;
 
 /**
- * Draws a site for the trial from the manual's whole range, and lets some plans run there too. If the election timeout is
- * given, it limits the distance of the run.
+ * Draws the trial's site from the whole range that the manual supports. Some plans also use that range for the run
+ * itself. If the election timeout is given, it limits the round-trip time of the run's site.
  */
 export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'electionTimeoutMs'>): Plan {
   const allowedMs = (given.electionTimeoutMs ?? Infinity) / ROUND_TRIPS_PER_TIMEOUT;
@@ -26,7 +29,8 @@ export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'ele
   const site = given.site ?? chooseSite(plan.seed, limits);
   const trialSite = given.site ?? chooseSite(plan.seed, SLOWEST);
   const placed = { ...tunedTo(site, plan), site, trialSite };
-  // A client that reads a bulk of keys in pages of one would need minutes, with a round trip for each page.
+  // No bulk transactions on a distant site. A client that reads those keys one per page would need minutes, because
+  // each page takes a round trip.
   if (plan.keysLoad !== undefined && site.roundTripMs > NEAR.roundTripMs)
     placed.keysLoad = { ...plan.keysLoad, bulk: 0 };
   if (plan.limits === undefined) return placed;
@@ -35,7 +39,10 @@ export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'ele
   return { ...placed, limits: { ...plan.limits, sessionTtlMs } };
 }
 
-/** Like an operator who follows the manual, raises the election timeout to suit the site and leaves the heartbeat alone. */
+/**
+ * Raises the election timeout to suit the site and leaves the heartbeat unchanged, as an operator who follows the
+ * manual would.
+ */
 export function tunedTo(site: Site, plan: Plan): Plan {
   const neededMs = Math.ceil(ROUND_TRIPS_PER_TIMEOUT * site.roundTripMs);
   return { ...plan, electionTimeoutMs: Math.max(plan.electionTimeoutMs, neededMs) };
@@ -46,7 +53,10 @@ export function allowanceMs(site: Site | undefined): number {
   return site === undefined ? 0 : Math.ceil(4 * (site.roundTripMs + site.syncMs));
 }
 
-/** For plans whose faults and events follow each other closely, and would miss each other on a slow site. */
+/**
+ * Runs the plan on a site with short delays. This is for plans whose faults and events are closely timed, and would no
+ * longer coincide on a slow site.
+ */
 export function withNearSite(plan: Plan): Plan {
   return { ...plan, site: chooseSite(plan.seed, NEAR), trialSite: chooseSite(plan.seed, SLOWEST) };
 }
@@ -56,7 +66,7 @@ function chooseSite(seed: number, limits: Limits): Site {
   const random = new SeededRandom(seed ^ 0x517e);
   const draw = (name: keyof Limits): number => {
     const most = limits[name];
-    // A logarithmic scale alone would seldom come near the limit, where the bugs are.
+    // A purely logarithmic distribution would seldom come near the limit, which is where the bugs are.
     const least = random.pick([QUICKEST[name], QUICKEST[name], QUICKEST[name], most / 10, most / 10, most]);
     return Math.min(most, Number((least * (most / least) ** random.fraction()).toPrecision(2)));
   };

@@ -24,7 +24,7 @@ describe('the trial of a site', () => {
   it.each([
     ['distant members', DISTANT],
     ['slow disks', SLOW_DISKS],
-  ])('passes within the bounds of the manual with %s', async (_, site) => {
+  ])("meets the manual's time bounds with %s", async (_, site) => {
     const { violation, trace } = await trialOn(site, 2_000);
     if (violation !== null) expect.fail(violation.message);
     expect(trace.match(/a (join|catch-up by snapshot|failover .*) took/g)).toHaveLength(4);
@@ -43,13 +43,13 @@ describe('a site', () => {
     expect(scheduler.nowMs - sentMs).toBeGreaterThanOrEqual(DISTANT.roundTripMs);
   });
 
-  it('whose round trips exceed the election timeout still replaces its leader, and the log names the flag', async () => {
+  it('with round trips longer than the election timeout still replaces its leader, and the log names the flag to raise', async () => {
     const { trace } = await trialOn({ ...DISTANT, roundTripMs: 300 }, 250);
     expect(trace).toContain('Raise --election-timeout-ms');
     expect(trace).toMatch(/a failover .* took/);
   });
 
-  it('is drawn for the trial of every seed, over the whole range of the manual', () => {
+  it('is drawn for the trial of every seed, from the whole range that the manual supports', () => {
     const sites = Array.from({ length: 300 }, (_, seed) => choosePlan(seed).trialSite as Site);
     const rangeOf = (values: number[]): number[] => [Math.min(...values), Math.max(...values)];
     expect(rangeOf(sites.map(({ roundTripMs }) => roundTripMs))).toEqual([expect.closeTo(0.2, 1), 1_000]);

@@ -1,10 +1,11 @@
-// The trial of a site checks the property `site-bounds`: that a cluster on the plan's `trialSite` takes in a new node, brings a
-// follower up to date by a snapshot and replaces its leader, each within the time that the manual states.
+// The site trial checks the property `site-bounds`. A cluster on the plan's `trialSite` must add a new node, bring a
+// follower up to date with a snapshot, and replace its leader. Each of these must happen within the time that the
+// manual states.
 //
-// The trial has a new cluster of its own, because the faults of a plan may leave one that cannot spare its leader. It always
-// uses the real WebSocket code. Only there does a follower notice at once that the leader's process has died, and only there
-// does a new connection take several round trips. A client writes throughout, so that a node which catches up has to gain
-// on a growing log.
+// The trial uses a fresh cluster, because the plan's faults may have left a cluster that cannot afford to lose its
+// leader. It always uses the real WebSocket code, for two reasons. Only with that code does a follower notice at once
+// that the leader's process has died, and only with that code does a new connection take several round trips. A client
+// writes throughout the trial, so that a node which is catching up has to chase a growing log.
 import { encodeCommand } from '@seaworthy/client/wire';
 
 import type { ClusterRunResult, Site } from '../../../simulator/engine/plan.ts';
@@ -20,7 +21,7 @@ import { catchUpMs, failoverMs, joinMs, type SiteTiming } from './time-limits.ts
 
 const KEY = Buffer.from('site');
 const WRITE_EVERY_MS = 50;
-/** The manual states no time for the steps that only prepare a timed step. */
+/** A generous time limit for the steps that only prepare a timed step. The manual states no time for them. */
 const PREPARATION_MS = 120_000;
 
 type Observers = Pick<WorldOptions<never, Plan>, 'trace' | 'onProgress' | 'hash'>;
@@ -35,7 +36,7 @@ export function playSiteTrial(plan: Plan, site: Site, observers: Observers = {})
     heartbeatMs,
     leaseDrift,
     forwardProposals,
-    // With the node that joins, the cluster has three or five voters when it loses its leader.
+    // Together with the node that joins, the cluster has three or five voters when it loses its leader.
     size: plan.size < 5 ? 2 : 4,
     spares: 1,
     changedBy: 'operators',
@@ -59,7 +60,7 @@ export function playSiteTrial(plan: Plan, site: Site, observers: Observers = {})
 class SiteTrial implements SimulatedLoad {
   readonly #world: StoreWorld;
   readonly #timing: SiteTiming;
-  /** When the newest write that was acknowledged had been sent. */
+  /** The time at which the newest acknowledged write was sent. */
   #writtenMs = -Infinity;
   #isWriting = true;
 
@@ -76,7 +77,7 @@ class SiteTrial implements SimulatedLoad {
       this.#world.senderTo(leader)(encodeCommand({ op: 'put', key: KEY, value: KEY }), (reply) => {
         if (reply?.ok === true) this.#writtenMs = Math.max(this.#writtenMs, sentMs);
       });
-    // Four writes in each round trip keep the log growing, and more would only cost time.
+    // Four writes per round trip are enough to keep the log growing. More would only slow the simulation down.
     scheduler.schedule(Math.max(WRITE_EVERY_MS, this.#timing.roundTripMs / 4), () => this.start());
   }
 
@@ -120,7 +121,8 @@ class SiteTrial implements SimulatedLoad {
     const follower = world.find('follower') as StoreNode;
     const { last } = statusOf(follower);
     follower.crash(null);
-    // A leader keeps its log for a follower that has answered within an election timeout.
+    // Wait first, because a leader keeps the entries that a follower needs if that follower has answered within the
+    // last election timeout.
     await world.pass(2 * this.#timing.electionTimeoutMs);
     for (const { loop, process } of world.nodes)
       loop.dispatch('operator', () => void process?.node?.takeSnapshot());
@@ -139,7 +141,10 @@ class SiteTrial implements SimulatedLoad {
     });
   }
 
-  /** Followers notice a dead process by its broken connections, and a leader that is cut off only by its silence. */
+  /**
+   * Tests both kinds of failover. Followers notice a crashed leader by its broken connections, but notice a partitioned
+   * leader only by its silence.
+   */
   async #failOver(faults: FaultInjector, how: 'crashed' | 'was cut off'): Promise<void> {
     const world = this.#world;
     const lasting = { atMs: 0, forMs: 10 * PREPARATION_MS };

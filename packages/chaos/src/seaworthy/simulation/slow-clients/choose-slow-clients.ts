@@ -3,7 +3,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { Fault } from '../../../simulator/engine/plan.ts';
 import type { Plan } from '../plan.ts';
 
-/** The share of the seeds without `features` whose plans have `slowClients`. */
+/** Among the seeds without `features`, the share whose plans have `slowClients`. */
 const SHARE = 1 / 16;
 const MAX_VALUE_BYTES = 1_000_000;
 
@@ -12,7 +12,10 @@ export function hasSlowClients(seed: number): boolean {
   return new SeededRandom(seed ^ 0x510c).chance(SHARE);
 }
 
-/** A plan with `slowClients`. Its outages come close together, since its properties apply only outside of them. */
+/**
+ * Draws a plan with `slowClients`. Its outages are placed close together, because the properties are checked only
+ * outside of outages.
+ */
 export function chooseSlowClientsPlan(seed: number): Plan {
   const random = new SeededRandom(seed ^ 0x11e5);
   const bitsPerSecond = random.pick([256_000, 1_000_000, 1_000_000, 4_000_000]);

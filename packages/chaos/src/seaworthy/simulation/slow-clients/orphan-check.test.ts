@@ -7,7 +7,7 @@ it.each([
   ['ended', 'waits', 'a has ended, but still has its key'],
   ['holds', 'ended', 'b has ended, but still has its key'],
   ['waits', 'waits', 'a has the lock, but still waits for it'],
-] as const)('a queue of "%s" and "%s" is judged once the bound has passed after an outage', (a, b, found) => {
+] as const)('the orphan check judges a queue whose clients are in the states "%s" and "%s" only once the time bound has passed after an outage', (a, b, found) => {
   const check = new OrphanCheck(10, { overlap: (fromMs) => fromMs <= 5 });
   check.note('a', a);
   check.note('b', b);

@@ -1,12 +1,15 @@
 import type { Outages } from './outages.ts';
 
-/** Compares a lock's queue in the store with what its clients believe. Each wait has a name of its own. */
+/**
+ * Compares a lock's queue in the store with what the lock's clients believe. Each attempt to acquire the lock is called
+ * a wait, and has a unique name.
+ */
 export class OrphanCheck {
   readonly #boundMs: number;
   readonly #outages: Pick<Outages, 'overlap'>;
   /** A wait that is missing here has failed, or has released the lock. */
   readonly #open = new Map<string, 'waits' | 'holds'>();
-  /** When each present disagreement was first seen. */
+  /** When each current disagreement was first seen. */
   #seenAt = new Map<string, number>();
 
   /** `boundMs`: how long a connected client may disagree with the store. */
@@ -20,7 +23,10 @@ export class OrphanCheck {
     else this.#open.set(wait, state);
   }
 
-  /** Takes the waits in the store, the holder first. Describes a disagreement that has lasted too long, if any. */
+  /**
+   * `queue` lists the waits in the store, starting with the holder. Returns a description of a disagreement that has
+   * lasted too long, or null.
+   */
   observe(queue: readonly string[], nowMs: number): string | null {
     const found = queue.flatMap((wait, position) => {
       const state = this.#open.get(wait);

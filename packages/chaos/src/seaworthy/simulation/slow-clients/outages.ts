@@ -1,9 +1,9 @@
 import type { Plan } from '../plan.ts';
 
-/** The time that the cluster has to serve again after a fault, in election timeouts. */
+/** The time that the cluster is allowed for recovering from a fault, in election timeouts. */
 const RECOVERY_TIMEOUTS = 8;
 
-/** The times in which a client may be unable to reach a working cluster, and no call has to succeed. */
+/** The periods during which a client may be unable to reach a working cluster. No call has to succeed during them. */
 export class Outages {
   readonly #spans: readonly (readonly [fromMs: number, toMs: number])[];
 

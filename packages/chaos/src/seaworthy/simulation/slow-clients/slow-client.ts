@@ -6,7 +6,7 @@ import type { SlowClients } from '../plan.ts';
 import type { Outages } from './outages.ts';
 import type { SlowClientProperty } from './properties.ts';
 
-/** A client with default options on a computer of its own, and what its workload needs of the run. */
+/** A client with default options on its own computer, together with the parts of the run that its workload needs. */
 export interface SlowClient {
   readonly name: string;
   readonly client: Client;
@@ -18,7 +18,7 @@ export interface SlowClient {
   };
 }
 
-/** Reports that `what` has just failed, unless an outage since `sinceMs` excuses it. */
+/** Reports the failure of `what` as a violation, unless an outage since `sinceMs` explains it. */
 export function judgeFailure(
   { name, host, outages, run }: SlowClient,
   what: string,

@@ -41,7 +41,7 @@ describe('plans with slow clients', () => {
 });
 
 describe('a run with slow clients', () => {
-  it('keeps its properties across a cut, with the same trace each time', async () => {
+  it('violates no property when the links are cut for a while, and has the same trace each time', async () => {
     const plan = planWith({ waiters: 20, cuts: [{ atMs: 8_000, forMs: 7_000 }] });
     const result = await simulate(plan);
     expect(result).toMatchObject({ violation: null, verdict: 'valid' });
@@ -56,7 +56,7 @@ describe('a run with slow clients', () => {
       'a message takes longer than the server waits for a pong',
       { bitsPerSecond: 128_000, valueBytes: 1_000_000, parallelCalls: 3 },
     ],
-  ])('keeps its properties when %s', async (_, changes) => {
+  ])('violates no property when %s', async (_, changes) => {
     expect(await simulate(planWith(changes))).toMatchObject({ violation: null, verdict: 'valid' });
   });
 });

@@ -27,9 +27,9 @@ import {
 import { contend, readQueue } from './waiters.ts';
 
 const OBSERVE_EVERY_MS = 1_000;
-/** When an outage ends, a client may need this long to finish a backoff or an attempt that cannot succeed. */
+/** After an outage ends, a client may need this long to finish a backoff, or an attempt that is bound to fail. */
 const RETRY_MS = 5_000;
-/** More than the requests by which one waiter joins the queue and leaves it. */
+/** An upper bound on the size of the requests with which one waiter joins and leaves the queue. */
 const WAITER_BYTES = 1_000;
 const FINISH_MS = 60_000;
 

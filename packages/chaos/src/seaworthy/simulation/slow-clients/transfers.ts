@@ -4,27 +4,36 @@ import { attempt } from '../features/host.ts';
 import type { SlowClients } from '../plan.ts';
 import { judgeFailure, type SlowClient } from './slow-client.ts';
 
-/** Always holds a value of the plan's `valueBytes`. */
+/** A key whose value always has the size that the plan's `valueBytes` gives. */
 export const LONG_KEY = 'long';
-/** Holds such a value too, and is written once. */
+/** A key with a value of the same size, which is written only once. */
 export const WATCHED_KEY = 'watched';
-/** Handshakes with three nodes, a session and the call itself, with some to spare. */
+/**
+ * Enough round trips for handshakes with three nodes, for opening a session and for the call itself, with some to
+ * spare.
+ */
 const ROUND_TRIPS = 12;
-/** For disks, replication and backoff. */
+/** An allowance for disks, replication and backoff. */
 const SERVER_MS = 1_000;
-/** The client's default timeout, and how far transfers extend it. */
+/** The client's default timeout, and the maximum to which long transfers extend it. */
 const DEFAULT_TIMEOUT_MS = 5_000;
 const EXTENDED_TIMEOUT_MS = 120_000;
-/** Below this, calls that are too small to extend the default timeout can fill the link for longer. */
+/**
+ * The lowest bandwidth at which the default timeout is tested. On a slower link, calls that are too small to extend the
+ * timeout can keep the link busy for longer than the timeout.
+ */
 const DEFAULT_MIN_BITS_PER_SECOND = 256_000;
 const LEASE_TTL_MS = 10_000;
 
-/** The time that a call needs on an idle link, apart from its bytes. */
+/** The time that a call needs on an idle link, not counting the time to transfer its bytes. */
 export function latencyBoundMs({ roundTripMs }: SlowClients): number {
   return Math.ceil(ROUND_TRIPS * roundTripMs + SERVER_MS);
 }
 
-/** A deadline within which the bytes of any call can arrive: it may wait behind all others, once in each direction. */
+/**
+ * A deadline that is long enough for any call. It allows for the call to wait behind all other calls, once in each
+ * direction.
+ */
 export function callBoundMs(settings: SlowClients): number {
   const { parallelCalls, valueBytes, bitsPerSecond } = settings;
   return Math.ceil((2 * parallelCalls * valueBytes * 8_000) / bitsPerSecond) + latencyBoundMs(settings);
@@ -44,12 +53,15 @@ export async function transferWithLease(slow: SlowClient): Promise<void> {
   await lease.release();
 }
 
-/** Keeps the link busy with downloads, so that the client's first write must open its session behind them. */
+/**
+ * Keeps the link busy with downloads, so that the client's first write must open its session while those downloads are
+ * in the way.
+ */
 export function transferWithLateWrites(slow: SlowClient): Promise<void> {
   return inParallel(slow, (caller, turn) => (caller === 0 && turn > 0 ? 'short put' : 'long get'));
 }
 
-/** Receives the change of {@link WATCHED_KEY} at revision `since` through one watch after the other. */
+/** Repeatedly opens a watch, and receives the change of {@link WATCHED_KEY} at revision `since` through it. */
 export async function transferByWatch(slow: SlowClient, since: number): Promise<void> {
   const { client, host, settings, run } = slow;
   const boundMs = callBoundMs({ ...settings, parallelCalls: 1 });
@@ -94,7 +106,8 @@ async function call(slow: SlowClient, kind: Kind): Promise<void> {
   const result = await attempt(send(slow, kind, { timeoutMs }));
   if (isSeaworthyError(result)) {
     judgeFailure(slow, what, beganMs, result);
-    // The call's bytes may still be on their way, and the bound allows for one call of each caller.
+    // Wait before the next call, because the failed call's bytes may still be in transit. The bound allows for only one
+    // call per caller.
     return await host.wait(boundMs);
   }
   run.note(`${name} ends ${what}`);

@@ -8,7 +8,7 @@ const LOCK = 'contended';
 /** Longer than a generated run, so that no expiry hides a key that a client has left behind. */
 const TTL_MS = 300_000;
 
-/** The names of the waits in the lock's queue, the holder first. */
+/** The names of the waits in the lock's queue, starting with the holder. */
 export async function readQueue(client: Client): Promise<string[]> {
   const entries = [];
   for await (const entry of client.list({ prefix: `${LOCK}/` })) entries.push(entry);

@@ -17,7 +17,7 @@ const role = (name: string, term: number, leader: string | null) => ({
   term,
   leader,
 });
-/** An election that it won. */
+/** The events that a node logs when it wins an election. */
 const wins = (term: number, leader: string) => [
   role('candidate', term, null),
   voted(term, leader),
@@ -69,7 +69,7 @@ describe('checkInvariants', () => {
     expect(checkInvariants(logs)).toEqual({ verdict: 'valid', violations: [] });
   });
 
-  it('concludes nothing from logs without Raft events', () => {
+  it('gives the verdict unknown for logs without Raft events', () => {
     expect(checkInvariants([log('n1'), log('n2')]).verdict).toBe('unknown');
   });
 
@@ -90,7 +90,7 @@ describe('checkInvariants', () => {
     ]);
   });
 
-  it('finds a vote that a restart forgot, or changed', () => {
+  it('finds a vote that a node forgot or changed across a restart', () => {
     const incarnation = [started(0, null), voted(4, 'n1'), role('follower', 4, 'n1')];
     expect(checkInvariants([log('n2', ...incarnation, started(4, null))]).violations).toMatchObject([
       {
@@ -124,7 +124,7 @@ describe('checkInvariants', () => {
     ]);
   });
 
-  it('accepts a vote that is logged after its term', () => {
+  it('accepts a vote that is logged after the node has moved on to a later term', () => {
     const late = log(
       'n2',
       role('follower', 7, null),
@@ -144,7 +144,7 @@ describe('checkInvariants', () => {
   });
 });
 
-describe('checkInvariants, where nodes come and go', () => {
+describe('checkInvariants, when nodes join and leave', () => {
   const LATE = 'n2..k3f9x2ab';
 
   it('treats a node whose data were deleted as a new member', () => {
@@ -156,7 +156,7 @@ describe('checkInvariants, where nodes come and go', () => {
     expect(violations.map(({ invariant }) => invariant)).toContain('terms never decrease');
   });
 
-  it('finds an id that two data directories had', () => {
+  it('finds a member id that was used by two data directories', () => {
     const twice = log('n2', started(0, null), ...wins(4, 'n2'), EMPTIED, role('leader', 6, 'n2'));
     expect(checkInvariants([twice]).violations).toMatchObject([
       { invariant: 'ids are never reused', nodes: ['n2'], term: 6 },

@@ -72,7 +72,10 @@ function checkLeaders(logs: readonly NodeLog[]): InvariantViolation[] {
     });
 }
 
-/** Votes and acknowledgements are counted by the ids of members: two data directories with one id could promise different things. */
+/**
+ * Checks that no two data directories use the same member id. Votes and acknowledgements are counted by member id, and
+ * two directories with the same id could make conflicting promises.
+ */
 function checkIds(directories: readonly NodeLog[]): InvariantViolation[] {
   const owners = new Map<string, NodeLog>();
   const violations: InvariantViolation[] = [];
@@ -91,8 +94,9 @@ function checkIds(directories: readonly NodeLog[]): InvariantViolation[] {
 }
 
 /**
- * Nodes agree on who the members are (state machine safety, Raft figure 3). A leader changes them only when the last change has
- * committed, so of the configurations in a log all but the newest are committed, and the same wherever they are.
+ * Checks that the nodes agree on who the members are (state machine safety, Raft figure 3). A leader changes the
+ * membership only after the previous change has committed. So every configuration in a log except the newest is
+ * committed, and must be the same in every log that has it.
  */
 function checkMembers(directories: readonly NodeLog[]): InvariantViolation[] {
   const agreed = new Map<number, { node: string; members: string }>();
@@ -109,7 +113,7 @@ function checkMembers(directories: readonly NodeLog[]): InvariantViolation[] {
   return violations;
 }
 
-/** The configurations that a log holds in the end, by their index. */
+/** The configurations that a node's Raft log holds after these events, by log index. */
 function configurationsOf(events: readonly RaftEvent[]): ReadonlyMap<number, string> {
   const held = new Map<number, string>();
   const keep = (after: number, through: number): void => {

@@ -18,7 +18,7 @@ const raftEvent = z.discriminatedUnion('type', [
   z.looseObject({ type: z.literal('voted'), term, candidate: z.string() }),
   z.looseObject({ type: z.literal('truncated'), term, from: index.default(0) }),
   z.looseObject({ type: z.literal('configuration'), index, configuration: z.looseObject({}) }),
-  // The terms in these are those of the last entry of a snapshot, not the node's.
+  // The `term` in a snapshot event is the term of the snapshot's last entry, not the node's current term.
   z.looseObject({
     type: z.enum(['snapshot-taken', 'snapshot-sent', 'snapshot-installed', 'stopped', 'failed']),
   }),
@@ -59,7 +59,10 @@ export interface NodeLog {
   readonly events: readonly RaftEvent[];
 }
 
-/** Reads a node's log: JSON lines, of which only those of Raft count. A line cut short by a crash is no error. */
+/**
+ * Parses a node's log, which consists of JSON lines. Only Raft events are kept. A line that a crash has cut short is
+ * skipped.
+ */
 export function parseNodeLog(node: string, text: string): NodeLog {
   return { node, events: text.split('\n').flatMap((line) => eventsOf(node, line)) };
 }
@@ -71,7 +74,7 @@ function eventsOf(node: string, line: string): RaftEvent[] {
   return [data.msg === 'raft' ? data.event : { type: 'emptied' }];
 }
 
-/** The log as it is in the file; empty if there is none. */
+/** Reads a node's log from a file. The log is empty if the file does not exist. */
 export async function readNodeLog(node: string, path: string): Promise<NodeLog> {
   try {
     const events: RaftEvent[] = [];
@@ -83,7 +86,7 @@ export async function readNodeLog(node: string, path: string): Promise<NodeLog> 
   }
 }
 
-/** A container runtime may put a time before each line. */
+/** Skips any text before the JSON, because a container runtime may put a timestamp before each line. */
 function parseJson(line: string): unknown {
   const from = line.indexOf('{');
   if (from === -1) return undefined;

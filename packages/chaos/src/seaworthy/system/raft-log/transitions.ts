@@ -7,8 +7,8 @@ interface State {
 }
 
 /**
- * Which role can follow which, and what it does to the term (Raft figure 4, with pre-votes). `same`: the term stays; `next`: it grows;
- * `any`: either.
+ * The allowed role transitions, and their effect on the term (Raft figure 4, with pre-votes). `same` means that the
+ * term stays the same, `next` that it increases, and `any` that it may do either.
  */
 const TRANSITIONS: Readonly<Record<string, Readonly<Record<string, 'same' | 'next' | 'any'>>>> = {
   follower: { follower: 'any', 'pre-candidate': 'same', candidate: 'next' },

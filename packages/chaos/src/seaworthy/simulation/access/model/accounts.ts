@@ -1,24 +1,31 @@
-// Users, roles, tokens and alarms, after `docs/operating/access.md` and the sections "Users" and "Alarms" of
-// `docs/reference/etcd-api.md`.
+// The model of users, roles, tokens and alarms. It follows `docs/operating/access.md`, and the sections "Users" and
+// "Alarms" of `docs/reference/etcd-api.md`.
 import type { Change, Permission, When } from './request.ts';
 import { ROOT } from './rights.ts';
 import { refuseIf, type State, type Token } from './state.ts';
 
 const LOGIN_MS = 3_600_000;
 
-/** Makes a change, or throws a `Refusal` and leaves `state` half changed. `id` is that of a new token or login. */
+/**
+ * Applies a change to `state`. If it throws a `Refusal`, `state` may be partly changed. `id` is the id to give to a new
+ * token or login.
+ */
 export function makeChange(state: State, change: Change, id: string): void {
-  // The last token of root may have expired, and other users may then still change their passwords.
+  // Root may be locked out already, because its last token has expired. Other users may then still change their
+  // passwords.
   const isLockedOut = state.isOn && !canRootLogIn(state);
   try {
     make(state, change, id);
   } finally {
-    // Of two reasons to refuse a change, this one is named.
+    // If there are two reasons to refuse a change, `root_required` takes precedence.
     refuseIf(state.isOn && !isLockedOut && !canRootLogIn(state), 'root_required');
   }
 }
 
-/** The simulated servers accept no client certificates, so the role alone is not enough. */
+/**
+ * Whether some user with the role root has a password or a token. The role alone is not enough, because the simulated
+ * servers accept no client certificates.
+ */
 function canRootLogIn({ users, tokens }: State): boolean {
   const hasToken = (name: string): boolean =>
     [...tokens.values()].some(({ user, isLogin }) => user === name && !isLogin);
@@ -112,8 +119,8 @@ function setRole(state: State, name: string, when: When, permissions: readonly P
 }
 
 /**
- * Drops "the oldest login of the user who has the most", counting the new one. In a tie, the requester's own login is
- * dropped.
+ * At the limit of logins, drops "the oldest login of the user who has the most". The new login is included in that
+ * count. In a tie, one of the requester's own logins is dropped.
  */
 function makeRoomForLogin(state: State, requester: string): void {
   const logins = [...state.tokens].filter(([, { isLogin }]) => isLogin);

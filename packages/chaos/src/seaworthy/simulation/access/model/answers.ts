@@ -1,8 +1,9 @@
-// Answers as texts, which the model and the clients build alike. A refusal is its error code.
+// Answers are represented as strings, which the model and the clients build in the same way. A refusal is represented
+// by its error code.
 import type { Permission } from './request.ts';
 import type { Item } from './state.ts';
 
-/** An answer that is no refusal. */
+/** Builds a successful answer. */
 export function ok(...parts: readonly (string | number | boolean | null)[]): string {
   return ['ok', ...parts].map(String).join(' ');
 }
@@ -28,7 +29,7 @@ export function describeRole(name: string, permissions: readonly Permission[]): 
   return `${name} ${list(texts.sort())}`;
 }
 
-/** Empty for a token that has expired, which a server may list or not. */
+/** Describes a token for a listing. Returns nothing for an expired token, because a server may or may not list it. */
 export function describeToken(id: string, user: string, leftMs: number): readonly string[] {
   return leftMs <= 0 ? [] : [`${id} of ${user} for ${leftMs} ms`];
 }

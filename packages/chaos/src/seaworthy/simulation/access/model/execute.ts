@@ -7,9 +7,9 @@ import { authorise, userOf } from './rights.ts';
 import { copyOf, endLease, Refusal, refuseIf, type Session, type State } from './state.ts';
 import { actionsOf, checkAlarms, Execution } from './transactions.ts';
 
-/** What the servers have chosen for a request that they logged. */
+/** The values that the servers chose when they logged a request. */
 export interface Choices {
-  /** Whether the command carries a time, as all do but those that a follower forwards. */
+  /** Whether the command carries a time. Every command does, unless a follower forwarded it. */
   readonly isTimed: boolean;
   /** The id of a new session. */
   readonly session: number;
@@ -40,7 +40,7 @@ export function execute(state: State, credential: Credential, request: Request, 
   });
 }
 
-/** The state when a command with this log time begins. The time 0 is that of a forwarded command. */
+/** The state at the start of a command with the given log time. A forwarded command has the time 0. */
 export function advance(state: State, time: number): State {
   const next = { ...copyOf(state), time: Math.max(state.time, time) };
   for (const [id, { usedAt }] of state.sessions)
@@ -128,7 +128,10 @@ function inspect(state: State, what: Inspection['do']): string[] {
   return [`${isOn} ${isOn && isStrict}`];
 }
 
-/** A session remembers the answers to its writes, also the refusals, and gives them again to a retry. */
+/**
+ * Executes a write at most once. A session remembers the answers to its writes, including refusals, and returns the
+ * same answer to a retry.
+ */
 function writeOnce(state: State, request: Write, choices: Choices): string {
   const { session: id, sequence, floor: given } = request.key;
   if (id === 0) return write(state, request, choices);

@@ -1,6 +1,6 @@
 import type { IdempotencyKey, KeyRange, Transaction } from '@seaworthy/client/wire';
 
-/** What a request presents. A `forgery` has the id of a token and a wrong secret. */
+/** The credential that a request presents. A `forgery` has the id of a real token, but a wrong secret. */
 export type Credential =
   | { readonly by: 'nobody' }
   | { readonly by: 'server' }
@@ -8,7 +8,7 @@ export type Credential =
   | { readonly by: 'token' | 'forgery'; readonly id: string }
   | { readonly by: 'certificate'; readonly user: string };
 
-/** The keys from `from` on and before `to`. With null for `to` they have no end. */
+/** The keys from `from` (inclusive) to `to` (exclusive). If `to` is null, the interval has no upper bound. */
 export interface Interval {
   readonly from: string;
   readonly to: string | null;
@@ -19,7 +19,7 @@ export interface Permission extends Interval {
   readonly write: boolean;
 }
 
-/** A precondition on a name: it must not exist yet, or must exist. */
+/** A precondition on a name: with `new` it must not exist yet, and with `there` it must exist. */
 export type When = 'new' | 'there' | undefined;
 
 /** A change of users, roles, tokens, rules or alarms. A field that is undefined stays as it is. */
@@ -47,7 +47,10 @@ export type Change =
   | { readonly do: 'login'; readonly user: string; readonly password: string }
   | { readonly do: 'set-alarm'; readonly alarm: string; readonly isActive: boolean };
 
-/** A read of what {@link Change}s change. `etcd-status` is one of the calls for which the strict rules want a login. */
+/**
+ * A read of the state that a {@link Change} modifies. `etcd-status` is one of the calls for which the strict rules
+ * require a login.
+ */
 export interface Inspection {
   readonly do: 'show-access' | 'list-users' | 'list-roles' | 'list-tokens' | 'etcd-status' | 'back-up';
 }
@@ -88,7 +91,7 @@ export function isCommand(request: Request): request is Command {
   return isWrite(request) || isRead(request) || request.do.endsWith('-session');
 }
 
-/** Keys and values of these runs are ASCII, so their texts are ordered as their bytes are. */
+/** The keys and values in these runs are ASCII, so the resulting strings sort in the same order as the bytes. */
 export function textOf(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('latin1');
 }
@@ -107,7 +110,10 @@ export function contains({ from, to }: Interval, key: string): boolean {
   return from <= key && (to === null || key < to);
 }
 
-/** Equal for equal requests, whatever the order of their fields and the class of their bytes. */
+/**
+ * Returns a string that is the same for equal requests, regardless of the order of their fields, and of which class
+ * holds their bytes.
+ */
 export function describeRequest(request: Request): string {
   const plain = (value: unknown): unknown => {
     if (value instanceof Uint8Array) return textOf(value);

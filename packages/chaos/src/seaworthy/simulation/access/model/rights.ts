@@ -1,5 +1,5 @@
-// Who may do what, after the sections "Credentials" and "Permissions" of `docs/operating/access.md`. This file must not use
-// or follow the server's code, since both would then share their mistakes.
+// The model of who may do what. It follows the sections "Credentials" and "Permissions" of `docs/operating/access.md`.
+// This file must not import or imitate the server's code, because the model would then share the server's mistakes.
 import type { Action, Transaction } from '@seaworthy/client/wire';
 
 import {
@@ -16,10 +16,10 @@ import { keysOfLease, refuseIf, type State } from './state.ts';
 
 export const ROOT = 'root';
 
-/** One thing that a user must be able to do. */
+/** A permission that a request requires. */
 type Need = { readonly to: 'read' | 'write'; readonly keys: Interval } | typeof ROOT;
 
-/** The user whom a credential names now, or null. */
+/** The user that a credential currently identifies, or null. */
 export function userOf({ users, tokens, time }: State, credential: Credential): string | null {
   switch (credential.by) {
     case 'password':
@@ -55,7 +55,10 @@ function sessionOf(request: Request): number {
   return isWrite(request) ? request.key.session : 0;
 }
 
-/** "Users who logged in with their password may change it, also through the etcd API", and nothing else about themselves. */
+/**
+ * Whether the request only changes the sender's own password. The manual says: "Users who logged in with their password
+ * may change it, also through the etcd API". They may change nothing else about themselves.
+ */
 function isOwnPassword(state: State, credential: Credential, request: Request): boolean {
   const isLogin = credential.by === 'token' && state.tokens.get(credential.id)?.isLogin === true;
   if (!(credential.by === 'password' || isLogin) || request.do !== 'set-user') return false;
@@ -105,7 +108,7 @@ function needsOf(state: State, request: Request): readonly Need[] {
   }
 }
 
-/** The conditions and both branches count, whichever is taken. */
+/** A transaction needs the permissions for its conditions and for both branches, whichever branch is taken. */
 function needsOfTransaction(state: State, transaction: Transaction): readonly Need[] {
   return [
     ...transaction.if.map(({ range }) => read(intervalOf(range))),

@@ -17,15 +17,15 @@ export interface Token {
 
 export interface Item {
   readonly value: string;
-  /** 0 for none. */
+  /** The id of the key's lease, or 0 if it has none. */
   readonly lease: number;
 }
 
 export interface Lease {
   readonly ttlMs: number;
-  /** Null until the next command that carries a time. */
+  /** When the lease expires. Null until the next command that carries a time is applied. */
   readonly endsAt: number | null;
-  /** Whether the cluster that this one was restored or recovered from granted it. */
+  /** Whether the lease was granted by an earlier cluster, before a restore or recovery. */
   readonly isInherited: boolean;
 }
 
@@ -37,7 +37,7 @@ export interface Session {
   readonly answers: ReadonlyMap<number, string>;
 }
 
-/** The store as the manual describes it, without revisions and history. The values in its maps never change. */
+/** The store as the manual describes it, without revisions and history. The values in its maps are immutable. */
 export interface State {
   readonly limits: Pick<AccessLoad, 'keyBytes' | 'capacities'>;
   settings: Settings;
@@ -48,11 +48,11 @@ export interface State {
   users: Map<string, User>;
   roles: Map<string, readonly Permission[]>;
   tokens: Map<string, Token>;
-  /** Each is a kind and a member, with a space between them. */
+  /** Each alarm is a string that consists of its kind, a space and its member. */
   alarms: Set<string>;
   keys: Map<string, Item>;
   leases: Map<number, Lease>;
-  /** The one that was used least recently first. */
+  /** Ordered from the least recently used session to the most recently used. */
   sessions: Map<number, Session>;
 }
 
@@ -86,7 +86,7 @@ export function copyOf(state: State): State {
   };
 }
 
-/** The keys that are attached to a lease, in their order. */
+/** The keys that are attached to a lease, in key order. */
 export function keysOfLease({ keys }: State, lease: number): string[] {
   return [...keys.keys()].filter((key) => lease !== 0 && keys.get(key)?.lease === lease).sort();
 }
@@ -96,7 +96,7 @@ export function endLease(state: State, lease: number): void {
   state.leases.delete(lease);
 }
 
-/** The model refuses a request, which then has no effect. */
+/** Thrown when the model refuses a request. The request then has no effect. */
 export class Refusal extends Error {
   readonly code: ErrorCode;
 

@@ -1,4 +1,5 @@
-// Keys and leases with their limits, after `docs/reference/limits.md` and the section "Memory" of `docs/operating/sizing.md`.
+// The model of keys and leases, with their limits. It follows `docs/reference/limits.md`, and the section "Memory" of
+// `docs/operating/sizing.md`.
 import type { Action, Comparison, KeyRange, Transaction } from '@seaworthy/client/wire';
 
 import { describeItem, list } from './answers.ts';
@@ -25,16 +26,16 @@ export function checkAlarms({ alarms }: State, action: Action['do']): void {
   refuseIf(has('NOSPACE') && stores, 'quota_exceeded');
 }
 
-/** One transaction at work on a state. Its methods throw a `Refusal`, and then leave the state half changed. */
+/** The execution of one transaction on a state. If a method throws a `Refusal`, the state may be partly changed. */
 export class Execution {
   readonly #state: State;
   /** The time of the command; null if a follower forwarded it without one. */
   readonly #now: number | null;
   readonly #maxKeys: number;
   readonly #changed = new Set<string>();
-  /** The results of the conditions that see the state before the whole transaction. */
+  /** The results of those conditions that are evaluated against the state from before the whole transaction. */
   readonly #decided = new Map<Transaction, boolean>();
-  /** The keys that were compared or deleted. */
+  /** The number of keys that have been compared or deleted. */
   #counted = 0;
 
   constructor(state: State, now: number | null) {
@@ -67,7 +68,10 @@ export class Execution {
     return holds;
   }
 
-  /** Clients compare only the lease, for which a missing key has 0. A comparison ends at the first key that fails it. */
+  /**
+   * Evaluates a comparison. The simulated clients compare only leases, and a missing key counts as having lease 0. The
+   * evaluation stops at the first key that fails the comparison.
+   */
   #holds({ range, relation, operand }: Comparison): boolean {
     const isMet = (lease: number): boolean => (lease === operand) === (relation === 'equal');
     const keys = this.#keysIn(range);
@@ -127,7 +131,8 @@ export class Execution {
       case 'leases':
         return list([...leases.keys()].sort((one, other) => one - other));
       case 'compact':
-        // The model has no history, so clients compact in a transaction of its own and take any success for this.
+        // The model has no history, so it cannot predict the outcome of a compaction. Clients therefore compact in a
+        // separate transaction, and translate any success into this same answer.
         throw new Refusal('compacted');
     }
   }
@@ -158,7 +163,8 @@ export class Execution {
     refuseIf(!this.#state.leases.has(id), 'lease_not_found');
     const outcome = this.#describeLease(id, true);
     const keys = keysOfLease(this.#state, id);
-    // A lease that has more keys than a lowered limit allows can still be revoked alone.
+    // If the key limit was lowered, a lease may have more keys than the limit allows. It can still be revoked, provided
+    // that the transaction has counted no other key.
     const isAlone = this.#counted === 0;
     for (const key of keys) {
       if (isAlone) this.#counted++;
@@ -179,7 +185,7 @@ export class Execution {
     this.#changed.add(key);
   }
 
-  /** A store above its quota still takes the changes that add nothing. */
+  /** A store that is over its quota still accepts changes that do not increase its size. */
   #withinQuota(change: () => void): void {
     const { quotaBytes = 0 } = this.#state.settings;
     const before = usedBytes(this.#state);
