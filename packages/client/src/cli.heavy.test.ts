@@ -5,7 +5,10 @@ import { listen } from './testing/web-socket-server.test.support.ts';
 
 const CLI = programArgs(new URL('./cli.ts', import.meta.url));
 
-/** Starts `seaworthy` as a process of its own; `feed` is written to it, and its input is ended unless `keepOpen`. */
+/**
+ * Starts `seaworthy` as a separate process, and writes `feed` to its standard input. The input is then closed, unless
+ * `keepOpen` is set.
+ */
 function start(endpoint: string, args: readonly string[], feed = '', keepOpen = false) {
   const command = new TestProcess(process.execPath, [...CLI, ...args], {
     env: { ...process.env, SEAWORTHY_ENDPOINTS: endpoint, NODE_OPTIONS: '' },
@@ -56,7 +59,7 @@ describe('seaworthy, as a process', () => {
     expect(stderr).toContain('(unavailable)');
   });
 
-  it('takes commands from a pipe, and ends at exit though the pipe stays open', async () => {
+  it('reads commands from a pipe, and ends at the command exit even though the pipe stays open', async () => {
     await using listening = await listen(new FakeServer('n1'));
     const { ended } = start(listening.endpoint, [], 'put k v\nget k\nexit\n', true);
     expect(await ended).toEqual({ code: 0, stdout: 'ok, revision 1\nv\n', stderr: '' });

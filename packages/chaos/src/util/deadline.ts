@@ -1,5 +1,5 @@
-// The package's deadline. `awaitWithin` bounds the wait for a promise and leaves no timer behind.
-// `withDeadline` is built on it, for work that takes a signal and should stop when its time is up.
+// Deadlines for this package. `awaitWithin` limits the wait for a promise, and leaves no timer behind. `withDeadline`
+// builds on it, and is for work that takes a signal and should stop when its time is up.
 import type { Cancel, Clock } from '@seaworthy/core';
 
 /** After the abort, `act` has this long to settle with its own result or error. */
@@ -7,7 +7,10 @@ export const GRACE_MS = 100;
 /** A Node.js timer with a longer delay than this fires immediately. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 
-/** Not the `systemClock` of core, because the watchdog process loads this file and must start quickly. */
+/**
+ * This does not use `systemClock` from the core package, because the watchdog process loads this file and must start
+ * quickly.
+ */
 const REAL_TIME: Pick<Clock, 'schedule'> = {
   schedule(delayMs, run) {
     const timer = setTimeout(run, delayMs);
@@ -18,7 +21,7 @@ const REAL_TIME: Pick<Clock, 'schedule'> = {
 export interface Deadline<Fallback> {
   /** Capped at {@link MAX_TIMER_MS}. Default: only `signal` ends the wait. */
   readonly timeoutMs?: number;
-  /** Ends the wait `graceMs` after it is aborted. */
+  /** The wait ends `graceMs` after this signal is aborted. */
   readonly signal?: AbortSignal | undefined;
   /** Default: {@link GRACE_MS}. */
   readonly graceMs?: number;
@@ -49,9 +52,11 @@ export async function awaitWithin<Result, Fallback>(
 }
 
 /**
- * Gives `act` a signal that is aborted after `milliseconds`, or when `signal` is, and waits no
- * longer, whether `act` listens to it or not. Not made of `AbortSignal.any` and
- * `AbortSignal.timeout`: in Node 20 such a combination may be collected as garbage before it fires.
+ * Calls `act` with a signal that is aborted after `milliseconds`, or when `signal` is aborted. The wait then ends,
+ * whether or not `act` reacts to its signal.
+ *
+ * This does not combine `AbortSignal.any` with `AbortSignal.timeout`, because in Node 20 such a combined signal may be
+ * garbage-collected before it fires.
  */
 export async function withDeadline<Result>(
   milliseconds: number,

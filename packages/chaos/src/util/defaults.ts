@@ -7,7 +7,7 @@ export const DEFAULTS = {
   rate: 100,
   clientsPerNode: 3,
   storeClients: { perNode: 5, most: 15 },
-  /** Below the ten connections to which most drivers limit a pool. */
+  /** This is below ten, the number of connections to which most drivers limit their pool. */
   transactionClients: 8,
   intervalMs: 3000,
   diskMegabytes: 4096,

@@ -1,4 +1,6 @@
-/** A signal that is aborted with the first of `signals`. It follows them only until `until` is aborted. */
+/**
+ * Returns a signal that is aborted as soon as any of `signals` is. It stops listening to them once `until` is aborted.
+ */
 export function firstAbort(signals: readonly (AbortSignal | undefined)[], until: AbortSignal): AbortSignal {
   const first = new AbortController();
   for (const signal of signals) {

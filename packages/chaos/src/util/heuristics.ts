@@ -1,4 +1,5 @@
-// A heuristic stays only while a known bug needs it. The self-tests find that out by switching it off.
+// A heuristic is kept only as long as it is needed to find some known bug. The self-tests check that by switching the
+// heuristic off.
 
 /** The environment variable that lists the heuristics and the sequences to leave out of a default run. */
 export const WITHOUT = 'CHAOS_WITHOUT';

@@ -1,10 +1,11 @@
-// A script that forgets to stop its system must still end. So the long-lived processes, servers and polls of an environment are
-// unreferenced where they are opened, and whoever waits for one of them keeps the process alive with a timer.
+// A script that forgets to stop its system must still exit. An environment's long-lived processes, servers and polls
+// are therefore unreferenced when they are created. Code that waits for one of them keeps the process alive with a
+// timer.
 import { clearInterval, setInterval } from 'node:timers';
 
 import { MAX_TIMER_MS } from './deadline.ts';
 
-/** Keeps the process alive until the result is called. */
+/** Keeps the process alive until the returned function is called. */
 export function keepAlive(): () => void {
   const timer = setInterval(() => undefined, MAX_TIMER_MS);
   return () => clearInterval(timer);

@@ -1,6 +1,7 @@
 /**
- * Delta debugging (Zeller and Hildebrandt, 2002): leaves out all items, then large groups of them, then smaller ones,
- * down to single items, wherever `stillFails` accepts the rest. Returns the last list that it accepted.
+ * Delta debugging (Zeller and Hildebrandt, 2002). It first tries to remove all items, then large groups of items, and
+ * then smaller groups, down to single items. A removal is kept if `stillFails` returns true for the remaining items.
+ * Returns the last list for which it did so.
  */
 export async function leaveOut<Item>(
   items: readonly Item[],

@@ -9,23 +9,23 @@ it.each([
   ['a\rVALID\b\x9b2J\u202e', 'a\\u000dVALID\\u0008\\u009b2J\\u202e'],
   ['a\n  ::error file=x::b', 'a\n  \\u003a:error file=x::b'],
   ['a ##[group]b ##vso[task.complete]', 'a \\u0023#[group]b \\u0023#vso[task.complete]'],
-])('escapes %j once, and keeps its value in JSON', (text, shown) => {
+])('printable escapes %j only once, and JSON that contains it keeps its value', (text, shown) => {
   expect([printable(text), printable(shown)]).toEqual([shown, shown]);
   expect(JSON.parse(printable(JSON.stringify(text)))).toBe(text);
 });
 
-it('leaves ordinary text alone', () => {
+it('printable leaves ordinary text unchanged', () => {
   const text = '::1 is up\r\n\tat std::io::read ## é 👩‍💻\n';
   expect(printable(text)).toBe(text);
 });
 
-it('lets the progress line be drawn again', () => {
+it('printableOutput still allows the progress line to be redrawn', () => {
   const write = vi.fn<(text: string) => void>();
   printableOutput({ isTerminal: true, columns: 80, write }).write('\r\x1b[Ka\r\x1b[K');
   expect(write).toHaveBeenCalledWith('\r\x1b[Ka\\u000d\\u001b[K');
 });
 
-it('covers errors and warnings', () => {
+it('errors and warnings also escape control characters', () => {
   const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warnings.mockRestore());
   warn('\x07');

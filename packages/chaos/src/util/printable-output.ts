@@ -1,6 +1,6 @@
 import { printable } from '../errors.ts';
 
-/** Begins each progress line on a terminal. */
+/** The escape sequence with which each progress line begins on a terminal. */
 const ERASE_LINE = '\r\x1b[K';
 
 /** Where progress goes. */
@@ -11,12 +11,15 @@ export interface Output {
   write(text: string): void;
 }
 
-/** A pseudo-terminal without a window has no width. */
+/** The width of a terminal. Defaults to 80, because a pseudo-terminal without a window reports no width. */
 export function columnsOf({ columns }: { readonly columns: number }): number {
   return columns > 0 ? columns : 80;
 }
 
-/** The same output, which gets only {@link printable} text and the redrawing of the progress line. */
+/**
+ * Wraps an output so that it receives only {@link printable} text, apart from the sequence that redraws the progress
+ * line.
+ */
 export function printableOutput(output: Output): Output {
   return {
     isTerminal: output.isTerminal,

@@ -13,7 +13,7 @@ async function read(bytes: Buffer): Promise<unknown> {
   return await readJsonFile(join(folder, 'a.json'), { unreadable: 'cannot read' });
 }
 
-it('reads an experiment with a byte order mark, in UTF-8 and UTF-16', async () => {
+it('an experiment file with a byte order mark can be read, in UTF-8 and in UTF-16', async () => {
   const text = '\uFEFF{"name": "café"}\r\n';
   for (const bytes of [
     Buffer.from(text),
@@ -23,6 +23,6 @@ it('reads an experiment with a byte order mark, in UTF-8 and UTF-16', async () =
     expect(await read(bytes)).toEqual({ name: 'café' });
 });
 
-it('refuses an experiment in another encoding, with the line', async () => {
+it('an experiment file in another encoding is refused, and the error names the line', async () => {
   await expect(read(Buffer.from('{\n"name": "café"}', 'latin1'))).rejects.toThrow('line 2 is not UTF-8');
 });

@@ -2,8 +2,8 @@ import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 
 /**
- * Reads a file that a person wrote: UTF-8 or, with a byte order mark as on Windows, UTF-16. Throws
- * where other bytes would become replacement characters.
+ * Reads a file that a person wrote. It must be UTF-8, or UTF-16 with a byte order mark, as is common on Windows. Throws
+ * on invalid bytes, instead of turning them into replacement characters.
  */
 export async function readTextFile(path: string): Promise<string> {
   const bytes = await readFile(path);

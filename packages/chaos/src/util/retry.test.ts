@@ -11,11 +11,11 @@ function fail(attempt: number): never {
   throw new Error(`attempt ${attempt}`);
 }
 
-it('polls until there is an answer, which may be zero', async () => {
+it('poll repeats its check until there is an answer, and accepts zero as an answer', async () => {
   expect(await poll((attempt) => attempt === 3 && 0, PATIENT)).toBe(0);
 });
 
-it('checks once even if the time is up or the signal is aborted', async () => {
+it('poll checks once even if the time is up or the signal is aborted', async () => {
   for (const options of [
     { timeoutMs: 0, intervalMs: 1 },
     { ...PATIENT, signal: AbortSignal.abort() },
@@ -25,11 +25,11 @@ it('checks once even if the time is up or the signal is aborted', async () => {
   }
 });
 
-it('retries until an attempt succeeds, whatever it returns', async () => {
+it('retry repeats an action until it succeeds, whatever the action returns', async () => {
   expect(await retry((attempt) => (attempt < 3 ? fail(attempt) : false), PATIENT)).toBe(false);
 });
 
-it('throws the last error when the time is up or the error is not retryable', async () => {
+it('retry throws the last error when the time is up or the error is not retryable', async () => {
   await expect(retry(fail, { timeoutMs: 0, intervalMs: 1 })).rejects.toThrow('attempt 1');
   const isRetryable = (error: unknown): boolean => (error as Error).message !== 'attempt 2';
   await expect(retry(fail, { ...PATIENT, isRetryable })).rejects.toThrow('attempt 2');

@@ -9,7 +9,7 @@ export interface PollOptions {
   readonly intervalMs: number;
   /** If set, the pause doubles after each attempt, up to this limit. */
   readonly maxIntervalMs?: number;
-  /** No further attempt begins once it is aborted. The first is always made. */
+  /** No further attempt begins once this signal is aborted. The first attempt is always made. */
   readonly signal?: AbortSignal | undefined;
   /** Whether the pauses keep the process alive. Default true. */
   readonly ref?: boolean;
@@ -18,7 +18,7 @@ export interface PollOptions {
 }
 
 export interface RetryOptions extends PollOptions {
-  /** Whether another attempt may succeed. Default: after any error. */
+  /** Whether another attempt may succeed after this error. By default, every error is retried. */
   readonly isRetryable?: (error: unknown) => boolean;
 }
 

@@ -22,18 +22,18 @@ describe('durations', () => {
     ['PT1M', 60_000],
     ['PT1M30S', 90_000],
     [' 5s ', 5000],
-  ])('reads %s', (text, expected) => {
+  ])('are parsed from %s', (text, expected) => {
     expect(parseDuration(text)).toBe(expected);
   });
 
   it.each(['', 'soon', '-5', '5 parsecs', 'P1Y', '1e9', 'PT'])(
-    'refuses %j and says what it expects',
+    'cannot be %j, and the error says what is expected',
     (text) => {
       expect(() => parseDuration(text)).toThrow(/expected a duration such as 60, 60s, 2m or PT1M30S/);
     },
   );
 
-  it('prints them for people', () => {
+  it('are formatted in a human-readable way', () => {
     expect(formatDuration(850)).toBe('850 ms');
     expect(formatDuration(12_340)).toBe('12.3 s');
     expect(formatDuration(125_000)).toBe('2 min 5 s');
@@ -44,7 +44,7 @@ describe('durations', () => {
 describe('instants', () => {
   const instant = parseInstant('2026-03-01T11:30:00.123Z');
 
-  it('name folders, and are found again', () => {
+  it('can be converted to folder names and back', () => {
     expect(toFolderName(instant)).toBe('20260301T113000.123Z');
     expect(fromFolderName('20260301T113000.123Z')?.equals(instant)).toBe(true);
     expect(fromFolderName('20260301T113000.123Z-2')?.equals(instant)).toBe(true);
@@ -62,7 +62,7 @@ describe('instants', () => {
   });
 });
 
-it.each(['', ':', 'Factory', 'GMT+5', 'JST-9', 'No/Where'])('shows an instant under TZ=%j', (zone) => {
+it.each(['', ':', 'Factory', 'GMT+5', 'JST-9', 'No/Where'])('an instant is formatted correctly with TZ=%j', (zone) => {
   vi.stubEnv('TZ', zone);
   onTestFinished(() => void vi.unstubAllEnvs());
   const instant = parseInstant('2026-03-01T11:30:00Z');

@@ -3,9 +3,9 @@ import { Temporal as PolyfilledTemporal } from '@js-temporal/polyfill';
 import { ChaosError } from '../errors.ts';
 
 /**
- * Dates and times for people. Only this module knows where `Temporal` comes from: the runtime's own where it has one,
- * else the polyfill, whose instants have no more than milliseconds. So nothing is ever ordered or measured by it;
- * that is the recorder's monotonic clock.
+ * Dates and times for display. Only this module knows where `Temporal` comes from. It uses the runtime's own
+ * implementation if there is one, and otherwise the polyfill, whose instants have only millisecond precision. Nothing
+ * is therefore ordered or measured with `Temporal`; the recorder's monotonic clock is used for that.
  */
 type TemporalApi = typeof PolyfilledTemporal;
 
@@ -23,7 +23,10 @@ export function parseInstant(text: string): Instant {
   return Temporal.Instant.from(text);
 }
 
-/** This computer's time zone, or UTC if `TZ` is empty or names none that both `Temporal` and `Intl` accept. */
+/**
+ * This computer's time zone. Falls back to UTC if `TZ` is empty, or does not name a zone that both `Temporal` and
+ * `Intl` accept.
+ */
 function localZone(): string {
   try {
     const { timeZoneId: timeZone } = anchorNow().toZonedDateTimeISO(Temporal.Now.timeZoneId());
@@ -43,7 +46,7 @@ export function toFolderName(instant: Instant): string {
   return instant.toString({ smallestUnit: 'millisecond' }).replaceAll(/[-:]/g, '');
 }
 
-/** The instant that {@link toFolderName} named; undefined if it is no such name. */
+/** Parses a name that {@link toFolderName} produced. Returns undefined for any other name. */
 export function fromFolderName(name: string): Instant | undefined {
   const parts = /^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d\.\d{3})Z(?:-\d+)?$/.exec(name);
   if (parts === null) return undefined;
@@ -58,7 +61,10 @@ export function fromFolderName(name: string): Instant | undefined {
 const SHORT = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/;
 const UNIT_MS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
-/** Reads `60`, `60s`, `2m`, `1h`, `500ms` or ISO 8601's `PT1M30S`; answers in milliseconds. Throws `bad_arguments`. */
+/**
+ * Parses `60`, `60s`, `2m`, `1h`, `500ms` or ISO 8601's `PT1M30S`, and returns the duration in milliseconds. Throws
+ * `bad_arguments`.
+ */
 export function parseDuration(text: string): number {
   const trimmed = text.trim();
   const short = SHORT.exec(trimmed);
@@ -70,7 +76,8 @@ export function parseDuration(text: string): number {
     try {
       return Math.round(Temporal.Duration.from(trimmed).total('milliseconds'));
     } catch {
-      // A duration in years has no fixed length, and anything else is not one at all.
+      // Fall through to the error below. Either the duration is in years, which have no fixed length, or the text is
+      // not a duration.
     }
   }
   throw new ChaosError(

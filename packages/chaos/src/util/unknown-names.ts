@@ -1,11 +1,11 @@
 import { printable } from '../errors.ts';
 
-/** The known name that a misspelt or invented one is most like. */
+/** The known name that is most similar to a misspelt or invented name. */
 export function nearestName(name: string, known: readonly string[]): string | undefined {
   const given = name.toLowerCase();
   const score = (candidate: string): number => {
     const other = candidate.toLowerCase();
-    // A common beginning weighs more than the edits that follow it: `timeLimit` means `timeLimitSeconds`.
+    // A common prefix counts for more than the edits after it, so that `timeLimit` matches `timeLimitSeconds`.
     let common = 0;
     while (common < given.length && given[common] === other[common]) common++;
     return editDistance(given, other) / Math.max(given.length, other.length, 1) - common / 10;
@@ -24,7 +24,10 @@ export function warn(text: string): void {
   process.emitWarning(printable(text), 'ChaosWarning');
 }
 
-/** Warns of each option in `given` that is not in `known`. The type makes the compiler keep that list complete. */
+/**
+ * Warns about each option in `given` that is not in `known`. The type of `known` makes the compiler check that it lists
+ * every option.
+ */
 export function warnOfUnknownOptions<Options extends object>(
   where: string,
   given: Options,

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { createClient } from '../connect.ts';
 
-it('warns of a password that UTF-8 cannot hold', async () => {
+it('setUser warns about a password that cannot be encoded as UTF-8', async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   onTestFinished(() => warn.mockRestore());
   await using client = createClient({ endpoints: '127.0.0.1:1' });

@@ -23,11 +23,17 @@ export interface User {
 }
 
 export interface UserOptions extends CallOptions {
-  /** At least 8 characters; null: the user uses tokens or certificates. Default: unchanged, and none for a new user. */
+  /**
+   * The password, with at least 8 characters. With null, the user has no password and uses tokens or certificates. By
+   * default the password is unchanged, and a new user has none.
+   */
   readonly password?: string | null | undefined;
   /** All of the user's roles; `root` may do everything. Default: unchanged. */
   readonly roles?: readonly string[] | undefined;
-  /** `new`: fail if it exists. `there`: fail if it does not. Default: either will do. */
+  /**
+   * With `new`, the call fails if the user already exists. With `there`, it fails if the user does not exist. By
+   * default, both cases are accepted.
+   */
   readonly when?: 'new' | 'there' | undefined;
 }
 
@@ -77,8 +83,8 @@ export interface Token {
 }
 
 /**
- * Manages users, roles and tokens. Everything but {@link status} needs the role `root` once access
- * control is on, apart from changing one's own password, for which the old one must be given.
+ * Manages users, roles and tokens. Once access control is on, every method except {@link status} needs the role `root`.
+ * The one exception is that users may change their own password, for which they must give the old password.
  */
 export class AccessControl {
   readonly #api: JsonApi;
@@ -94,9 +100,11 @@ export class AccessControl {
   }
 
   /**
-   * Turns access control on. Fails with `root_required` if no user would be able to turn it off
-   * again. With `strict`, compacting needs the role `root`, and renewing or listing leases needs the
-   * right to write or read their keys. By default that setting stays as it is, and at first it is off.
+   * Turns access control on. Fails with `root_required` if no user would be able to turn it off again.
+   *
+   * With `strict`, compacting needs the role `root`. Renewing a lease then needs write permission for its keys, and
+   * listing leases needs read permission for their keys. `strict` is initially off, and keeps its current value if it
+   * is omitted.
    */
   async enable(options: CallOptions & { readonly strict?: boolean | undefined } = {}): Promise<AccessStatus> {
     this.#warn('enable', options, 'strict');
@@ -129,7 +137,7 @@ export class AccessControl {
   async setUser(name: string, options: UserOptions = {}): Promise<void> {
     this.#warn('setUser', options, 'password', 'roles', 'when');
     const { password, roles, when } = options;
-    // Not refused, because such a password works: it is sent as the same UTF-8 at each login.
+    // Warn instead of refusing, because such a password works: it is encoded to the same UTF-8 bytes at each login.
     if (/\p{Surrogate}/u.test(password ?? ''))
       warn('SEAWORTHY_LONE_SURROGATE', 'the password has a lone surrogate, which counts as U+FFFD');
     await this.#request({ method: 'POST', path: 'users', body: { name, password, roles, when } }, options);

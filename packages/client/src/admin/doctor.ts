@@ -18,8 +18,8 @@ interface MemberReport {
   /** Why there is no status. */
   readonly failure: string | null;
   /**
-   * Whether the member reported its status, or else is active for the leader and no other member
-   * found it unreachable.
+   * True if the member reported its status. Also true if the leader considers it active, and no other member found it
+   * unreachable.
    */
   readonly isRunning: boolean;
   /** Whether its status came through the endpoints instead of its own address. */
@@ -49,7 +49,10 @@ interface Condition {
 
 /** The result of one check. */
 export interface Finding {
-  /** `bad`: something fails, or the next failure may be one too many. `note`: something that could be better. */
+  /**
+   * `bad` means that something is failing, or that the cluster may not survive the next failure. `note` means that
+   * something could be improved.
+   */
   readonly level: 'good' | 'note' | 'bad';
   readonly about: string;
   /** The observation and, unless the level is `good`, what to do. */
@@ -103,8 +106,8 @@ async function probe(
   if (own.status !== null) return own;
   const relayed = await fetchRelayedStatus(settings, member, within(settings.timeoutMs), signals);
   if ('failure' in relayed) {
-    // From outside the cluster's network, the advertised address fails for healthy members too, so its failure alone
-    // proves nothing.
+    // A failure at the advertised address alone proves nothing. From outside the cluster's network, that address is
+    // unreachable even for healthy members.
     const failure = relayed.isUnresponsive ? `${own.failure}; ${relayed.failure}` : own.failure;
     return { ...own, failure, isRunning: member.active && !relayed.isUnresponsive };
   }
@@ -144,7 +147,7 @@ async function probeDirectly(
     return (await send(ports, url, { method: 'GET', path }, options)).body;
   };
   try {
-    // The first request pays for the connection, so the second measures the round trip.
+    // The first request includes the time to connect, so the round trip is measured with the second request.
     const health = (await get('/readyz?verbose')) as { conditions?: readonly Condition[] } | undefined;
     const began = clock.monotonicNow();
     const status = ((await get('/v1/status')) ?? {}) as Partial<Status> & { readonly error?: string };
@@ -171,8 +174,8 @@ async function probeDirectly(
 }
 
 /**
- * The server read its clock at some point during the request, so a slow round trip gives no usable
- * estimate.
+ * Estimates the offset of a server's clock. The server read its clock at some point during the request, so a slow round
+ * trip gives no usable estimate.
  */
 function clockOffsetOf({ clock }: Partial<Status>, tookMs: number, answeredAt: number): number | null {
   return clock === undefined || tookMs > CLOCKS_APART_MS ? null : clock.wallMs - (answeredAt - tookMs / 2);
@@ -211,7 +214,7 @@ function findNodes(reports: readonly MemberReport[]): Finding[] {
   });
 }
 
-/** How many more voters may stop; negative without a majority. */
+/** How many more voters can stop before the majority is lost. Negative if it is lost already. */
 function spareVoters(reports: readonly MemberReport[]): number {
   const voters = reports.filter(({ member }) => member.role === 'voter');
   return voters.filter(({ isRunning }) => isRunning).length - Math.floor(voters.length / 2) - 1;
@@ -315,14 +318,15 @@ function findDisks(reports: readonly MemberReport[]): Finding {
   return slowest < SLOW_SYNC_MS ? note('disks', text) : bad('disks', text);
 }
 
-/** The leader chooses the quota, so its view of the members counts. */
+/** The leader chooses the quota, so this check uses the leader's status. */
 function findQuota(reports: readonly MemberReport[]): Finding[] {
   const quota = reports.find(({ status }) => status !== null && status.leader === status.node)?.status?.quota;
   if (quota === undefined || quota.bytes === 0) return [];
   const { bytes, usedBytes, setBy } = quota;
   const used = `${Math.floor((100 * usedBytes) / bytes)} % of ${Math.round(bytes / 2 ** 20)} MiB in use`;
   const started = reports.filter(({ member }) => member.name !== '');
-  // A member that is too small for the data does not set the quota, but the others must not be blamed for it.
+  // A member that is too small for the data is left out when the quota is set. Do not blame the other members in that
+  // case.
   const hasSmallMember = reports.some(({ conditions }) =>
     conditions.some(({ name, ok }) => name === 'small-member' && !ok),
   );
@@ -336,7 +340,7 @@ function findQuota(reports: readonly MemberReport[]): Finding[] {
   ];
 }
 
-/** A condition of the whole cluster is reported by every member, and listed once. */
+/** Lists the failing conditions. Every member reports a cluster-wide condition, but it is listed only once. */
 function findConditions(reports: readonly MemberReport[]): Finding[] {
   const found = new Map<string, { readonly name: string; readonly members: readonly string[] }>();
   for (const { member, conditions } of reports)

@@ -48,13 +48,13 @@ describe.each([
   ['plain', null],
   ['encrypted', KEY],
 ])('a backup that is %s', (_, key) => {
-  it('gives back what was written', async () => {
+  it('returns the data that was written', async () => {
     await write(key);
     expect(await read(key)).toBe('first||the third one|');
     expect((await readFile(file)).includes('third')).toBe(key === null);
   });
 
-  it('is refused wherever a byte differs, or the end is missing', async () => {
+  it('is refused if any byte is changed, or if the file is truncated', async () => {
     await write(key);
     const whole = await readFile(file);
     // Key derivation is slow on purpose.
@@ -71,7 +71,7 @@ describe.each([
     await expect(read(key)).rejects.toThrow(/after its end/);
   });
 
-  it('resumes where it was cut off', async () => {
+  it('can be resumed from the point where it was cut off', async () => {
     await write(key);
     const whole = await readFile(file);
     for (let length = whole.length - 60; length < whole.length - 36; length += key === null ? 1 : 8) {
@@ -87,7 +87,7 @@ describe.each([
   });
 });
 
-it('requires the right key, and one that is long enough', async () => {
+it('an encrypted backup requires the right key, and a new key must be long enough', async () => {
   await write(KEY);
   await expect(read(null)).rejects.toThrow(/encrypted/);
   await expect(read('another secret, as long')).rejects.toThrow(/key is wrong/);
@@ -104,14 +104,14 @@ it.each([
   ['1f8b08', 'unpack it'],
   ['504b0304', 'unpack it'],
   [`${'00'.repeat(16)}edda0ced`, 'seaworthy-server restore FILE --verify'],
-])('says what to do with a file that begins with %s', async (start, advice) => {
+])('the error gives advice for a file that begins with %s', async (start, advice) => {
   await writeFile(file, Buffer.from(start, 'hex'));
   await expect(read(null)).rejects.toThrow(advice);
 });
 
 const BINARY_KEY = new Uint8Array(32).fill(0xff);
 
-it('uses every byte of a binary key, and text from a file as that text', async () => {
+it('every byte of a binary key is significant, and a key file with text is equivalent to that text', async () => {
   await write(BINARY_KEY);
   await expect(read(new Uint8Array(32).fill(0xfe))).rejects.toThrow(/key is wrong/);
   expect(await read(BINARY_KEY)).toContain('first');
@@ -119,13 +119,13 @@ it('uses every byte of a binary key, and text from a file as that text', async (
   expect(await read(KEY)).toContain('first');
 });
 
-it('opens a backup with the binary key file that a program has read as text', async () => {
+it('a binary key opens a backup that was encrypted with the same key read as text', async () => {
   await write(Buffer.from(BINARY_KEY).toString('utf8'));
   expect(await read(BINARY_KEY)).toContain('first');
   expect(await BackupWriter.resume(file, BINARY_KEY)).toBeNull();
 });
 
-it('opens a backup that release 0.1.0 encrypted with a binary key, and does not resume it', async () => {
+it('a backup that release 0.1.0 encrypted with a binary key can be opened, but not resumed', async () => {
   const released =
     'c2Vhd29ydGh5LWJhY2t1cCAxCnsiY2x1c3RlciI6ImMiLCJjcmVhdGVkQXQiOjAsInJldmlzaW9uIjo3LCJrZXlzIjoyLCJyZWxlYXNlIjoiMC4xLjAiLCJzYWx0IjoiSDJLazFubnhmL2I2Z0RVcWtOMHo2Zz09In0KFQAAAJUBmjE09Wmsf1GJXcrr2NO7Sg2PgDAAAID78CzFY5K364V97FzXKCC3jyI/srloAZGUcoeUXiyPAxHzLioL4uq/3On/qTkxowg=';
   await writeFile(file, Buffer.from(released, 'base64'));
@@ -135,7 +135,7 @@ it('opens a backup that release 0.1.0 encrypted with a binary key, and does not 
   expect(await BackupWriter.resume(file, BINARY_KEY)).toBeNull();
 });
 
-it('checks the trailing digest that an etcd client saved', async () => {
+it('the trailing digest of a backup that an etcd client saved is verified', async () => {
   const digestOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
   const state = Buffer.from('state');
   const filled = Buffer.concat([backupStart(ABOUT), backupFrame(state), backupEnd(digestOf(state))], 512);

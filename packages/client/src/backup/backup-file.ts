@@ -238,7 +238,7 @@ class BackupReader {
     return frames;
   }
 
-  /** Null at the end of the file, or where it was cut off. */
+  /** Reads the next frame. Returns null at the end of the file, or if the frame is truncated. */
   async next(): Promise<Frame | null> {
     const length = await this.#read(this.position, LENGTH_BYTES);
     if (length === null) return null;
@@ -269,7 +269,9 @@ async function readHeaderLine(file: FileHandle): Promise<Buffer> {
   return head.subarray(MAGIC.length, end);
 }
 
-/** The header of a backup, which needs no key. Fails with {@link BackupError}, or as `fs.open` does. */
+/**
+ * Reads the header of a backup, which needs no key. Fails with {@link BackupError}, or with the errors of `fs.open`.
+ */
 export async function readBackupHeader(path: string): Promise<BackupHeader> {
   const file = await open(path, 'r');
   try {
@@ -282,7 +284,10 @@ export async function readBackupHeader(path: string): Promise<BackupHeader> {
 /** @internal A backup opened for sequential reading. */
 export interface OpenBackup {
   readonly header: BackupHeader;
-  /** True where it was encrypted with a binary key that was read as text, as release 0.1.0 did: other keys may open it too. */
+  /**
+   * True if the backup was encrypted with a binary key that was read as text, as release 0.1.0 did. Other keys may then
+   * open the backup too.
+   */
   readonly hasWeakKey: boolean;
   /**
    * The cluster's state. Fails with {@link BackupError} if the file is damaged or incomplete; the
@@ -292,7 +297,8 @@ export interface OpenBackup {
 }
 
 /**
- * Opens a backup. `passphrase`: null for one that is not encrypted. Fails with {@link BackupError}, or as `fs.open` does.
+ * Opens a backup. `passphrase` is null for a backup that is not encrypted. Fails with {@link BackupError}, or with the
+ * errors of `fs.open`.
  *
  * @internal
  */

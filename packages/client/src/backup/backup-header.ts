@@ -6,11 +6,17 @@ import type { BackupHeader } from './backup-types.ts';
 /** A header as it was read. */
 export interface ReadHeader {
   readonly header: BackupHeader;
-  /** False where the key was text, or was read as UTF-8 though it was binary: release 0.1.0 did that, and programs may. */
+  /**
+   * Whether the key was used as raw bytes. False if the key was text, or if a binary key was decoded as UTF-8. Release
+   * 0.1.0 decoded binary keys in that way, and other programs may do so too.
+   */
   readonly hasBinaryKey: boolean;
 }
 
-/** The checksum is the last field of the JSON line, so that release 0.1.0 reads the line too. It is the SHA-256 of what precedes it. */
+/**
+ * Matches the header's checksum, which is the SHA-256 of the preceding part of the line. The checksum is stored as the
+ * last field of the JSON, so that release 0.1.0 can still read the line.
+ */
 const CHECKSUM = /,"checksum":"([0-9a-f]{64})"\}\n$/;
 const FIELDS: ReadonlySet<string> = new Set<keyof BackupHeader>([
   'cluster',
@@ -32,7 +38,7 @@ export function headerLine(header: BackupHeader, hasBinaryKey = false): Buffer {
 export function headerIn(line: Buffer): ReadHeader {
   const found = CHECKSUM.exec(line.toString('latin1'));
   const fields = fieldsIn(line);
-  // In a header without a checksum, an unknown field can only be a damaged checksum.
+  // If no checksum was found, an unknown field must be the remains of a damaged checksum field.
   const isIntact =
     found === null
       ? Object.keys(fields).every((name) => FIELDS.has(name))
@@ -46,7 +52,7 @@ function checksumOf(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }
 
-/** The fields of a line of JSON; none if it is anything else. */
+/** Parses a line of JSON into its fields. Returns no fields if the line is not JSON. */
 export function fieldsIn(json: Buffer): Readonly<Record<string, unknown>> {
   try {
     return { ...(JSON.parse(json.toString('utf8')) as object) };

@@ -21,7 +21,7 @@ export function checkKey(key: BackupKey): void {
     throw new BackupError(`expected a key of at least ${MIN_KEY_LENGTH} characters or bytes`);
 }
 
-/** The key for AES-256. `takesBytes` is false for a backup whose key was read as text. */
+/** Derives the AES-256 key. `takesBytes` is false for a backup whose key was read as text. */
 export function cipherKeyOf(key: BackupKey, salt: string, takesBytes: boolean): Buffer {
   return scryptSync(secretOf(key, takesBytes), Buffer.from(salt, 'base64'), 32, KEY_COST);
 }

@@ -1,4 +1,4 @@
-// The library's types mention these, so this file must compile without the types of Node.js.
+// The library's public types refer to the types in this file, so it must compile without the Node.js types.
 
 /** The metadata at the start of a backup file. */
 export interface BackupHeader {
@@ -16,9 +16,12 @@ export interface BackupHeader {
   readonly possiblyStale?: boolean;
   /** The server and backup id that the file came from; an interrupted backup resumes there. */
   readonly source?: { readonly endpoint: string; readonly id: string };
-  /** Base64; null where the backup is not encrypted. */
+  /** The salt, in base64. Null if the backup is not encrypted. */
   readonly salt: string | null;
 }
 
-/** The secret that encrypts a backup: text, or the bytes of a key file. White space around text does not count. */
+/**
+ * The secret that encrypts a backup: text, or the bytes of a key file. Leading and trailing white space in text is
+ * ignored.
+ */
 export type BackupKey = string | Uint8Array;

@@ -7,7 +7,10 @@ const ETCD = /^.{32}edda0ced/;
 const REPLICA = 'seaworthy-replica-backup ';
 const MAGIC_BYTES = 20;
 
-/** The error for a file that begins with `head`, with advice for the files that are mistaken for a backup. */
+/**
+ * The error for a file that is not a backup. `head` is the start of the file. The message gives advice for the kinds of
+ * file that are often mistaken for a backup.
+ */
 export function notABackup(head: Buffer): BackupError {
   const start = head.toString('hex', 0, MAGIC_BYTES);
   if (COMPRESSED.test(start)) return new BackupError('this is not a backup but a compressed file; unpack it');

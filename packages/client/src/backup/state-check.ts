@@ -6,11 +6,12 @@ import { fieldsIn } from './backup-header.ts';
 import type { BackupHeader } from './backup-types.ts';
 
 /*
- * Streaming validation of the state in a backup, so that `backup verify` rejects what a restore would reject.
+ * Streaming validation of the state in a backup, so that `backup verify` rejects whatever a restore would reject.
  *
- * It repeats the rules of `machine/snapshot/` in `@seaworthy/kv-server` on purpose. The client may not import the server.
- * Nor can the rules move here: the server applies them while it builds a store with all values, whereas this check keeps
- * only keys and counters. A test of the server damages states field by field and requires that both accept the same ones.
+ * This file deliberately duplicates the rules of `machine/snapshot/` in `@seaworthy/kv-server`. The client may not
+ * import the server. The rules cannot move here either, because the server applies them while it builds a store with
+ * all values, whereas this check keeps only keys and counters. A test in the server damages states field by field, and
+ * requires both implementations to accept the same states.
  */
 
 const NEWEST_LEVEL = 6;
@@ -27,7 +28,7 @@ const RECORD = {
 } as const;
 const RECORD_HEADER_BYTES = 5;
 const NUMBER_BYTES = 8;
-/** A `Map` holds no more than 2^24 keys. */
+/** The keys are spread over this many maps, because one `Map` holds at most 2^24 keys. */
 const MAPS = 16;
 
 /** The latest record seen for a key. */
@@ -61,8 +62,8 @@ export async function checkState(header: BackupHeader, chunks: AsyncIterable<Uin
 }
 
 /**
- * The number of bytes needed for the next record; only its header size while the length is
- * incomplete.
+ * The number of bytes that are needed for the next record. As long as the record's length has not been fully read, this
+ * is just the size of the header.
  */
 function lengthOf(bytes: Buffer): number {
   return RECORD_HEADER_BYTES + (bytes.length < RECORD_HEADER_BYTES ? 0 : bytes.readUInt32LE());
@@ -202,7 +203,7 @@ class State {
 
   #end(): void {
     const { keys, ...others } = this.#missing;
-    // Release 0.1.0 still counts a key that vanished at its 2^32nd change.
+    // In release 0.1.0, a key vanished at its 2^32nd change, but was still included in the count of keys.
     const mayHaveWrapped = this.#level < 5 ? Math.floor(this.#revision / 2 ** 32) : 0;
     expectValid(keys >= 0 && keys <= mayHaveWrapped, 'it does not have as many keys as it says');
     for (const [name, count] of Object.entries(others))

@@ -9,8 +9,8 @@ export interface VerifiedBackup extends Omit<OpenBackup, 'chunks'> {
 }
 
 /**
- * Reads a backup by the rules of `seaworthy-server restore`. It keeps all keys in memory, but no values. `key`: null for a backup that
- * is not encrypted. Fails with `BackupError`, or as `fs.open` does.
+ * Checks a backup by the same rules as `seaworthy-server restore`. It keeps all keys in memory, but no values. `key` is
+ * null for a backup that is not encrypted. Fails with `BackupError`, or with the errors of `fs.open`.
  *
  * @internal
  */

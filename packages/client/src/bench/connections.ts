@@ -1,6 +1,9 @@
 import type { LoadConnection, LoadTarget } from './target.ts';
 
-/** Connections opened in parallel. Each may add an abort listener, and Node warns above ten. */
+/**
+ * The number of connections that are opened in parallel. Each may add an abort listener, and Node warns about more than
+ * ten listeners.
+ */
 const AT_A_TIME = 10;
 
 /** Opens `count` connections; if one cannot be opened, closes the others and rejects with its error. */

@@ -8,7 +8,7 @@ import type { LoadConnection } from './target.ts';
 /** The progress of a running load. */
 export interface LoadProgress {
   readonly phase: 'fill' | 'warm-up' | 'round';
-  /** From 1; 0 outside of rounds. */
+  /** The number of the round, starting at 1. It is 0 in the other phases. */
   readonly round: number;
   /** Time since the phase began. */
   readonly seconds: number;
@@ -26,7 +26,7 @@ export interface LoadContext {
   readonly signal: AbortSignal | undefined;
   /** Resolves when the signal is aborted. */
   readonly aborted: Promise<void>;
-  /** How long operations that are open at the end may take. */
+  /** How long to wait for the operations that are still open at the end of the load. */
   readonly drainMs: number;
   readonly onProgress: (progress: LoadProgress) => void;
   readonly onRound: (result: RoundResult, round: number) => void;

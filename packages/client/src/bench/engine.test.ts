@@ -46,7 +46,7 @@ async function start({ inFlight, connections = 1, pacing = closedLoop, operation
 }
 
 describe('a closed loop', () => {
-  it('begins an operation whenever one has ended, and no more at a time than configured', async () => {
+  it('starts a new operation whenever one ends, and never exceeds the configured number in flight', async () => {
     const engine = await start({ inFlight: 3 });
     await clock.advance(35);
     expect(starts.map(([, , at]) => at)).toEqual([0, 0, 0, 10, 10, 10, 20, 20, 20, 30, 30, 30]);
@@ -54,7 +54,7 @@ describe('a closed loop', () => {
     expect(engine.open).toBe(3);
   });
 
-  it('spreads what is in flight evenly over the connections', async () => {
+  it('spreads the operations in flight evenly over the connections', async () => {
     await start({ inFlight: 4, connections: 2 });
     await clock.advance(25);
     const counts = [0, 1].map((each) => target.taken.filter(({ connection }) => connection === each).length);
@@ -76,7 +76,7 @@ describe('a closed loop', () => {
     expect(clock.monotonicNow()).toBe(30);
   });
 
-  it('begins nothing once it was stopped, and is drained when the open operations have ended', async () => {
+  it('starts no operation after it is stopped, and is drained when the open operations have ended', async () => {
     const engine = await start({ inFlight: 2 });
     await clock.advance(15);
     engine.stop();
@@ -94,7 +94,7 @@ describe('a closed loop', () => {
 });
 
 describe('an open loop', () => {
-  it('begins operations at their times, regardless of earlier ones', async () => {
+  it('starts operations at their scheduled times, regardless of earlier operations', async () => {
     await start({ inFlight: 10, pacing: openLoop(250, 0) });
     await clock.advance(15);
     expect(starts).toEqual([0, 4, 8, 12].map((at) => [at, at, at]));
@@ -118,7 +118,7 @@ describe('an open loop', () => {
     expect(pacing.backlog(7.5)).toBe(4);
   });
 
-  it('reports its own lag, as after the process was paused', async () => {
+  it('reports its own lag, for example after the process was paused', async () => {
     await start({ inFlight: 10, pacing: openLoop(100, 0) });
     await clock.advance(1);
     clock.freeze(24);
@@ -131,7 +131,7 @@ describe('an open loop', () => {
     ]);
   });
 
-  it('uses connections round-robin, however few are busy', async () => {
+  it('uses its connections round-robin, even when few are busy', async () => {
     await start({ inFlight: 4, connections: 4, pacing: openLoop(50, 0) });
     await clock.advance(95);
     expect(target.taken.map(({ connection }) => connection)).toEqual([0, 1, 2, 3, 0]);

@@ -14,7 +14,7 @@ export interface LoadObserver {
 
 export interface EngineOptions {
   readonly connections: readonly LoadConnection[];
-  /** Operations that are open at a time, at most; spread evenly over the connections. */
+  /** The maximum number of operations that are open at a time. They are spread evenly over the connections. */
   readonly inFlight: number;
   readonly clock: ClientClock;
   readonly pacing: Pacing;

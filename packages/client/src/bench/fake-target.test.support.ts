@@ -1,7 +1,7 @@
 import type { VirtualClock } from '../testing/virtual-clock.test.support.ts';
 import type { LoadConnection, LoadTarget, OperationKind } from './target.ts';
 
-/** An operation as it came in. */
+/** An operation as the fake target received it. */
 export interface Taken {
   readonly connection: number;
   readonly kind: OperationKind;
@@ -18,7 +18,7 @@ export class FakeTarget implements LoadTarget {
   readonly taken: Taken[] = [];
   fate: (taken: Taken) => Behaviour = () => ({ afterMs: 10 });
   onOpen: (connection: number, signal: AbortSignal | undefined) => Promise<void> = () => Promise.resolve();
-  /** Operations that are open, and the most that ever were. */
+  /** The number of operations that are open now, and the highest that this number has been. */
   openNow = 0;
   mostOpen = 0;
   opened = 0;

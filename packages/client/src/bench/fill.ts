@@ -7,8 +7,8 @@ import { Recorder } from './recorder.ts';
 const IN_FLIGHT = 512;
 
 /**
- * Puts every key once and returns the seconds taken. Rejects with the first error, because the load
- * would miss that key.
+ * Puts every key once, and returns how many seconds that took. Rejects at the first error, because the key would then
+ * be missing during the load.
  */
 export async function fill(context: LoadContext): Promise<number> {
   const { plan, connections, clock, meter, aborted } = context;

@@ -38,7 +38,7 @@ describe('a histogram', () => {
     expect(histogram.percentile(100)).toBe(12.25);
   });
 
-  it('counts the 999th of 1000 as the 99.9th percentile', () => {
+  it('treats the 999th of 1000 values as the 99.9th percentile', () => {
     const histogram = histogramOf([...Array.from({ length: 999 }, () => 1), 1000]);
     expect(histogram.percentile(99.9)).toBeLessThan(1.01);
     expect(histogram.percentile(99.91)).toBe(1000);

@@ -1,12 +1,12 @@
 import { invalidArgument } from '../errors.ts';
 
-/** Latencies below this count as this: one microsecond. */
+/** One microsecond. Lower latencies are counted as this value. */
 const LOWEST_MS = 0.001;
-/** Latencies above this count as this, but for the maximum, which is exact: one hour. */
+/** One hour. Higher latencies are counted as this value, although the reported maximum stays exact. */
 const HIGHEST_MS = 3_600_000;
-/** Buckets for each power of two; the largest relative error is the reciprocal of this. */
+/** The number of buckets for each power of two. The largest relative error is the reciprocal of this number. */
 const SUB_BUCKETS = 128;
-/** The bits of a float64's upper half that lie below those which choose the bucket. */
+/** The number of low bits to discard from the upper 32 bits of a float64. The remaining bits select the bucket. */
 const SHIFT = 20 - Math.log2(SUB_BUCKETS);
 
 const float = new DataView(new ArrayBuffer(8));
@@ -23,9 +23,8 @@ export interface HistogramJson {
 }
 
 /**
- * Counts latencies from 1 µs to 1 h in buckets that grow with the latency, as HdrHistogram does
- * (log-linear): a reported percentile is at most 1/128 above the true one, and never below it. All
- * in milliseconds.
+ * Counts latencies from 1 µs to 1 h in log-linear buckets, which grow with the latency, as in HdrHistogram. A reported
+ * percentile is at most 1/128 above the true value, and never below it. All values are in milliseconds.
  */
 export class Histogram {
   readonly #counts = new Float64Array(BUCKETS);
@@ -134,7 +133,10 @@ function bucketOf(ms: number): number {
   return Math.min(BUCKETS - 1, Math.max(0, floatPrefix(ms) - FIRST));
 }
 
-/** Exponent and upper mantissa bits: equal steps within a power of two, and the powers follow one another. */
+/**
+ * The exponent and the upper mantissa bits of a float, as an integer. This integer grows in equal steps within each
+ * power of two, and continues without a gap into the next power.
+ */
 function floatPrefix(ms: number): number {
   float.setFloat64(0, ms);
   return float.getUint32(0) >>> SHIFT;

@@ -13,7 +13,7 @@ function frequencies(distribution: 'uniform' | 'sequential' | 'zipfian', keys: n
 }
 
 describe('the keys', () => {
-  it('are as long as asked for, and in the order of their numbers', () => {
+  it('have the requested length, and sort in the order of their numbers', () => {
     const writer = new KeyWriter(20, 1_000_000);
     const keys = [0, 7, 10, 123_456, 999_999].map((number) => Buffer.from(writer.write(number)).toString());
     expect(keys[3]).toBe('bench/00000000123456');
@@ -21,7 +21,7 @@ describe('the keys', () => {
     expect(new Set(keys.map((key) => key.length))).toEqual(new Set([20]));
   });
 
-  it('are distinct when the longest number fills the shortest key', () => {
+  it('stay distinct with the highest key number and the shortest key length', () => {
     const writer = new KeyWriter(16, 100_000_000);
     expect(Buffer.from(writer.write(99_999_999)).toString()).toBe('bench/0099999999');
     expect(Buffer.from(writer.write(0)).toString()).toBe('bench/0000000000');
@@ -35,11 +35,11 @@ describe('the keys', () => {
     for (const count of frequencies('uniform', 10)) expect(Math.abs(count / PICKS - 0.1)).toBeLessThan(0.005);
   });
 
-  it.each([1, 2, 3, 1000])('of a set of %d are chosen according to Zipf’s law', (keys) => {
+  it.each([1, 2, 3, 1000])('are chosen according to Zipf’s law by the zipfian distribution over %d keys', (keys) => {
     const counts = frequencies('zipfian', keys);
     const weights = counts.map((_, place) => (place + 1) ** -0.99);
     const total = weights.reduce((sum, weight) => sum + weight, 0);
-    // The method is exact for the first two, and approximate in the tail.
+    // The sampling method is exact for the first two keys, and approximate for the rest.
     for (const place of [0, 1].filter((each) => each < keys))
       expect(Math.abs((counts[place] as number) / PICKS - (weights[place] as number) / total)).toBeLessThan(
         0.006,

@@ -50,7 +50,10 @@ function roundRobin(keys: number): () => number {
   return () => next++ % keys;
 }
 
-/** Number k, from 0, with a probability that goes as 1 / (k + 1)^0.99 (Gray et al., SIGMOD 1994, section 3.2). */
+/**
+ * Picks the number k, starting at 0, with a probability proportional to 1 / (k + 1)^0.99 (Gray et al., SIGMOD 1994,
+ * section 3.2).
+ */
 function zipfian(keys: number, random: ClientRandom): () => number {
   const zeta = zetaUpTo(keys);
   const second = 1 + 0.5 ** ZIPF_EXPONENT;
@@ -64,7 +67,7 @@ function zipfian(keys: number, random: ClientRandom): () => number {
   };
 }
 
-/** The terms are summed one by one up to a million, and by their integral beyond. */
+/** Sums the first million terms exactly, and approximates the rest by their integral. */
 function zetaUpTo(count: number): number {
   const exact = Math.min(count, 1_000_000);
   let sum = 0;

@@ -1,7 +1,7 @@
 import { performance } from 'node:perf_hooks';
 import type { ProcessMeter } from './recorder.ts';
 
-/** This process. */
+/** Measures the CPU time and event loop activity of this process. */
 export const processMeter: ProcessMeter = {
   cpuSeconds: () => {
     const { user, system } = process.cpuUsage();

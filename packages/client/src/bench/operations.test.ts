@@ -22,7 +22,7 @@ describe('the operations of a load', () => {
     expect(load({ ...plan, seed: 2 }, 100)).not.toEqual(load(plan, 100));
   });
 
-  it('have the shares of the mix', () => {
+  it('occur in the proportions that the mix gives', () => {
     const kinds = load({ mix: { get: 90, put: 7, 'get-serializable': 3 } }, 20_000).map(({ kind }) => kind);
     const share = (kind: string): number => kinds.filter((each) => each === kind).length / kinds.length;
     expect(share('get')).toBeCloseTo(0.9, 1);
@@ -30,7 +30,7 @@ describe('the operations of a load', () => {
     expect(share('get-serializable')).toBeCloseTo(0.03, 1);
   });
 
-  it('carry a value of the right length where they write, and none where they read', () => {
+  it('carry a value of the right length if they write, and no value if they read', () => {
     for (const { kind, value } of load({ mix: { get: 1, put: 1, cas: 1 }, valueBytes: 100 }, 200))
       expect(value).toHaveLength(kind === 'get' ? 0 : 200);
   });
@@ -54,7 +54,7 @@ describe('the operations of a load', () => {
     [256, 64],
     [4096, 16],
     [1_048_576, 2],
-  ])('begin a value of %d bytes afresh at every append number %d', (valueBytes, limit) => {
+  ])('reset a value of %d bytes with a put once in every %d appends', (valueBytes, limit) => {
     const plan = { mix: { append: 1 }, keys: 1, valueBytes };
     const kinds = load(plan, 2 * limit).map(({ kind }) => kind);
     const once = ['put', ...Array.from({ length: limit - 1 }, () => 'append')];

@@ -56,7 +56,10 @@ export function loadOperations(plan: LoadPlan): OperationSource {
   };
 }
 
-/** The same for a plan's whole load, so that cas knows what to expect; random, so that it cannot be compressed. */
+/**
+ * The value that all writes use. It is the same throughout a load, so that `cas` knows which value to expect. Its bytes
+ * are random, so that it cannot be compressed.
+ */
 function valueOf({ seed, valueBytes }: LoadPlan): Uint8Array {
   const random = seededRandom(seed);
   return Uint8Array.from({ length: valueBytes }, () => random.uint32() & 0xff);

@@ -1,10 +1,10 @@
 /** When operations are meant to begin. Times are in milliseconds on the load's clock. */
 export interface Pacing {
-  /** When the next one is meant to begin: not after `now` if it is due. */
+  /** When the next operation is meant to begin. If it is already due, the result is not later than `now`. */
   next(now: number): number;
-  /** The next one has begun. */
+  /** Called when the next operation has begun. */
   taken(): void;
-  /** How many were to begin before `now` and did not. */
+  /** How many operations should have begun before `now`, but have not. */
   backlog(now: number): number;
 }
 
@@ -16,9 +16,8 @@ export const closedLoop: Pacing = {
 };
 
 /**
- * Open loop: `rate` operations per second begin at even intervals, regardless of earlier ones.
- * Latencies count from these moments, so the wait behind a stall is included; this avoids
- * coordinated omission.
+ * Open loop: `rate` operations per second are scheduled at even intervals, regardless of earlier operations. Latencies
+ * are measured from the scheduled times, so they include any wait behind a stall. This avoids coordinated omission.
  */
 export function openLoop(rate: number, startedAt: number): Pacing {
   const distanceMs = 1000 / rate;

@@ -8,7 +8,7 @@ export type Mix = Partial<Record<OperationKind, number>>;
 const DISTRIBUTIONS = ['uniform', 'sequential', 'zipfian'] as const;
 const MAX_SECONDS = 86_400;
 
-/** A load as data, all defaults in place. Lengths are in bytes. */
+/** The description of a load, with all defaults filled in. Lengths are in bytes. */
 export interface LoadPlan {
   mix: Mix;
   /** Length of every value. */
@@ -22,7 +22,7 @@ export interface LoadPlan {
    * (exponent 0.99).
    */
   distribution: (typeof DISTRIBUTIONS)[number];
-  /** Operations that are open at a time, over all connections; with a rate: at most. */
+  /** The number of operations in flight across all connections. If a rate is set, this is a maximum. */
   inFlight: number;
   /** The open operations are spread evenly over this many connections. */
   connections: number;
@@ -31,24 +31,21 @@ export interface LoadPlan {
    * loop).
    */
   rate: number | null;
-  /** Load that is not measured, before the first round. */
+  /** The duration of the unmeasured warm-up before the first round. */
   warmupSeconds: number;
   /** Length of a round. */
   seconds: number;
   rounds: number;
   /** The same seed makes the same operations. */
   seed: number;
-  /** Whether every key is put once before the load. Default: if the mix has operations that need it to be there. */
+  /** Whether every key is put once before the load. Default: true if the mix has operations that need existing keys. */
   fill: boolean;
 }
 
 /** A load plan in which omitted fields take their defaults. */
 export type LoadPlanInput = { [Name in keyof LoadPlan]?: LoadPlan[Name] | undefined };
 
-/**
- * Checks a plan and puts the defaults in place. Throws `invalid_argument`, which lists all mistakes
- * at once.
- */
+/** Validates a plan and fills in the defaults. Throws an `invalid_argument` error that lists all mistakes at once. */
 export function parsePlan(input: unknown): LoadPlan {
   const reader = new OptionReader(input);
   const mix = parseMix(reader);

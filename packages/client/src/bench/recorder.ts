@@ -82,8 +82,8 @@ export class Recorder implements LoadObserver {
   }
 
   /**
-   * Ends the round, with `backlog` operations that were due but not started. Operations that finish
-   * later still count for latencies and errors; otherwise the slowest would be missing.
+   * Ends the round. `backlog` is the number of operations that were due but not started. Operations that finish later
+   * still count towards latencies and errors, because the slowest operations would otherwise be missing.
    */
   end(now: number, backlog: number): void {
     this.#backlog = backlog;

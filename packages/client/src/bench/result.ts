@@ -19,7 +19,7 @@ export type ErrorCounts = Readonly<Record<string, number>>;
 export interface RoundResult {
   /** The round's duration. */
   readonly seconds: number;
-  /** Operations that succeeded within it. */
+  /** The number of operations that succeeded within the round. */
   readonly operations: number;
   readonly opsPerSecond: number;
   readonly errors: ErrorCounts;
@@ -28,21 +28,33 @@ export interface RoundResult {
    * operations that ended after it.
    */
   readonly latencyMs: Latencies | null;
-  /** With a rate: how late operations began because the load program itself fell behind. Part of their latency. */
+  /**
+   * If a rate is set: how late operations began because the load generator itself fell behind. This delay is included
+   * in their latency.
+   */
   readonly lagMs: Latencies | null;
-  /** With a rate: operations that had to wait until fewer were in flight. Part of their latency. */
+  /**
+   * If a rate is set: the number of operations that had to wait until fewer were in flight. That wait is included in
+   * their latency.
+   */
   readonly heldBack: number;
-  /** With a rate: operations that were to begin by its end and had not. */
+  /** If a rate is set: the number of operations that were due by the end of the round, but had not begun. */
   readonly backlog: number;
-  /** The longest time without any success that ended in this round, or was still running at its end. */
+  /**
+   * The longest period without a successful operation, among the periods that ended in this round or were still going
+   * on at its end.
+   */
   readonly longestStallMs: number;
   /** User and system time of the load program. */
   readonly cpuSeconds: number;
-  /** Share of the time in which the load program's event loop was not idle; near 1, it is what limits the figures. */
+  /**
+   * The share of the time in which the load generator's event loop was not idle. If it is near 1, the load generator
+   * itself limits the results.
+   */
   readonly busy: number;
 }
 
-/** A figure over all rounds. */
+/** The median, minimum and maximum of one figure over all rounds. */
 export interface Spread {
   readonly median: number;
   readonly min: number;
@@ -56,7 +68,7 @@ export interface LoadResult {
   readonly rounds: readonly RoundResult[];
   /** Null if there was no round in which anything succeeded. */
   readonly spread: Readonly<Record<'opsPerSecond' | 'p50' | 'p90' | 'p99' | 'p999' | 'max', Spread>> | null;
-  /** All rounds together. */
+  /** This field and the following ones cover all rounds together. */
   readonly operations: number;
   readonly errors: ErrorCounts;
   readonly latencyMs: Latencies | null;

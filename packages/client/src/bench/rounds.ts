@@ -16,8 +16,8 @@ export class Rounds implements LoadObserver {
   }
 
   /**
-   * Resolves with the recorders of the rounds. After a signal, only the rounds that had begun are included, and the
-   * last may be short.
+   * Resolves with the recorders of the rounds. If the load was aborted, only the rounds that had begun are included,
+   * and the last of them may be short.
    */
   async run(): Promise<readonly Recorder[]> {
     const { plan, clock, connections, signal } = this.#context;

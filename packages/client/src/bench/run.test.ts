@@ -37,7 +37,7 @@ async function failure(promise: Promise<unknown>): Promise<unknown> {
 const first = (result: LoadResult): RoundResult => result.rounds[0] as RoundResult;
 
 describe('a load in a closed loop', () => {
-  it('reaches concurrency divided by latency, in every round', async () => {
+  it('reaches a throughput of concurrency divided by latency in every round', async () => {
     const result = await run();
     expect(result.rounds).toHaveLength(3);
     for (const round of result.rounds) {
@@ -69,14 +69,14 @@ describe('a load in a closed loop', () => {
     expect(spread?.opsPerSecond.min).toBeCloseTo(4000 / (10 * rounds), -1);
   });
 
-  it('counts the latency of what ends after the last round, but not the operation', async () => {
+  it('counts an operation that ends after the last round towards latency, but not towards throughput', async () => {
     target.fate = ({ at }) => ({ afterMs: at >= 990 ? 3000 : 10 });
     const { rounds } = await run({ warmupSeconds: 0, seconds: 1, rounds: 1, inFlight: 1 });
     expect(rounds[0]).toMatchObject({ operations: 99, seconds: 1 });
     expect(rounds[0]?.latencyMs?.max).toBe(3000);
   });
 
-  it('sees a stall in every round that it reaches into', async () => {
+  it('reports a stall in every round that the stall overlaps', async () => {
     target.fate = ({ at }) => ({ afterMs: at > 500 && at < 520 ? 1200 : 10 });
     const { rounds } = await run({ warmupSeconds: 0, seconds: 1, rounds: 3, inFlight: 1 });
     expect(rounds.map(({ longestStallMs }) => longestStallMs)).toEqual([490, 1200, 10]);
@@ -91,16 +91,16 @@ describe('a load in a closed loop', () => {
 });
 
 describe('a load at a rate', () => {
-  it('reaches the rate where the system can keep up', async () => {
+  it('reaches the rate if the system can keep up', async () => {
     const round = first(await run({ rate: 100 }));
     expect(round.opsPerSecond).toBeCloseTo(100, 0);
     expect(round.latencyMs?.max).toBe(10);
     expect(round).toMatchObject({ backlog: 0, heldBack: 0, lagMs: { max: 0 } });
   });
 
-  it('counts the wait behind a stall: coordinated omission', async () => {
-    // A slot is held for 500 ms by one operation of 200; those behind it were to begin at their own
-    // times.
+  it('includes the wait behind a stall in the latencies, which avoids coordinated omission', async () => {
+    // One of the 200 operations holds the only slot for 500 ms. The operations behind it are still measured from their
+    // scheduled times.
     target.fate = ({ at }) => ({ afterMs: at === 500 ? 500 : 1 });
     const round = first(await run({ rate: 100, inFlight: 1, warmupSeconds: 0, rounds: 1 }));
     const times = round.latencyMs;
@@ -119,7 +119,7 @@ describe('a load at a rate', () => {
 });
 
 describe('errors', () => {
-  it('are counted by code, and not among the latencies', async () => {
+  it('are counted by their code, and are not included in the latencies', async () => {
     const fates = [
       new LoadError('cas_refused', 'no'),
       Object.assign(new Error('down'), { code: 'unavailable' }),
@@ -149,7 +149,7 @@ describe('errors', () => {
     expect(result.errors['no_such_key']).toBeGreaterThan(100);
   });
 
-  it('include operations that are never answered, which are not awaited for ever', async () => {
+  it('include operations that are never answered, and the load stops waiting for those', async () => {
     target.fate = ({ at }) => (at > 2000 ? 'never' : { afterMs: 10 });
     const result = await run({ warmupSeconds: 0, seconds: 3, rounds: 1 }, { drainMs: 5000 });
     expect(result.errors).toEqual({ unanswered: 4 });
@@ -203,7 +203,7 @@ describe('a signal', () => {
     expect([target.openNow, target.closed]).toEqual([0, 1]);
   });
 
-  it('during the warm-up gives a result without rounds', async () => {
+  it('that aborts during the warm-up gives a result without rounds', async () => {
     const interruption = new AbortController();
     clock.schedule(500, () => {
       interruption.abort();
@@ -218,7 +218,7 @@ describe('a signal', () => {
     });
   });
 
-  it('does not wait long for open operations', async () => {
+  it('ends the load without a long wait for open operations', async () => {
     target.fate = ({ at }) => (at > 1500 ? 'never' : { afterMs: 10 });
     const interruption = new AbortController();
     clock.schedule(2000, () => {

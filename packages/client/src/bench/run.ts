@@ -29,10 +29,11 @@ export interface RunOptions {
 }
 
 /**
- * Puts `target` under the load of `plan` and measures throughput and latency. Warm-up and rounds
- * follow one another without a pause. Rejects with `invalid_argument` if the plan is invalid, and
- * with the target's error if a connection cannot be opened or a key cannot be filled; later errors
- * are counted.
+ * Puts `target` under the load that `plan` describes, and measures throughput and latency. The warm-up and the rounds
+ * follow one another without a pause.
+ *
+ * Rejects with `invalid_argument` if the plan is invalid. Rejects with the target's error if a connection cannot be
+ * opened, or if the initial put of a key fails. Later errors are only counted.
  */
 export async function runLoad(
   plan: LoadPlanInput,

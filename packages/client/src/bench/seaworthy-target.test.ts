@@ -31,19 +31,19 @@ function run(plan: LoadPlanInput, options: RunOptions = {}) {
   );
 }
 
-/** The operations of the load, as they came to the servers. */
+/** The kinds of operation that the given server has received. */
 function calls(place: number): string[] {
   return world.server(place).calls.map(({ command }) => command.request.op);
 }
 
 describe('a cluster under load', () => {
-  it.each(['put', 'append', 'cas', 'get', 'get-serializable'] as const)('takes %s', async (kind) => {
+  it.each(['put', 'append', 'cas', 'get', 'get-serializable'] as const)('handles %s operations without errors', async (kind) => {
     const result = await run({ mix: { [kind]: 1 } });
     expect(result).toMatchObject({ errors: {}, operations: expect.any(Number) as number });
     expect('operations' in result && result.operations).toBeGreaterThan(20);
   });
 
-  it('holds what was put', async () => {
+  it('stores the keys and values that were put', async () => {
     await run({ valueBytes: 100, keyBytes: 32 });
     const [key, state] = [...world.store.keys][0] ?? [];
     expect(key).toMatch(/^bench\/0{25}\d$/);
@@ -57,19 +57,19 @@ describe('a cluster under load', () => {
     expect(sessions.size).toBe(3);
   });
 
-  it('spreads reads over the servers in turn if any server may answer', async () => {
+  it('receives serializable reads on each of its servers in turn', async () => {
     await run({ mix: { 'get-serializable': 1 }, connections: 3, inFlight: 6 });
     for (const place of [1, 2, 3]) expect(calls(place)).toContain('get');
   });
 
-  it('says that a key is missing', async () => {
+  it('reports a read of a missing key as an error', async () => {
     expect(await run({ mix: { get: 1 }, fill: false })).toMatchObject({
       operations: 0,
       errors: { no_such_key: 12 },
     });
   });
 
-  it('says that a cas was refused', async () => {
+  it('reports a refused cas as an error', async () => {
     expect(await run({ mix: { cas: 1 }, fill: false })).toMatchObject({
       operations: 0,
       errors: { cas_refused: expect.any(Number) as number },
@@ -90,7 +90,7 @@ describe('a cluster under load', () => {
     });
   });
 
-  it('that refuses permanently is reported by its error code', async () => {
+  it('that refuses every put has these errors counted by their code', async () => {
     world.server(1).onRequest = (received) => {
       const { op } = received.command.request;
       received.reply(op === 'put' ? refusal('value_too_large') : world.store.apply(received.bytes));
@@ -98,12 +98,12 @@ describe('a cluster under load', () => {
     expect(await run({})).toMatchObject({ operations: 0, errors: { value_too_large: 16 } });
   });
 
-  it('that cannot be reached ends the load before it began', async () => {
+  it('that cannot be reached makes the load fail before it begins', async () => {
     for (const server of world.servers) server.greet = () => null;
     expect(await run({})).toMatchObject({ error: { code: 'unavailable' } });
   });
 
-  it('can be abandoned while it is still unreachable', async () => {
+  it('that is still unreachable does not delay an abort', async () => {
     for (const server of world.servers) server.greet = () => null;
     const interruption = new AbortController();
     world.clock.schedule(100, () => {

@@ -7,8 +7,8 @@ import { parseEndpoints } from '../system/endpoint.ts';
 import { LoadError, type Done, type LoadConnection, type LoadTarget, type Operation } from './target.ts';
 
 /**
- * A Seaworthy cluster under load; every connection is a client of its own. Serializable reads go to one server after
- * the other, connection by connection.
+ * A Seaworthy cluster as a load target. Every connection is a separate client. Successive connections send their
+ * serializable reads to successive servers.
  */
 export function seaworthyTarget(options: ClientOptions): LoadTarget {
   const endpoints = parseEndpoints(options.endpoints, options.tls === undefined ? 'http' : 'https');
@@ -79,7 +79,7 @@ class ClientConnection implements LoadConnection {
         return;
       }
       case 'range':
-        // The first item comes when the whole page has been read.
+        // The first item arrives only after the whole page has been read, so waiting for it is enough.
         client
           .list({ from: key, limit: PAGE_KEYS, raw: true })
           .next()

@@ -7,12 +7,12 @@ describe('a shape', () => {
     ['get-serializable', { 'get-serializable': 1 }],
     ['90/10', { get: 90, put: 10 }],
     ['get=5, put=3,append', { get: 5, put: 3, append: 1 }],
-  ])('%s is a mix of operations', (text, mix) => {
+  ])('such as %s is parsed into a mix of operations, and can be formatted again', (text, mix) => {
     expect(parseShape(text)).toEqual(mix);
     expect(parseShape(describeShape(mix))).toEqual(mix);
   });
 
-  it('of writes alone has no reads', () => {
+  it('with 0 % reads gives a mix without reads', () => {
     expect(parseShape('0/100')).toEqual({ put: 100 });
     expect(describeShape({ put: 100 })).toBe('put');
   });

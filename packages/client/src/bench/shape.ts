@@ -3,8 +3,8 @@ import type { Mix } from './plan.ts';
 import { OPERATION_KINDS, type OperationKind } from './target.ts';
 
 /**
- * Reads a mix of operations: one kind, as `put`; reads and writes in hundredths, as `90/10`; or shares of any kinds,
- * as `get=5,put=3,append=2`. Throws `invalid_argument` if it is none of these.
+ * Parses a mix of operations. The text is a single kind, such as `put`, or the percentages of reads and writes, such as
+ * `90/10`, or a list of weighted kinds, such as `get=5,put=3,append=2`. Throws `invalid_argument` for anything else.
  */
 export function parseShape(text: string): Mix {
   const [, reads, writes] = /^(\d+)\/(\d+)$/.exec(text) ?? [];

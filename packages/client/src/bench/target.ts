@@ -1,13 +1,13 @@
 /**
  * The kinds of operation in a load:
  * - `put` sets `key` to `value`;
- * - `append` adds `value` to the end of what `key` holds;
- * - `cas` sets `key` to `value` if that is what it holds already, so that each one is a write that succeeds;
- * - `get` reads `key`, linearizably;
- * - `get-serializable` reads `key` from one server's own store;
- * - `txn` sets `key` to `value` if that is what it holds, reads it, and sets a second key;
- * - `range` reads a thousand keys from `key` on;
- * - `renew` renews a lease, one for each connection.
+ * - `append` appends `value` to the value of `key`;
+ * - `cas` sets `key` to `value` if it already has that value, so that every `cas` is a successful write;
+ * - `get` reads `key` linearizably;
+ * - `get-serializable` reads `key` from one server's local state;
+ * - `txn` sets `key` to `value` if it already has that value, reads it, and sets a second key;
+ * - `range` reads a thousand keys, starting at `key`;
+ * - `renew` renews a lease, of which each connection has one.
  */
 export const OPERATION_KINDS = [
   'put',
@@ -36,7 +36,7 @@ export interface Operation {
  */
 export type Done = (error: unknown) => void;
 
-/** One connection to a system under load; takes any number of operations at a time. */
+/** One connection to a system under load. It accepts any number of concurrent operations. */
 export interface LoadConnection {
   /**
    * Starts an operation. It takes a callback instead of returning a promise, to keep the load
@@ -52,8 +52,8 @@ export interface LoadConnection {
 /** A system that can be put under load: a cluster, or anything to compare it with. */
 export interface LoadTarget {
   /**
-   * Opens one more connection. Rejects if the system cannot be reached, and may reject once the
-   * signal is aborted, which does not affect an established connection.
+   * Opens one more connection. Rejects if the system cannot be reached, and may reject once the signal is aborted.
+   * Aborting the signal does not affect a connection that is already established.
    */
   open(signal?: AbortSignal): Promise<LoadConnection>;
 }

@@ -9,7 +9,10 @@ function flagsIn(help: string): string[] {
   return flags.filter((flag) => flag !== '--help').sort();
 }
 
-/** The flags of every command below `path`, by its words. A group without flags, such as `member`, is left out. */
+/**
+ * The flags of every command below `path`, keyed by the command's words. A group without flags, such as `member`, is
+ * left out.
+ */
 export async function commandsOf(path: readonly string[] = []): Promise<[string, string[]][]> {
   const [own = '', listing = ''] = (await helpOf(path)).split(/^Commands:$/m);
   const flags = flagsIn(own.split(/^Global Options:$/m)[0] ?? '');

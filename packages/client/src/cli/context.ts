@@ -23,9 +23,9 @@ export interface CommandContext {
   readonly timeoutMs: () => number | undefined;
   /** Where progress is shown. */
   readonly stderr: CliIo['stderr'];
-  /** As {@link CliIo.onInterrupt}; absent in the REPL. */
+  /** Same as {@link CliIo.onInterrupt}. Absent in the REPL. */
   readonly onInterrupt?: CliIo['onInterrupt'];
-  /** As {@link CliIo.onSignal}; in the REPL, Ctrl-C counts as SIGINT. */
+  /** Same as {@link CliIo.onSignal}. In the REPL, Ctrl-C counts as SIGINT. */
   readonly onSignal: OnSignal;
   /** False in the REPL, which keeps the terminal for itself. */
   readonly ownsTerminal: boolean;

@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
 
-/** A test demands one for each command, and has the parser read it. */
+/**
+ * The examples shown in the help. A test requires an example for each command, and checks that the parser accepts it.
+ */
 const EXAMPLES = [
   'get users/ann',
   'put users/ann admin --if-absent',

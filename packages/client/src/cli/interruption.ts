@@ -4,7 +4,7 @@ import { EXIT } from './io.ts';
 export interface Interruption {
   /** Aborted by Ctrl-C, or when the REPL cancels the command. */
   readonly signal: AbortSignal;
-  /** Gives Ctrl-C its default meaning back. */
+  /** Restores the default behaviour of Ctrl-C. */
   readonly stop: () => void;
 }
 

@@ -6,7 +6,9 @@ export interface CliIo {
   readonly stdout: Writable & { readonly isTTY?: boolean };
   readonly stderr: Writable & { readonly isTTY?: boolean };
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Calls `run` at the first Ctrl-C instead of ending the process; until the returned function is called. */
+  /**
+   * Makes the first Ctrl-C call `run` instead of ending the process. This lasts until the returned function is called.
+   */
   readonly onInterrupt?: (run: () => void) => () => void;
   /** Default: the signals of this process. */
   readonly onSignal?: OnSignal;
@@ -16,8 +18,14 @@ export interface CliIo {
 export type OnSignal = (run: (signal: NodeJS.Signals) => void) => () => void;
 
 /**
- * 0: done. 1: failed. 2: called in the wrong way. 3: the key or lease does not exist, or a condition did not hold.
- * 130: interrupted, as shells put it. Besides these, `lock` ends with the code of the command that it ran.
+ * The exit codes:
+ * - 0: success.
+ * - 1: failure.
+ * - 2: wrong usage.
+ * - 3: the key or lease does not exist, or a condition did not hold.
+ * - 130: interrupted, following the convention of shells.
+ *
+ * In addition, `lock` exits with the code of the command that it ran.
  */
 export const EXIT = { ok: 0, failed: 1, usage: 2, no: 3, interrupted: 130 } as const;
 
@@ -29,7 +37,7 @@ export class UsageError extends Error {
   readonly code = 'usage';
 }
 
-/** Input is held in memory, so an endless pipe must end in an error. */
+/** The maximum size of the input. Input is held in memory, so an endless pipe must cause an error. */
 const MAX_INPUT_BYTES = 2 ** 31;
 
 export async function readAll(input: Readable): Promise<Uint8Array> {

@@ -3,7 +3,7 @@ import { FakeServer } from '../testing/fake-server.test.support.ts';
 import { listen } from '../testing/web-socket-server.test.support.ts';
 import { runProgram, type Run, type RunOutput } from './run-program.test.support.ts';
 
-/** A server with all kinds of commands, and the command line in front of it. */
+/** A fake server that supports all kinds of commands, and a command line that is connected to it. */
 export interface KeysCli extends AsyncDisposable {
   readonly model: KeysModel;
   readonly server: FakeServer;

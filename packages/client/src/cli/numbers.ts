@@ -1,6 +1,6 @@
 import { InvalidArgumentError } from 'commander';
 
-/** Reads a whole number from 0. */
+/** Parses a whole number that is 0 or greater. */
 export function parseWhole(text: string): number {
   const number = Number(text);
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(number))
@@ -8,7 +8,7 @@ export function parseWhole(text: string): number {
   return number;
 }
 
-/** Reads a whole number from 1. */
+/** Parses a whole number that is 1 or greater. */
 export function parsePositive(text: string): number {
   const number = /^\d+$/.test(text) ? Number(text) : 0;
   if (number < 1 || !Number.isSafeInteger(number))

@@ -9,7 +9,7 @@ export function codeOf(error: unknown, printer: Printer): ExitCode {
   return printer.error(error);
 }
 
-/** The error for a command or flag that `program` does not have, worded as commander words its own. */
+/** The error for a command or flag that `program` does not have. It is worded like commander's own errors. */
 export function unknownWord(program: Command, word: string): UsageError {
   const help = program.createHelp();
   const isFlag = word.startsWith('-');
@@ -21,13 +21,14 @@ export function unknownWord(program: Command, word: string): UsageError {
   return new UsageError(`unknown ${isFlag ? 'option' : 'command'} '${word}'${advice}`);
 }
 
-/** A program that prints by way of `printer` and never ends the process. */
+/** Creates a commander program that prints through `printer`, and never exits the process. */
 export function newProgram(name: string, io: CliIo, printer: Printer): Command {
   return new Command(name)
     .exitOverride()
     .showSuggestionAfterError()
     .addHelpText('beforeAll', ({ error, command }) => {
-      // Commander answers `help` for an unknown command with the whole help, and has no other hook there.
+      // Commander responds to `help` with an unknown command by printing the whole help. This is the only hook from
+      // which to report an error instead.
       const [first, name] = command.args;
       if (error && first === 'help' && name !== undefined) throw unknownWord(command, name);
       return '';

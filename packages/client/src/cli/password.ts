@@ -28,7 +28,7 @@ function decodePassword(bytes: Uint8Array): string {
       .toString()
       .replace(/\r?\n$/, '');
   } catch {
-    // The decoder's message would show a byte of the password.
+    // Do not pass on the decoder's message, because it would show a byte of the password.
     throw new UsageError(NOT_UTF8);
   }
 }
@@ -41,7 +41,7 @@ export async function promptPassword(io: Pick<CliIo, 'stdin' | 'stderr'>, questi
     throw new UsageError(
       'a password is needed, and there is no terminal to prompt for it: set SEAWORTHY_PASSWORD',
     );
-  // Before the prompt, so that characters typed right away are not echoed.
+  // Turn off the echo before printing the prompt, so that characters which are typed right away are not echoed.
   terminal.setRawMode?.(true);
   stderr.write(question);
   let password = '';

@@ -92,7 +92,7 @@ describe('the commands', () => {
     expect(await cli('--timeout', 'soon', 'put', 'k', 'x')).toMatchObject({ code: 2 });
   });
 
-  it('take values that look like options', async () => {
+  it('accept values that look like options', async () => {
     expect(await cli('put', 'k', '--', '--json')).toMatchObject({ code: 0 });
     expect(server.store.text('k')).toBe('--json');
     expect(await cli('put', 'k', '-5')).toMatchObject({ code: 0 });
@@ -140,7 +140,7 @@ describe('the commands', () => {
     });
   });
 
-  it('show all servers', async () => {
+  it('show all servers with status', async () => {
     const endpoints = `${listening.endpoint},127.0.0.1:1`;
     const table = await run({ args: ['status'], endpoints });
     expect(table.code).toBe(0);
@@ -158,18 +158,18 @@ describe('the commands', () => {
     });
   });
 
-  it('fail when no server can be shown', async () => {
+  it('fail if status can reach no server', async () => {
     expect(await run({ args: ['status'], endpoints: '127.0.0.1:1' })).toMatchObject({ code: 1 });
   });
 
-  it('take servers from --endpoints before the environment', async () => {
+  it('prefer the servers in --endpoints to those in the environment', async () => {
     const args = ['--endpoints', `http://${listening.endpoint}`, 'put', 'k', 'v'];
     expect(await run({ args, endpoints: '127.0.0.1:1' })).toMatchObject({ code: 0 });
   });
 });
 
 describe('a failure', () => {
-  it('has its code on standard error', async () => {
+  it('is reported on standard error, with its code', async () => {
     server.onRequest = ({ reply }) => {
       reply(refusal('value_too_large'));
     };
@@ -180,7 +180,7 @@ describe('a failure', () => {
     });
   });
 
-  it('is JSON with --json', async () => {
+  it('is reported as JSON with --json', async () => {
     server.onRequest = () => undefined;
     const { code, stderr } = await cli('--json', '--timeout', '100ms', 'put', 'k', 'v');
     expect(code).toBe(1);
@@ -225,7 +225,7 @@ describe('wrong usage', () => {
     [['--timeout', '0', 'get', 'k'], /--timeout above 0/],
     [['--endpoints', 'nowhere', 'get', 'k'], /host:port/],
     [['get', ''], /at least one byte/],
-  ])('%j is reported', async (args, message) => {
+  ])('such as %j is reported', async (args, message) => {
     const { code, stdout, stderr } = await run({ args });
     expect([code, stdout]).toEqual([2, '']);
     expect(stderr).toMatch(message);
@@ -233,13 +233,13 @@ describe('wrong usage', () => {
     expect(server.received).toEqual([]);
   });
 
-  it('includes a new password that is not UTF-8', async () => {
+  it('is reported for a new password that is not UTF-8', async () => {
     const stdin = Buffer.from('geheimes W\xf6rtchen', 'latin1');
     const { code, stderr } = await run({ args: ['user', 'set', 'ada', '--password'], stdin });
     expect([code, stderr]).toEqual([2, 'error: the password is not UTF-8 (usage)\n']);
   });
 
-  it('may be a replacement character in an argument', async () => {
+  it('is only a warning if an argument contains a replacement character', async () => {
     const { code, stderr } = await cli('del', 'caf\uFFFD');
     expect([code, stderr]).toEqual([0, expect.stringMatching(/^warning: argument 2 has .*U\+FFFD/)]);
   });
@@ -250,7 +250,7 @@ describe('wrong usage', () => {
     expect(JSON.parse(stderr)).toEqual({ error: "missing required argument 'key'", code: 'usage' });
   });
 
-  it('does not include --help or --version', async () => {
+  it('is not reported for --help or --version', async () => {
     const help = await cli('--help');
     expect(help.code).toBe(0);
     expect(help.stdout).toContain('Exit codes');
@@ -265,7 +265,7 @@ describe('wrong usage', () => {
 describe('the prompt, fed from a pipe', () => {
   const repl = (...lines: string[]) => run({ args: [], stdin: lines.join('\n') });
 
-  it('carries out one command a line', async () => {
+  it('runs one command per line', async () => {
     const { code, stdout, stderr } = await repl(
       '# a comment',
       '',
@@ -303,14 +303,14 @@ describe('the prompt, fed from a pipe', () => {
     expect(code).toBe(2);
   });
 
-  it('refuses a line that is not UTF-8, and suggests a command', async () => {
+  it('refuses a line that is not UTF-8, and suggests a correction for a misspelt command', async () => {
     const stdin = Buffer.from('\xef\xbb\xbfput j {"a":1}\r\n# it\'s\r\nput k caf\xe9\r\ngte j\r\n', 'latin1');
     const { code, stderr } = await run({ args: [], stdin });
     expect([code, server.store.text('j'), server.calls.length]).toEqual([2, '{"a":1}', 1]);
     expect(stderr).toMatch(/^error: line 3: the byte 0xE9 .*\n.*Did you mean get\?/);
   });
 
-  it('stops at exit', async () => {
+  it('stops at the command exit', async () => {
     expect(await repl('put k v', 'exit', 'put k w')).toMatchObject({ code: 0, stdout: 'ok, revision 1\n' });
     expect(await repl('quit', 'put k w')).toMatchObject({ code: 0, stdout: '' });
     expect(server.store.text('k')).toBe('v');

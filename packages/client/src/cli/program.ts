@@ -75,7 +75,8 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
     exit: (code) => (exitCode = code),
   });
   addCompletion(program, (text) => printer.text(text));
-  // Lets an unknown command reach the hook, instead of commander's errors about its arguments and flags.
+  // This lets an unknown command reach the hook above. Otherwise commander would complain about its arguments and flags
+  // first.
   program
     .allowExcessArguments()
     .allowUnknownOption()
@@ -94,7 +95,7 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   }
 }
 
-/** Arguments after `--` belong to a subprocess. */
+/** The arguments before `--`. The rest belong to a subprocess. */
 function optionsIn(args: readonly string[]): readonly string[] {
   const end = args.indexOf('--');
   return end < 0 ? args : args.slice(0, end);
@@ -144,7 +145,7 @@ function globalProgram(io: CliIo, printer: Printer): Command {
 declare const SEAWORTHY_VERSION: string | undefined;
 
 function version(): string {
-  // The bundle in the image has no manifest beside it.
+  // The bundle in the container image has no package.json beside it, so its version is compiled in.
   if (typeof SEAWORTHY_VERSION === 'string') return SEAWORTHY_VERSION;
   const file = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
   return (JSON.parse(file) as { version: string }).version;

@@ -13,7 +13,9 @@ export interface ShrinkSearch<Plan extends ClusterPlan> {
 }
 
 export interface ShrinkPlanOptions<Plan extends ClusterPlan> {
-  /** Tries simpler values for the user's part of the plan. Called once in every pass. */
+  /**
+   * Tries simpler values for the fields that the caller has added to the plan. Called once in every pass of the search.
+   */
   readonly simplify?: (search: ShrinkSearch<Plan>) => Promise<void>;
   /** The most runs to spend. Default 200. */
   readonly maxRuns?: number;
@@ -24,7 +26,7 @@ export interface ShrunkPlan<Plan extends ClusterPlan> {
   readonly plan: Plan;
   readonly violation: Violation;
   readonly traceHash: string;
-  /** Runs that were spent. */
+  /** The number of runs that were spent on shrinking. */
   readonly runs: number;
   /** Whether shrinking reached a minimum before it used up its runs. */
   readonly complete: boolean;
@@ -37,9 +39,9 @@ const PERFECT: Pick<LinkQuality, 'loss' | 'duplication' | 'reordering'> = {
 };
 
 /**
- * Makes the plan of a failing run shorter for as long as it violates the same property, by delta debugging (Zeller and
- * Hildebrandt, 2002): leaves faults out, then shortens those that remain, and takes away clients, nodes, load and time.
- * The same failure gives the same shorter plan.
+ * Shrinks the plan of a failing run by delta debugging (Zeller and Hildebrandt, 2002), keeping only the changes after
+ * which it still violates the same property. It removes faults, shortens the remaining ones, and reduces clients,
+ * nodes, load and duration. The same failure always gives the same result.
  */
 export async function shrinkPlan<Plan extends ClusterPlan>(
   failure: ClusterRunResult<Plan>,
@@ -141,7 +143,10 @@ class Shrinker<Plan extends ClusterPlan> implements ShrinkSearch<Plan> {
       if (!(await this.stillFails({ operationsPerSecond: rate }))) break;
   }
 
-  /** The smallest number that still fails, tried from 1 upwards, as small ones run fastest. */
+  /**
+   * Reduces a field to the smallest value with which the plan still fails. Values are tried from 1 upwards, because
+   * small plans run fastest.
+   */
   async #least(name: 'size' | 'clients' | 'keys'): Promise<void> {
     for (let value = 1; value < this.plan[name]; value++)
       if (await this.stillFails({ [name]: value })) return;
@@ -157,7 +162,7 @@ class Shrinker<Plan extends ClusterPlan> implements ShrinkSearch<Plan> {
     }
   }
 
-  /** Tries a fault that hits several nodes with fewer targets. */
+  /** For a fault that hits several nodes, tries to remove some of its targets. */
   async #isolateFewer(position: number): Promise<void> {
     for (let target = 0; ;) {
       const fault = this.plan.faults[position] as Fault;
@@ -180,7 +185,7 @@ function shorten(fault: Fault): Fault | null {
   return { ...fault, forMs: Math.floor(fault.forMs / 2) };
 }
 
-/** The fault without one of several targets; null when there are no more to leave out. */
+/** Returns the fault without its target at `position`. Returns null if no further target can be removed. */
 function withoutTarget(fault: Fault, position: number): Fault | null {
   const without = <Item>(items: readonly Item[]): Item[] => items.filter((_, at) => at !== position);
   switch (fault.type) {

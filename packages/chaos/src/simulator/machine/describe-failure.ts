@@ -4,15 +4,18 @@ import { FILES_ADVICE } from './checks/guarded-machine.ts';
 import type { MachineRun } from './run-plan.ts';
 
 const SHOWN_CALLS = 20;
-/** Properties that a mistake of the clients can violate. */
+/** The properties that a mistake in the clients can violate. */
 const OF_CLIENTS: ReadonlySet<string> = new Set(['invariant', 'assertion', 'at-end', 'linearizability']);
-/** Properties that state machines violate if they share their files. */
+/** The properties that are violated if several state machines share their files. */
 const OF_FILES: ReadonlySet<string> = new Set(['state-machine', 'snapshot', 'divergence', 'batching']);
 
 const QUIET_HINT =
   'This run has a quiet time, in which the clients pause and all clocks jump ahead. If your checks assume that nothing expires, lower maxQuietMs.';
 
-/** The message of a `SimulationError`: what is wrong, likely causes, how to replay it, and what led to it. */
+/**
+ * Builds the message of a `SimulationError`. It says what is wrong, lists likely causes, explains how to replay the
+ * run, and shows the events that led to the failure.
+ */
 export function describeFailure(
   { plan, seen, quietTimes, hasRealIo, hasStalled }: MachineRun,
   violation: Violation,

@@ -3,13 +3,16 @@ import { z } from 'zod';
 
 import { ms } from '../engine/plan-schema.ts';
 
-/** What happens to the whole cluster in a run, beside the faults of single members. */
+/** An event that affects the whole cluster, as opposed to a fault of a single member. */
 export type ClusterEvent =
   /** The clients pause, and all clocks advance by `forMs`. */
   | { readonly type: 'quiet'; readonly atMs: number; readonly forMs: number }
-  /** A new cluster is made of a backup or of one member's disk. Nothing that was committed is lost. */
+  /** A new cluster is created from a backup, or from one member's disk. Nothing that was committed is lost. */
   | { readonly type: 'restore' | 'recover'; readonly atMs: number }
-  /** A backup or a copy of a disk is kept, and makes a new cluster after all other checks. Later commands are lost. */
+  /**
+   * A backup or a copy of a disk is set aside. After all other checks, a new cluster is created from it, which loses
+   * all later commands.
+   */
   | { readonly type: 'keep-backup' | 'keep-disk'; readonly atMs: number };
 
 export const clusterEvent: z.ZodType<ClusterEvent> = z.union([
@@ -18,11 +21,12 @@ export const clusterEvent: z.ZodType<ClusterEvent> = z.union([
 ]);
 
 /**
- * These times exceed, in turn, how long a member trusts its reading of the other members' clocks, an hour, and a day.
+ * The lengths of quiet periods. The first exceeds the time for which a member trusts its estimate of the other members'
+ * clocks. The second exceeds an hour, and the third a day.
  */
 const QUIET_MS = [90_000, 7_200_000, 172_800_000];
 
-/** Any three seeds in a row have every kind of event. */
+/** Draws the events of a run. Any three consecutive seeds together include every kind of event. */
 export function chooseEvents(
   seed: number,
   random: SeededRandom,

@@ -7,7 +7,7 @@ import { simulate } from '../index.ts';
 import { addOne, ByteCounter, Counter, counterModel, Hidden } from './machines.test.support.ts';
 import { chooseMachinePlan } from './plan.ts';
 
-/** What fails here is a bug of the simulator, or of `startReplica`. */
+/** Returns consecutive seeds. Any failure in this file is a bug in the simulator or in `startReplica`. */
 const seedsFrom = (first: number, length: number): number[] => Array.from({ length }, (_, at) => first + at);
 
 it('a counter passes if its clients retry until they know the outcome', async () => {
@@ -39,7 +39,7 @@ it('a counter passes if its clients retry until they know the outcome', async ()
 });
 
 it.each([false, true])(
-  'finds nothing in a binary state machine (snapshot in parts: %s)',
+  'a correct binary state machine passes (snapshot in parts: %s)',
   async (hasParts) => {
     await simulate({
       stateMachine: () => new ByteCounter(hasParts),
@@ -53,7 +53,7 @@ it.each([false, true])(
   },
 );
 
-it('equal states with different bytes pass, and so does a query that chooses at random', async () => {
+it('a state machine passes if equal states serialize to different bytes, or if a query chooses a key at random', async () => {
   await simulate({
     stateMachine: () => new Hidden(),
     workload: async ({ replica, random }) => {
@@ -88,7 +88,7 @@ it('a digest is compared instead of a JSON snapshot that differs between equal s
   });
 });
 
-it('undefined properties pass, although a restore changes their order', async () => {
+it('a state with undefined properties passes, although a restore changes the order of its properties', async () => {
   interface Job {
     worker?: string | undefined;
     readonly id: number;
@@ -112,7 +112,7 @@ it('undefined properties pass, although a restore changes their order', async ()
   });
 });
 
-it('a scheduler that proposes within its term passes', async () => {
+it('a scheduler that proposes only during its own term as leader passes', async () => {
   const terms = new Set<number>();
   await simulate({
     stateMachine: () => new Counter(),
@@ -122,7 +122,7 @@ it('a scheduler that proposes within its term passes', async () => {
         replicas.map((replica) =>
           replica.whileLeader(async ({ term, signal, propose }) => {
             terms.add(term);
-            // Nothing but its own commands may change the state during a term.
+            // During a term, only this leader's own commands may change the state.
             for (let { value } = replica.stateMachine; !signal.aborted; await sleep(10))
               assert.equal(await propose(1), ++value);
           }),
@@ -154,7 +154,7 @@ it('an upgrade that adds a command at a new level passes', async () => {
   expect(resets).toBeGreaterThan(0);
 });
 
-it('a client that reuses its buffer while the member is paused passes', async () => {
+it('simulate() passes a client that reuses its command buffer while the member is paused', async () => {
   const faults = [1_500, 2_000, 2_500].map((atMs) => ({ type: 'pause', atMs, forMs: 200, node: 'follower' }));
   await simulate({
     stateMachine: () => new ByteCounter(false),

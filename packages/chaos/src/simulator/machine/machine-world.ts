@@ -18,42 +18,45 @@ import type { Settings } from './options.ts';
 import type { MachinePlan } from './plan.ts';
 import { hasParts, RealWork } from './real-work.ts';
 
-/** One start of a member. */
+/** One process of a member, from its start until it ends. */
 export interface ReplicaProcess extends SimulatedProcess {
   readonly replica: Replica<AnyStateMachine>;
   readonly machine: MemberMachine;
-  /** The newest level that it knows, if it runs the previous release. */
+  /** If the process runs the previous release: the newest level that this release knows. Otherwise null. */
   readonly oldLevel: number | null;
   /** Called when the process has ended. */
   readonly onEnd: Set<() => void>;
 }
 
-/** Often enough that a run has several comparisons of digests. */
+/** The interval between digest comparisons. It is short enough for a run to have several. */
 const COMPARE_EVERY_MS = 2_000;
 const UPGRADE_DOWN_MS = 100;
-/** What the clocks of simulated nodes show at first. A restore takes its indexes from the clock only in later years. */
+/**
+ * The initial time on the clocks of simulated nodes. This world moves the clocks forward from it, because a restore
+ * derives its indexes from the clock only in later years.
+ */
 const NODES_EPOCH_MS = 1_700_000_000_000;
-/** Before a quiet time, the clients begin no round for this long, so that most of their calls end. */
+/** For this long before a quiet period, the clients start no new round, so that most of their calls can finish. */
 const REST_MS = 300;
 
 /** The world in which every node runs a replica of the user's state machine. */
 export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   readonly guards: Guards;
-  /** The error that showed the violation, if one did. */
+  /** The error that revealed the violation, if any. */
   cause: unknown;
   restores = 0;
   quietTimes = 0;
-  /** The new clusters that were made of a backup or a disk. */
+  /** The number of new clusters that were created from a backup or a disk. */
   rebuilds = 0;
   /** No client begins a round before this time. */
   restsUntilMs = 0;
-  /** The highest index and term that any member has reached, also in an earlier cluster. */
+  /** The highest index and term that any member has reached, including members of earlier clusters. */
   highestIndex = 0;
   highestTerm = 0;
   readonly rightClock = new ComputerClock(this.scheduler, EPOCH_MS);
-  /** Set once the guards are off for good. */
+  /** Set once the guards have been removed permanently. */
   isOver = false;
-  /** Set if a `snapshot()` or `restore()` has not ended. */
+  /** Set if a `snapshot()` or `restore()` did not finish in time. */
   hasStalled = false;
   readonly #settings: Settings;
   readonly #context: MachineContext;
@@ -104,18 +107,21 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
     if (settings.upgradeFrom !== undefined) this.#scheduleUpgrades();
   }
 
-  /** Made at its first use, under the guards. Throws if the state machine does, after reporting that. */
+  /**
+   * The reference is created on first use, under the guards. If the state machine throws, the error is reported and
+   * then rethrown.
+   */
   get reference(): Reference {
     const { stateMachine: make, invariants = {} } = this.#settings;
     return (this.#reference ??= new Reference({ ...this.#context, make, invariants }));
   }
 
-  /** The commands that were applied. */
+  /** The number of commands that were applied. */
   get commands(): number {
     return this.#reference?.commands ?? 0;
   }
 
-  /** The commands that were applied since the last quiet time or rebuild. */
+  /** The number of commands that were applied since the last quiet period or rebuild. */
   get commandsSinceEvent(): number {
     return this.commands - this.#commandsAtEvent;
   }
@@ -130,8 +136,9 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   }
 
   /**
-   * Pauses the clients, and then advances all clocks. A state machine sees only a period without commands. Simulating
-   * the heartbeats of that period would take minutes of real time for each day.
+   * Simulates a quiet period by pausing the clients and then advancing all clocks. To a state machine, this looks like
+   * a period without commands. Simulating the heartbeats of that period would take minutes of real time for each
+   * simulated day.
    */
   keepQuiet(forMs: number): void {
     this.restsUntilMs = this.scheduler.nowMs + REST_MS;
@@ -143,7 +150,10 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
     });
   }
 
-  /** Call when all members are down, and `host` is about to found a cluster whose log does not continue theirs. */
+  /**
+   * Call this when all members are down, and `host` is about to found a new cluster whose log does not continue the old
+   * log.
+   */
   beginCluster(host: string): void {
     this.note(`${host} begins a new cluster`);
     this.replaceChecker(new SafetyChecker());
@@ -151,13 +161,13 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
     this.#commandsAtEvent = this.commands;
   }
 
-  /** Requires that no two calls of `openSession` give the same id, also in different clusters. */
+  /** Checks that no two calls of `openSession` return the same id, even in different clusters. */
   seeSession(id: number): void {
     if (this.#sessions.has(id)) this.fail('number-reused', `The session id ${id} was given out twice.`);
     this.#sessions.add(id);
   }
 
-  /** A new state machine for the member on `host`, which is compared with the reference. */
+  /** Creates a state machine for the member on `host`. That state machine is compared with the reference. */
   checkedMachine(host: string): MemberMachine {
     const { stateMachine, upgradeFrom = stateMachine } = this.#settings;
     const isOld = this.#old.has(host);
@@ -173,7 +183,7 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
     });
   }
 
-  /** A new state machine for a log that the reference has not followed. */
+  /** Creates a state machine that is not compared with the reference, for a log that the reference has not applied. */
   uncheckedMachine(): AnyStateMachine {
     const { user, isBinary, takesBatches } = new GuardedMachine(this.#settings.stateMachine, this.#context);
     if (!isBinary) return user;

@@ -23,7 +23,7 @@ export class Counter {
   }
 }
 
-/** Adds the first byte of each command. Its snapshot comes at once, or in parts. */
+/** A counter that adds the first byte of each command. It returns its snapshot either whole or in parts. */
 export class ByteCounter {
   #value = 0;
   readonly #hasParts: boolean;
@@ -57,7 +57,10 @@ interface Sums {
   highest: number;
 }
 
-/** Adds the first byte of each command. Nothing of its state is visible, and its snapshot is `v8.serialize`. */
+/**
+ * A counter that adds the first byte of each command. All its state is private, and its snapshot is the output of
+ * `v8.serialize`.
+ */
 export class Hidden {
   #sums: Sums = { total: 0, highest: 0 };
   /** This counter imitates anything that makes equal states serialize to different bytes. */
@@ -75,7 +78,7 @@ export class Hidden {
   apply(entries: readonly (Entry & ApplyContext)[]): unknown[] {
     return entries.map(({ data }) => {
       const [amount = 0] = data;
-      // The bytes are the state machine's own.
+      // The state machine owns these bytes, so it may overwrite them.
       data.fill(0);
       this.#sums.highest = Math.max(this.#sums.highest, amount);
       return (this.#sums.total += amount);
@@ -112,7 +115,10 @@ export async function addOne({ replica }: SimulatedClient<Counter>): Promise<voi
   await replica().propose(1);
 }
 
-/** The error of the first of ten short runs that fails. It is not shrunk, which would take most of a test's time. */
+/**
+ * Performs up to ten short runs, and returns the error of the first that fails. The failure is not shrunk, because that
+ * would take most of a test's time.
+ */
 export async function failureOf<Machine extends AnyStateMachine, Shared = undefined>(
   options: Omit<SimulationOptions<Machine, Shared>, 'seeds'>,
 ): Promise<SimulationError> {

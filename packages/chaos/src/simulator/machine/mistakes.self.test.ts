@@ -54,7 +54,7 @@ describe('a state machine', () => {
     expect(message).toMatch(new RegExp(HERE));
   });
 
-  it('may use UTC and a named locale, and anything without guards', async () => {
+  it('may use UTC and an explicit locale, and may use anything if the guards are off', async () => {
     const harmless = (): unknown => [
       new Date('2020-01-01T00:00Z').getUTCHours(),
       ['2020-01-05', 'Jan 5 2020 UTC', '5 Jan 2020 10:00 +0100', 'never'].map(Date.parse),
@@ -75,7 +75,7 @@ describe('a state machine', () => {
     ['an instance of Counter', new Counter()],
     ['an instance of Map', new Map()],
     ['Infinity', Infinity],
-  ])('whose snapshot comes to hold %s is reported with its path', async (what, extra) => {
+  ])('whose snapshot later contains %s is reported, with the path of that value', async (what, extra) => {
     class Holding extends Counter {
       override snapshot(): { value: number; extra: unknown } {
         return { value: this.value, extra: this.value > 0 ? extra : null };
@@ -85,7 +85,7 @@ describe('a state machine', () => {
     expect(message).toContain(`snapshot cannot be stored: snapshot().extra is ${what}, which JSON`);
   });
 
-  it('whose result is not JSON is reported, although the workload catches every error', async () => {
+  it('whose result is not JSON is reported, even if the workload catches every error', async () => {
     const { message } = await failureOf({
       stateMachine: () => Object.assign(new Counter(), { apply: () => NaN }),
       workload: (client) => addOne(client).catch(() => undefined),
@@ -93,7 +93,7 @@ describe('a state machine', () => {
     expect(message).toMatch(/no usable result for the command 1 at index \d+: result is NaN/);
   });
 
-  it('that throws only after a restore is reported with that cause', async () => {
+  it('that throws only after a restore is reported, and the message blames the restore', async () => {
     class Fragile extends Counter {
       #isRestored = false;
       override apply(amount: number): number {
@@ -109,7 +109,7 @@ describe('a state machine', () => {
     expect(message).toContain('It does so only after restore()');
   });
 
-  it('that shares an object with the others is reported with its path', async () => {
+  it('that shares an object with other instances is reported, with the path of that object', async () => {
     const empty = { amounts: [] as number[] };
     class Sharing extends Counter {
       readonly state = { ...empty };
@@ -126,7 +126,7 @@ describe('a state machine', () => {
     expect(message).toMatch(/^An invariant changed the state .* stateMachine.value was 0, and is 1/);
   });
 
-  it('whose snapshot forgets a field is reported with its path, unless that is ignored', async () => {
+  it("whose snapshot omits a field is reported with the field's path, unless the field is in ignoreFields", async () => {
     class Forgetful extends Counter {
       readonly seen = new Map<number, boolean>();
       override apply(amount: number): number {
@@ -152,7 +152,7 @@ describe('a state machine', () => {
     expect(message).toMatch(/the result is 1 instead of 2\. .* #private field/);
   });
 
-  it('whose bytes forget what only a read or the digest shows is reported', async () => {
+  it('whose binary snapshot omits state that only a read or the digest reveals is reported', async () => {
     const forgetful = (): Hidden => new Hidden({ forgets: true });
     const byRead = await failureOf({
       stateMachine: forgetful,
@@ -175,7 +175,7 @@ describe('a state machine', () => {
   it.each<[string, (machine: Hidden, entries: readonly (Entry & ApplyContext)[]) => unknown]>([
     ['come from the first entry of a batch', (_, [first]) => first?.index],
     ['are changed by later entries', ({ sums }) => sums],
-  ])('whose results %s is reported', async (_, resultOf) => {
+  ])('is reported if its results %s', async (_, resultOf) => {
     class Batching extends Hidden {
       readonly takesBatches = true;
 
@@ -216,7 +216,7 @@ describe('a state machine', () => {
     ).rejects.toThrow(/apply\(\) threw .* out of range/);
   });
 
-  it('whose order of iteration changes through a snapshot is reported only if that matters', async () => {
+  it('whose iteration order changes after a restore is reported only if that order affects a result', async () => {
     const machine = (matters: boolean) => () => ({
       items: new Map<string, number>(),
       apply(key: number): unknown {
@@ -250,7 +250,7 @@ describe('a state machine', () => {
     expect(message).toContain('restore() must replace the whole state');
   });
 
-  it('whose snapshot looks at the state only after it has waited is reported', async () => {
+  it('whose snapshot reads the state only after an await is reported', async () => {
     class Late extends ByteCounter {
       override async *snapshot(): AsyncIterable<Uint8Array> {
         await Promise.resolve();
@@ -264,7 +264,7 @@ describe('a state machine', () => {
     expect(property).toBe('snapshot');
   });
 
-  it('whose new release has no default for a new field is reported with that cause', async () => {
+  it('whose new release has no default for a new field is reported, and the message names that cause', async () => {
     class Extended extends Counter {
       resets = 0;
       override snapshot(): { value: number; resets: number } {
@@ -279,7 +279,7 @@ describe('a state machine', () => {
     expect(message).toContain('is nothing instead of 0. The snapshot may be of the previous release');
   });
 
-  it('whose previous release gets a new command is reported with that cause', async () => {
+  it('whose previous release receives a new kind of command is reported, and the message names that cause', async () => {
     const { message } = await failureOf({ ...counter, upgradeFrom: doing(() => assert.fail('unknown')) });
     expect(message).toContain(
       'This member runs the previous release. Propose a new kind of command with the level',
@@ -312,7 +312,7 @@ describe('a workload', () => {
     );
   });
 
-  it('that retries without a session is reported, with that cause', async () => {
+  it('that retries without a session is reported, and the message names that cause', async () => {
     const { property, message } = await failureOf({
       stateMachine: () => new Counter(),
       shared: () => ({ asked: 0 }),
@@ -341,7 +341,7 @@ describe('a workload', () => {
     expect(message).toMatch(/Likely cause: Client \d proposed 1 .* its own record\(\)/);
   });
 
-  it('that reads the local copy is reported, with that cause', async () => {
+  it("that reads a member's local state directly is reported, and the message names that cause", async () => {
     const { property, message } = await failureOf({
       ...counter,
       model: counterModel,
@@ -379,7 +379,7 @@ describe('a workload', () => {
   });
 });
 
-it('shrinks a failure to what it needs, and replays it by seed and by plan', async () => {
+it('simulate() shrinks a failing run to a minimal one, which can be replayed by its seed or by its plan', async () => {
   const options = {
     ...counter,
     invariants: { 'stays small': ({ value }: Counter) => value < 3 },

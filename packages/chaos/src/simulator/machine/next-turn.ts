@@ -1,6 +1,9 @@
 import { MessageChannel } from 'node:worker_threads';
 
-/** Resolves in a turn of the event loop of its own. Not by `setImmediate`, which may be a fake before this module loads. */
+/**
+ * Resolves in a fresh turn of the event loop. It does not use `setImmediate`, which a test may have replaced with a
+ * fake even before this module was loaded.
+ */
 export function nextTurn(): Promise<void> {
   const { port1, port2 } = new MessageChannel();
   return new Promise((resolve) => {

@@ -9,14 +9,14 @@ import { chooseEvents, clusterEvent, type ClusterEvent } from './events.ts';
 
 /** Everything that makes up a run of a user's state machine. */
 export interface MachinePlan extends ClusterPlan {
-  /** The chance that a client stops waiting for a proposal that is on its way. */
+  /** The chance that a client stops waiting for a proposal that has already been sent. */
   readonly answerLoss: number;
-  /** The most rounds of each client. */
+  /** The maximum number of rounds for each client. */
   readonly rounds: number;
   readonly events: readonly ClusterEvent[];
 }
 
-/** How many times more frequent faults are than in the store's runs, which last a minute. */
+/** How many times more frequent faults are here than in the store's simulations, whose runs last a minute. */
 const DENSITY = 2;
 /** The time without faults at the start and at the end of the general plans. */
 const QUIET_START_MS = 2_000;
@@ -25,7 +25,10 @@ const FIRST_FAULT_MS = 1_000;
 /** On worse links, a run of a few seconds would get hardly any command through. */
 const WORST_LINK = { maxDelayMs: 20, loss: 0.03 };
 const MAX_ROUNDS = 1_000_000;
-/** Mistakes that a member refuses before its state machine sees anything of them. */
+/**
+ * The operator mistakes that these plans omit. A member refuses to run after such a mistake, before its state machine
+ * is affected.
+ */
 const LEFT_OUT: ReadonlySet<Fault['type']> = new Set(['old-disk', 'copied-disk', 'wrong-list']);
 
 const LOSES_DISK: ReadonlySet<Fault['type']> = new Set([
@@ -35,7 +38,7 @@ const LOSES_DISK: ReadonlySet<Fault['type']> = new Set([
   'misdirected-write',
 ]);
 
-/** The one way in which a replica joins. */
+/** The only way of joining that replicas support. */
 const JOIN = { as: 'voter', invited: false, replaces: null } as const;
 
 const schema = clusterPlan.extend({
@@ -111,9 +114,9 @@ export function chooseMachinePlan(
 }
 
 /**
- * Whether a plan may have this fault together with a restore or recovery at `atMs`. The new cluster consists of the
- * original founders, so the members must not change. It grows from a single voter, so losing any disk may cost it its
- * majority, even if that disk belonged to a learner when it was damaged.
+ * Whether a plan may contain this fault together with a restore or recovery at `atMs`. The new cluster consists of the
+ * original founders, so the membership must not change. The new cluster also grows from a single voter, so the loss of
+ * any disk may cost it its majority. That is true even if the disk belonged to a learner when it was damaged.
  */
 function allowsRebuild(fault: Fault, atMs: number): boolean {
   if (fault.type === 'join' || (fault.type === 'member' && fault.change !== 'lead')) return false;

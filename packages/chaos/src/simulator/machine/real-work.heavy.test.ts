@@ -62,7 +62,7 @@ it('a snapshot generator may yield to the event loop', async () => {
   });
 });
 
-it('a machine without batches may return its own state as a result', async () => {
+it('a state machine that does not take batches may return its own state as a result', async () => {
   class Own extends Total {
     override apply(entries: readonly unknown[]): unknown[] {
       const state = { total: 0 };

@@ -16,14 +16,14 @@ export interface RealWorkOptions {
 
 interface Job {
   readonly method: string;
-  /** Never rejects. */
+  /** Performs the work, and never rejects. */
   readonly run: () => Promise<void>;
 }
 
 /**
- * Runs the asynchronous methods of binary state machines, which may wait for real files. Virtual time stands still
- * meanwhile, they run one after the other, and the simulation learns their results afterwards. So a seed replays exactly,
- * however long the files take.
+ * Runs the asynchronous methods of binary state machines, which may wait for real files. The methods run one at a time
+ * while virtual time is stopped, and the simulation receives their results only afterwards. A seed therefore replays
+ * exactly, no matter how long the file operations take.
  */
 export class RealWork {
   /** Whether any work has waited for something outside the simulation. */
@@ -52,12 +52,13 @@ export class RealWork {
   }
 
   /**
-   * Asks for the first part of a snapshot now, as a replica does, since an `async *snapshot()` copies its state only then.
-   * The returned function reads the others.
+   * Requests the first part of a snapshot immediately, as a replica does. That is necessary because an `async
+   * *snapshot()` copies its state only when its first part is requested. The returned function reads the remaining
+   * parts.
    */
   beginReading(snapshot: AsyncIterable<Uint8Array>): () => Promise<Uint8Array[]> {
     const iterator = snapshot[Symbol.asyncIterator]();
-    // The state machine may reuse the memory of a part.
+    // Copy each part, because the state machine may reuse its memory.
     const next = async (): Promise<Uint8Array | null> => {
       const step = await iterator.next();
       return step.done === true
@@ -113,7 +114,7 @@ export class RealWork {
     await settlePromises();
     if (seen.hasEnded) return true;
     this.hasWaited = true;
-    // Other code of the process runs while Node's event loop does.
+    // Remove the guards, because other code in this process can run while we wait on Node's event loop.
     this.#options.guards.remove();
     return await new Promise((resolve) => {
       const timer = setTimeout(() => resolve(false), LIMIT_MS);

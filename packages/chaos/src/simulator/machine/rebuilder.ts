@@ -18,21 +18,21 @@ import type { ClusterEvent } from './events.ts';
 import type { MachineWorld, ReplicaProcess } from './machine-world.ts';
 
 type Node = SimulatedNode<ReplicaProcess>;
-/** What a new cluster is made of, and the member that founds it. */
+/** The data from which a new cluster is created, and the member that founds that cluster. */
 type Source = { readonly node: Node } & (
   { readonly backup: Uint8Array } | { readonly disk: SimulatedFileSystem }
 );
 
-/** The operator tries again after this long, until the cluster is in a state that allows the event. */
+/** The interval at which the operator retries an event, until the cluster is in a state that allows it. */
 const AGAIN_MS = 50;
 const BACKUP_MS = 500;
-/** The last messages of the old cluster have arrived by then. */
+/** The outage between two clusters. The last messages from the old cluster arrive within this time. */
 const OUTAGE_MS = 50;
 const START_MS = 30_000;
 
 /** Takes backups, and replaces the cluster by a restored or recovered one at the same addresses. */
 export class Rebuilder {
-  /** The events that have begun, and are not over. */
+  /** The number of events that have begun but not yet finished. */
   pending = 0;
   readonly #world: MachineWorld;
   #kept: Source | null = null;
@@ -56,7 +56,7 @@ export class Rebuilder {
     attempt();
   }
 
-  /** Begins nothing more, and lets a rebuild that is under way end. */
+  /** Starts no further events, and waits for a rebuild that is in progress to finish. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     if (!this.#isBusy) return;
@@ -64,8 +64,9 @@ export class Rebuilder {
   }
 
   /**
-   * Makes a new cluster of the old data that were kept, and requires that it reuses no index, term or session id.
-   * The checks of the user must be over, since they do not expect acknowledged commands to be lost.
+   * Creates a new cluster from the old data that was set aside, and checks that this cluster reuses no index, term or
+   * session id. The user's checks must have finished by then, because they do not expect acknowledged commands to be
+   * lost.
    */
   async loseCommands(): Promise<void> {
     const [world, source] = [this.#world, this.#kept];
@@ -101,7 +102,8 @@ export class Rebuilder {
     const commit = this.#committed();
     const node = world.leader;
     if (commit === null || node === undefined) return false;
-    // Also before a recovery: that ends the sessions of commands after the last snapshot, which clients would notice.
+    // Take a backup before a recovery too. A recovery ends the sessions that were used by commands after the last
+    // snapshot, and clients would notice that.
     const backup = type === 'keep-disk' ? null : await this.#backUp(node).catch(() => undefined);
     if (backup === undefined) return false;
     const source =
@@ -113,8 +115,9 @@ export class Rebuilder {
   }
 
   /**
-   * The commit index of the cluster, if its leader has all of that on a sound disk. Null also during an upgrade: a new
-   * cluster of one member would raise the level, and so shut out the previous release.
+   * The cluster's commit index, provided that the leader has committed its whole log and stored it on an intact disk.
+   * Otherwise null. It is also null during an upgrade, because a new cluster with a single member would raise the
+   * level, and so lock out the previous release.
    */
   #committed(): number | null {
     const { leader, highestTerm, isUpgrading } = this.#world;
@@ -133,7 +136,10 @@ export class Rebuilder {
     });
   }
 
-  /** Ends all members, and starts those in `starting` again: the founder with the new data, and the others empty. */
+  /**
+   * Stops all members, and restarts those in `starting`. The founder starts with the new data, and the others with
+   * empty disks.
+   */
   async #rebuild(source: Source, starting: readonly Node[], machine: () => AnyStateMachine): Promise<void> {
     const world = this.#world;
     const endAll = (): void => {

@@ -25,10 +25,16 @@ export interface MachineRun extends ClusterRunResult<MachinePlan> {
   readonly hasRealIo: boolean;
 }
 
-/** A round must end within this time after the faults, or after the sleep that it was in then. */
+/**
+ * The time limit for a client's last round. It counts from the end of the faults or, if the client was asleep at that
+ * time, from the end of that sleep.
+ */
 const LAST_ROUND_MS = 30_000;
 const MAX_SLEEP_MS = 600_000;
-/** How many commands should follow the last event of a run, and how long it waits for them after its faults. */
+/**
+ * How many commands should be applied after the last event of a run, and how long the run waits for them once its
+ * faults are over.
+ */
 const COMMANDS_AFTER_EVENT = 10;
 const AFTER_EVENT_MS = 3_000;
 const PROBE_MS = 1_000;
@@ -36,7 +42,7 @@ const PROBE_AGAIN_MS = 50;
 
 /** Runs one plan to its end or to its first violation. */
 export async function runPlan(plan: MachinePlan, settings: Settings): Promise<MachineRun> {
-  // From a turn of the event loop of its own, the run has the thread to itself until it yields.
+  // Start in a fresh turn of the event loop, so that no other code runs until this run yields.
   await nextTurn();
   const world = new MachineWorld(plan, settings);
   const load = new WorkloadRun(world, settings);
@@ -119,7 +125,7 @@ class WorkloadRun implements SimulatedLoad {
         `The workload has not ended ${LAST_ROUND_MS / 1_000} s of virtual time after the faults. The workload is called repeatedly, so it needs no loop. If it has a loop, that loop must end when isRunning() is false.`,
       );
     else if (clients.some(({ isBusy }) => isBusy)) world.fail('workload', REAL_WAIT);
-    // Again, for the commands of the last rounds.
+    // Converge again, so that the commands of the last rounds are applied everywhere.
     await converge(world, () => null);
     this.#whyUndecided = this.#check();
     await this.#rebuilder.loseCommands();
@@ -130,8 +136,8 @@ class WorkloadRun implements SimulatedLoad {
   }
 
   /**
-   * Faults may have kept an event from happening, or every command after it from being applied. In that case, the
-   * faults are healed and the clients continue.
+   * Makes sure that the events happen, and that commands follow them. Faults may have prevented an event, or all
+   * commands after it. In that case, the faults are healed and the clients continue.
    */
   async #followEvents(faults: FaultInjector): Promise<void> {
     const world = this.#world;
@@ -171,7 +177,10 @@ class WorkloadRun implements SimulatedLoad {
     this.#world.guards.remove();
   }
 
-  /** Opening a session is a write that the user's state machine does not see. */
+  /**
+   * Tests that the cluster accepts a write by opening a session, because the user's state machine does not see that
+   * write.
+   */
   #probe(done: () => void): void {
     const { leader, scheduler } = this.#world;
     const again = (): void => void scheduler.schedule(PROBE_AGAIN_MS, () => this.#probe(done));

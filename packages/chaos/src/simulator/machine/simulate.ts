@@ -1,5 +1,5 @@
-// `simulate()` puts a user's state machine on replicas in a `MachineWorld`. Each seed gives a plan of faults, under which
-// the user's clients run. The plan of the first seed that fails is shrunk before it is reported.
+// `simulate()` runs a user's state machine on replicas in a `MachineWorld`. Each seed determines a plan of faults,
+// under which the user's clients run. The plan of the first failing seed is shrunk before it is reported.
 import type { AnyStateMachine } from '@seaworthy/replica';
 
 import type { Violation } from '../engine/plan.ts';
@@ -15,9 +15,12 @@ import type { SimulationOptions, SimulationSummary } from './types.ts';
 
 /** The number of seeds if neither `seeds` nor `timeLimitMs` is set. Six seeds include each kind of event twice. */
 const DEFAULT_SEEDS = 6;
-/** Shrinking gets this many steps of the scheduler on every machine, or a quarter of `timeLimitMs` if that is more. */
+/**
+ * The budget for shrinking, in scheduler steps, which is the same on every computer. Shrinking may continue beyond it
+ * until it has used a quarter of `timeLimitMs`.
+ */
 const SHRINK_STEPS = 10_000;
-/** What setting up a run costs, in steps. */
+/** The cost of setting up a run, expressed in steps. */
 const STEPS_PER_RUN = 300;
 
 /**
@@ -85,7 +88,7 @@ async function shrinkRun(failure: MachineRun, { trace: _, ...settings }: Setting
       () => false,
     );
     await search.stillFails({ answerLoss: 0 });
-    // Fewer clients need more time than is left of the run.
+    // With fewer clients, the same work takes longer than the shortened run lasts, so extend the run again.
     const durationMs = Math.min(
       failure.plan.durationMs,
       search.plan.clients * search.plan.durationMs + 1_000,

@@ -1,6 +1,6 @@
 import { ChaosError } from '../../errors.ts';
 
-/** What a simulation can find. */
+/** The kinds of mistake that a simulation can find. */
 export type SimulationProperty =
   | 'nondeterminism'
   | 'state-machine'
@@ -15,15 +15,17 @@ export type SimulationProperty =
   | 'workload'
   | 'nothing-exercised'
   | 'liveness'
-  // One of Raft's properties, which names a bug in Seaworthy itself.
+  // Any other string is one of Raft's properties, and indicates a bug in Seaworthy itself.
   | (string & Record<never, never>);
 
-/** A simulation found a mistake. The message says which, how to replay it, and what led to it. */
+/**
+ * Thrown when a simulation finds a mistake. The message describes the mistake, how to replay it, and what led to it.
+ */
 export class SimulationError extends ChaosError {
   override readonly name = 'SimulationError';
   readonly property: SimulationProperty;
   readonly seed: number;
-  /** The shrunk run, for the option `plan`. */
+  /** The plan of the shrunk run. Pass it as the option `plan` to replay that run. */
   declare readonly plan: string;
 
   constructor(
@@ -38,7 +40,7 @@ export class SimulationError extends ChaosError {
     super('simulation_failed', message, { cause: found.cause });
     this.property = found.property;
     this.seed = found.seed;
-    // Not enumerable, or test runners would print all of it below the message.
+    // The plan is not enumerable, because test runners would otherwise print all of it below the message.
     Object.defineProperty(this, 'plan', { value: found.plan });
   }
 }

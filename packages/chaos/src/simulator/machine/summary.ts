@@ -17,7 +17,7 @@ export const NOTHING: SimulationSummary = {
   text: '',
 };
 
-/** The summary with one more run. */
+/** Returns the summary with the figures of one more run added. */
 export function addRun(before: SimulationSummary, run: MachineRun): SimulationSummary {
   const sum = {
     seeds: before.seeds + 1,

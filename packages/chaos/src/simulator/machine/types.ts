@@ -3,58 +3,64 @@ import type { AnyStateMachine, Replica } from '@seaworthy/replica';
 
 import type { Random } from '../../util/random.ts';
 
-/** What a workload is given. Its functions may be destructured. All times are virtual milliseconds. */
+/** The argument that a workload receives. Its functions may be destructured. All times are virtual milliseconds. */
 export interface SimulatedClient<Machine extends AnyStateMachine, Shared = undefined> {
-  /** From 1. */
+  /** The client's number, starting at 1. */
   readonly id: number;
-  /** How often the workload has been called for this client, from 1. */
+  /** The number of this call of the workload for this client, starting at 1. */
   readonly round: number;
-  /** What {@link SimulationOptions.shared} made for this run. */
+  /** The value that {@link SimulationOptions.shared} created for this run. */
   readonly shared: Shared;
   /** Seeded, so that the run can be replayed. */
   readonly random: Random;
-  /** The members. Each stays valid when its process restarts; while that is down, calls reject. */
+  /**
+   * The members of the cluster. Each object stays valid when the member's process restarts. While the process is down,
+   * calls reject.
+   */
   readonly replicas: readonly Replica<Machine>[];
   /** Returns a random member, if possible one that is running. */
   readonly replica: () => Replica<Machine>;
   readonly sleep: (ms: number) => Promise<void>;
-  /** False once the faults are over. A workload with a loop of its own must end then. */
+  /** Returns false once the faults are over. A workload that has its own loop must then end. */
   readonly isRunning: () => boolean;
   /**
-   * Records `call` as one operation for the model: `input` is what was asked, and its result the output. If it rejects,
-   * its outcome is unknown. Proposals that this client makes meanwhile are not recorded separately.
+   * Records `call` as one operation for the model. `input` is the operation's input, and the result of `call` is its
+   * output. If `call` rejects, the operation's outcome is unknown. Proposals that this client makes in the meantime are
+   * not recorded separately.
    */
   readonly record: <Output>(input: unknown, call: () => Output | Promise<Output>) => Promise<Output>;
 }
 
-/** A state machine with its clients, and what must hold of them. */
+/** A state machine, its clients, and the conditions that they must satisfy. */
 export interface SimulationOptions<Machine extends AnyStateMachine, Shared = undefined> {
   /** Makes a state machine in its initial state. Called for every start of every member. */
   readonly stateMachine: () => Machine;
   /**
-   * What a client does. It is called again and again, for each client, until the faults are over. An error of a replica
-   * that it does not catch ends only that round; any other error, such as a failed assertion, fails the simulation.
+   * What a client does. It is called repeatedly for each client, until the faults are over. Each call is one round. An
+   * uncaught error from a replica ends only that round. Any other error, such as a failed assertion, fails the
+   * simulation.
    */
   readonly workload: (client: SimulatedClient<Machine, Shared>) => unknown;
-  /** What must hold after every command, by name. An invariant fails by returning false or by throwing. */
+  /** Named conditions that must hold after every command. An invariant fails by returning false or by throwing. */
   readonly invariants?: Readonly<Record<string, (stateMachine: Machine) => boolean | void>>;
   /** Creates the value that the clients of one run share, such as a list of what was acknowledged. */
   readonly shared?: () => Shared;
   /** Checks the final state against what the clients saw. Fails by returning false or by throwing. */
   readonly atEnd?: (stateMachine: Machine, shared: Shared) => boolean | void;
   /**
-   * A model of `@seaworthy/porcupine`, by which the history must be linearizable. A proposal is an operation with its
-   * command as input and its result as output; see {@link SimulatedClient.record} for others.
+   * A model for `@seaworthy/porcupine`. The history must be linearizable with respect to it. Each proposal is an
+   * operation, with its command as the input and its result as the output. To record other operations, see {@link
+   * SimulatedClient.record}.
    */
   readonly model?: Model<unknown, unknown, unknown>;
   /**
-   * The number of seeds to run, starting at seed 1, or a list of seeds. Default: as many as fit `timeLimitMs`, or 6
-   * without it.
+   * The number of seeds to run, starting at seed 1, or a list of seeds. Default: as many as fit into `timeLimitMs`, or
+   * 6 if no time limit is set.
    */
   readonly seeds?: number | readonly number[];
   /** The real time, in milliseconds, after which no further seed is started. */
   readonly timeLimitMs?: number;
-  /** The most clients of a run. Default 3. */
+  /** The maximum number of clients in a run. Default 3. */
   readonly clients?: number;
   /** The virtual time during which a run injects faults and starts new rounds. Default 8,000. */
   readonly durationMs?: number;
@@ -66,13 +72,13 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
   readonly ignoreFields?: readonly string[];
   /** Whether it is a failure to use the real clock, randomness, timers, time zone or locale. Default true. */
   readonly guards?: boolean;
-  /** Runs this plan of a {@link SimulationError} instead of seeds. */
+  /** Runs this plan, taken from a {@link SimulationError}, instead of running seeds. */
   readonly plan?: string;
   /** Called with every line of the trace. */
   readonly trace?: (line: string) => void;
 }
 
-/** What a simulation that found nothing has exercised, in all of its runs. */
+/** What a simulation exercised across all of its runs, if it found no mistake. */
 export interface SimulationSummary {
   readonly seeds: number;
   /** Commands that were applied. */
@@ -86,7 +92,7 @@ export interface SimulationSummary {
   /** How often a member restored a snapshot. */
   readonly restores: number;
   readonly quietTimes: number;
-  /** How often a new cluster was made of a backup or of one member's disk. */
+  /** How often a new cluster was created from a backup, or from one member's disk. */
   readonly rebuilds: number;
   /** Runs whose history the model's checker could not decide within its budget. */
   readonly undecided: number;

@@ -1,6 +1,6 @@
 export interface Timer {
   readonly at: number;
-  /** Orders the timers of one instant. */
+  /** Breaks ties between timers that are due at the same instant. */
   readonly order: number;
   /** Undefined once it is cancelled. */
   run: (() => void) | undefined;
@@ -36,7 +36,7 @@ export class Timeline {
     return false;
   }
 
-  /** Drops all timers and returns to the time 0, so that a run does not depend on the ones before it. */
+  /** Drops all timers and resets the time to 0, so that a run does not depend on earlier runs. */
   reset(): void {
     this.#heap = [];
     this.now = 0;

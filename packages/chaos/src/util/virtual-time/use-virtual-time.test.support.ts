@@ -6,8 +6,9 @@ import { VirtualTime } from './virtual-time.test.support.ts';
 const TIMEOUT_MS = 120_000;
 
 /**
- * Runs each test of the file or suite in virtual time, and restores real time after it. The tests may use files, but no
- * sockets or processes, for which virtual time does not wait. They must not be concurrent.
+ * Runs each test of the file or suite in virtual time, and restores real time after the test. The tests may use files.
+ * They must not use sockets or processes, because virtual time does not wait for those. They must not run concurrently
+ * either.
  */
 export function useVirtualTime(): void {
   beforeEach(({ onTestFinished }) => {
@@ -23,8 +24,8 @@ export function useVirtualTime(): void {
 }
 
 /**
- * Checks `condition` once per virtual millisecond until it holds. `until` polls in real time, so any amount of virtual time
- * could pass between two of its probes.
+ * Checks `condition` once per virtual millisecond until it holds. Use this instead of `until`, which polls in real
+ * time, so that any amount of virtual time could pass between two of its checks.
  */
 export async function untilInVirtualTime(
   what: string,

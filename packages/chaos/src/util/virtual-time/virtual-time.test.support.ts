@@ -6,7 +6,10 @@ import { Script } from 'node:vm';
 
 import { Timeline, type Timer } from './timeline.test.support.ts';
 
-/** Node.js settles all promises between two immediates, and a batch of them shares one turn of its event loop. */
+/**
+ * The number of steps, each an immediate, that are scheduled at a time. Node.js settles all promises between two
+ * immediates, and runs a whole batch of immediates in one turn of its event loop.
+ */
 const STEPS_PER_TURN = 500;
 
 const { setImmediate: realImmediate } = globalThis;
@@ -25,7 +28,7 @@ export class VirtualTime {
     this.#replaceTimers();
     this.#replace(performance, { now: () => this.timeline.now });
     this.#replace(process.hrtime, { bigint: () => BigInt(Math.round(this.timeline.now * 1e6)) });
-    // The timeout of a script is in real time, and costs a thread for each call of a checker.
+    // Drop the timeout of scripts. It is measured in real time, and costs a thread for each call of a checker.
     const runInContext = Reflect.get<Script, 'runInContext'>(Script.prototype, 'runInContext');
     this.#replace(Script.prototype, {
       runInContext(this: Script, context: object): unknown {
@@ -44,7 +47,7 @@ export class VirtualTime {
     this.#scheduleTurn();
   }
 
-  /** Runs `act` from the time 0, and stops the time when it has settled. */
+  /** Runs `act` starting at time 0, and stops the clock when `act` has settled. */
   async run<Result>(act: () => Promise<Result>): Promise<Result> {
     this.start();
     try {
@@ -110,7 +113,9 @@ export class VirtualTime {
     });
   }
 
-  /** The runner writes real files. Time stands still meanwhile, or the speed of the disk would change the run. */
+  /**
+   * Stops virtual time until a real file operation has finished. Otherwise the speed of the disk would affect the run.
+   */
   #holdDuring<Result>(call: Promise<Result>): Promise<Result> {
     this.#fileCalls++;
     return call.finally(() => {
@@ -119,7 +124,7 @@ export class VirtualTime {
     });
   }
 
-  /** Returns versions of the named methods that hold the time until they have settled. */
+  /** Returns wrappers of the named methods that stop virtual time until the method's promise has settled. */
   #counted(owner: object, names: readonly string[]): Record<string, AsyncFunction> {
     const counted: Record<string, AsyncFunction> = {};
     for (const name of names) {
@@ -136,7 +141,10 @@ export class VirtualTime {
     return counted;
   }
 
-  /** The history is written through a stream, for which the runner waits only after it has ended it. */
+  /**
+   * Stops virtual time while a write stream is being flushed and closed. The runner writes the history through such a
+   * stream, and waits for the stream only after ending it.
+   */
   #countFlushes(): void {
     const { createWriteStream } = fs;
     this.#replace(fs, {
@@ -155,7 +163,7 @@ export class VirtualTime {
   }
 }
 
-/** Timers from before the takeover are real, and only `clear` can end them. */
+/** Timers that were set before virtual time began are real, and only the original `clear` function can cancel them. */
 function cancelOr<Real>(clear: (timer: Real) => void): (timer: Handle | Real) => void {
   return (timer) => (timer instanceof Handle ? timer.cancel() : clear(timer));
 }

@@ -12,12 +12,12 @@ import { VirtualTime } from './virtual-time.test.support.ts';
 describe('virtual time', () => {
   useVirtualTime();
 
-  it('passes without waiting', async () => {
+  it('passes without any wait in real time', async () => {
     await delay(3_600_000);
     expect([performance.now(), process.hrtime.bigint()]).toEqual([3_600_000, 3_600_000_000_000n]);
   });
 
-  it('does not advance during a file call, and while a file stream is flushed', async () => {
+  it('does not advance during a file call, or while a file stream is being flushed', async () => {
     const timer = delay(5);
     await stat(tmpdir());
     await finished(createWriteStream(devNull).end('a line'));
@@ -36,13 +36,13 @@ describe('a spy on the virtual clock', () => {
     expect(Reflect.get(performance, 'now')).toBe(real);
   });
 
-  it('does not bring that clock back when a later test restores its mocks', () => {
+  it('does not reinstall the virtual clock when a later test restores its mocks', () => {
     vi.spyOn(performance, 'now').mockRestore();
     expect(Reflect.get(performance, 'now')).not.toBe(real);
   });
 });
 
-it('restores the real timers, clocks and file functions', () => {
+it('VirtualTime restores the real timers, clocks and file functions', () => {
   const functions = (): unknown[] => [
     setTimeout,
     delay,
@@ -58,7 +58,7 @@ it('restores the real timers, clocks and file functions', () => {
   expect(functions()).toEqual(real);
 });
 
-it('clears a real timer that was set before virtual time began', async () => {
+it('VirtualTime can clear a real timer that was set before virtual time began', async () => {
   const run = vi.fn();
   const earlier = setImmediate(run);
   const time = new VirtualTime();

@@ -6,7 +6,7 @@ import type { StickyConnection } from '../http/sticky-connection.ts';
 
 type Source = NonNullable<BackupHeader['source']>;
 
-/** How long a server may take for one chunk, retries included. */
+/** The time limit for fetching one chunk from a server, including retries. */
 const PIECE_MS = 30_000;
 /** How long a server may take to begin a backup before the client tries another one. */
 const BEGIN_MS = 5_000;
@@ -14,8 +14,8 @@ const FORBIDDEN = 403;
 const NOT_FOUND = 404;
 const MISDIRECTED = 421;
 /**
- * The chance that a balancer that picks among seven servers at random misses the right one this
- * often is below 10^-12.
+ * How often a request may reach the wrong server. If a load balancer picks among seven servers at random, the chance of
+ * missing the right one this many times is below 10^-12.
  */
 const MAX_MISSES = 200;
 const MISSES_PER_PAUSE = 20;
@@ -38,8 +38,8 @@ export class BackupCalls {
   /** Makes a server capture its state. */
   async begin(serializable: boolean): Promise<Omit<BackupHeader, 'salt'>> {
     const options = { ...this.#options, attemptMs: BEGIN_MS, connection: this.#connection };
-    // A deposed leader of an earlier release returns its own state without checking its leadership;
-    // a revision below the current one reveals that.
+    // In earlier releases, a deposed leader returns its own state without checking that it still leads. Such a backup
+    // can be recognized by a revision that is below the current revision.
     const least = serializable ? Infinity : await this.#currentRevision(options);
     const path = serializable ? 'backups?consistency=serializable' : 'backups';
     const { endpoint, answer } = await this.#api.request(
@@ -47,7 +47,7 @@ export class BackupCalls {
       options,
     );
     const revision = answer.whole('revision');
-    // Earlier releases name the cluster in their status only.
+    // Earlier releases report the cluster's name only in their status.
     const named = answer.has('cluster')
       ? answer
       : (await this.#api.request({ method: 'GET', path: 'status' }, options)).answer;
@@ -77,7 +77,8 @@ export class BackupCalls {
     // The partial file may come from another cluster.
     if (!this.#api.knows(source.endpoint)) return false;
     try {
-      // A separate probe detects a dead server quickly, since the chunk itself may take long on a slow link.
+      // Probe the server with a short timeout first, to detect a dead server quickly. The chunk itself needs a long
+      // timeout, because the link may be slow.
       const probe = {
         ...this.#options,
         timeoutMs: PIECE_MS / 10,
@@ -93,7 +94,7 @@ export class BackupCalls {
     }
   }
 
-  /** Frees the server's memory. */
+  /** Ends the backup, which frees the memory that it uses on the server. */
   async end(source: Source): Promise<void> {
     await this.#requestFromHolder(
       source,
@@ -103,8 +104,8 @@ export class BackupCalls {
   }
 
   /**
-   * Uses a linearizable read. Infinity for a user without read permission, so that the backup
-   * request itself fails and names the missing permission.
+   * Gets the current revision with a linearizable read. Returns Infinity if the user lacks read permission, so that the
+   * error comes from the backup request itself and names the missing permission.
    */
   async #currentRevision(options: JsonCallOptions): Promise<number> {
     const call = {
@@ -117,8 +118,8 @@ export class BackupCalls {
   }
 
   /**
-   * Sends the request on the open connection, then on new ones until one reaches the server that
-   * holds the backup.
+   * Sends the request on the open connection. If that reaches the wrong server, retries on new connections until one
+   * reaches the server that holds the backup.
    */
   async #requestFromHolder({ endpoint }: Source, call: JsonCall, timeoutMs: number): Promise<JsonFields> {
     const options = { ...this.#options, timeoutMs, attemptMs: timeoutMs, connection: this.#connection };
@@ -126,8 +127,8 @@ export class BackupCalls {
     for (let misses = 1; misses <= MAX_MISSES; misses++) {
       const { status, answer } = await this.#api.request({ ...call, expected }, options, [endpoint]);
       if (!expected.includes(status)) return answer;
-      // Servers of an earlier release also answer 404 for another server's backup, and name no
-      // holder.
+      // A response that names the holder is final. Without that field the 404 may come from a server of an earlier
+      // release, which also answers 404 for another server's backup.
       if (answer.has('holder')) break;
       this.#connection.close();
       if (misses % MISSES_PER_PAUSE === 0) await this.#api.pause(options);

@@ -17,11 +17,12 @@ export interface BackupProgress {
 
 export interface BackupOptions {
   readonly signal?: AbortSignal | undefined;
-  /** A secret of at least 16 characters or bytes with which the file is encrypted. Default: it is not. */
+  /** A secret of at least 16 characters or bytes, with which the file is encrypted. Default: no encryption. */
   readonly key?: BackupKey | undefined;
   /**
-   * `serializable`: one server's applied state, available without a majority; the backup is marked
-   * `possiblyStale`. Default `linearizable`: includes every write acknowledged before the call.
+   * With `linearizable`, the default, the backup includes every write that was acknowledged before the call. With
+   * `serializable`, it holds the applied state of one server. That works without a majority, and the backup is marked
+   * `possiblyStale`.
    */
   readonly consistency?: 'linearizable' | 'serializable' | undefined;
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
@@ -84,8 +85,9 @@ async function syncName(file: string): Promise<void> {
 }
 
 /**
- * Null if there is nothing to resume: the partial file is missing, has another key, was dropped by
- * its server, or is possibly stale while a current backup is wanted.
+ * Reopens an interrupted backup. Returns null if it cannot be resumed. That is the case if the partial file is missing
+ * or has a different key, if the server has dropped the backup, or if the backup is possibly stale but a current one is
+ * wanted.
  */
 async function resume(
   calls: BackupCalls,

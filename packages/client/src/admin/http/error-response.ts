@@ -23,7 +23,7 @@ export function errorOf(
     return new SeaworthyError(status < 500 ? 'protocol' : 'unavailable', text);
   }
   if (CODES.has(code)) return new SeaworthyError(code as SeaworthyErrorCode, error);
-  // A code that only the HTTP API has, such as `not_ready`, or one of a later release.
+  // The code is either specific to the HTTP API, such as `not_ready`, or comes from a later release.
   const isTransient = status >= 500 || fieldsOf(body)['retryable'] === true;
   return new SeaworthyError(isTransient ? 'unavailable' : 'invalid_request', `${endpoint}: ${error}`);
 }

@@ -8,7 +8,7 @@ export interface FailoverPolicy<Result> {
   /** Tries one endpoint. Returning undefined or throwing a {@link SeaworthyError} moves on to the next. */
   readonly attempt: (endpoint: Endpoint) => Promise<Result | undefined>;
   readonly onFailure: (error: SeaworthyError, endpoint: Endpoint) => void;
-  /** Runs after a round without a result, with that round's errors; the place to back off. */
+  /** Called after a round that gave no result, with the errors of that round. This is where to back off. */
   readonly afterRound?: (failures: readonly SeaworthyError[]) => Promise<void>;
 }
 

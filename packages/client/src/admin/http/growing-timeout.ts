@@ -1,12 +1,13 @@
 import type { ClientClock } from '../../system/ports.ts';
 
-/** A longer attempt only delays the next server. */
+/** The maximum timeout of an attempt. A longer timeout would only delay trying the next server. */
 const MAX_MS = 60_000;
 
 /**
- * The timeouts of the attempts of one call. A short timeout skips a server that hangs, but on a slow link it may be too
- * short for any answer. So each attempt gets twice the longest timeout that has failed. Only the third attempt is short
- * again, so that four attempts fit into the default timeout.
+ * Chooses the timeouts for the attempts of one call. A short timeout quickly skips a server that hangs, but may be too
+ * short for any answer on a slow link. Each attempt therefore gets twice the longest timeout that has expired so far.
+ * The exception is the third attempt, which gets the short timeout again, so that four attempts fit into the call's
+ * default timeout.
  */
 export class GrowingTimeout {
   readonly #clock: ClientClock;

@@ -5,7 +5,10 @@ import { GrowingTimeout } from './growing-timeout.ts';
 import { send } from './send.ts';
 import { StickyConnection } from './sticky-connection.ts';
 
-/** An answer, and the connection on which it came. That stays open until {@link HedgedRequests.close}. */
+/**
+ * An answer, and the connection on which it arrived. The connection stays open until {@link HedgedRequests.close} is
+ * called.
+ */
 export interface HedgedAnswer {
   readonly endpoint: Endpoint;
   readonly answer: JsonAnswer;
@@ -14,15 +17,16 @@ export interface HedgedAnswer {
 }
 
 /**
- * The attempts of one GET that the server passes on to another node. The client cannot know how far apart these are,
- * so an overdue attempt stays open beside the next ones, and its success ends them.
+ * The attempts of one GET request that the server forwards to another node. The client cannot know how far apart the
+ * two nodes are. So an overdue attempt stays open while further attempts are made, and if it succeeds after all, it
+ * ends those later attempts.
  */
 export class HedgedRequests {
   readonly #ports: ClientPorts;
   readonly #signals: TimeLimit['signals'];
   readonly #timeout: GrowingTimeout;
   readonly #connections: StickyConnection[] = [];
-  /** A success that came between two attempts. */
+  /** A successful answer that arrived between two attempts. */
   #kept: HedgedAnswer | undefined;
   /** Ends the current attempt. */
   #onSuccess: ((answer: HedgedAnswer) => void) | undefined;

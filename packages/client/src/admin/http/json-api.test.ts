@@ -4,7 +4,7 @@ import { resolveOptions } from '../../options.ts';
 import type { ClientPorts } from '../../system/ports.ts';
 import { JsonApi } from './json-api.ts';
 
-it('sends a change to the next server where the first hangs', async () => {
+it('JsonApi sends a change to the next server if the first server hangs', async () => {
   const settings = resolveOptions({ endpoints: 'a:1,b:1' });
   const asked: string[] = [];
   let now = 0;

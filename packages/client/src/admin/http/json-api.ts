@@ -13,14 +13,17 @@ import { withConnection, type StickyConnection } from './sticky-connection.ts';
 export interface JsonCall extends HttpRequest {
   /** The request changes no data, so it may be retried after a lost response, like every GET. */
   readonly isIdempotent?: boolean;
-  /** Statuses of errors that the caller deals with itself. */
+  /** The error statuses that the caller handles itself. */
   readonly expected?: readonly number[];
 }
 
 export interface JsonCallOptions extends CallOptions {
   /** The timeout of the first attempt of a repeatable request. Default: an equal share of `timeoutMs`. */
   readonly attemptMs?: number;
-  /** Stays open to the server that answered; the caller closes it. Default: one for this call alone. */
+  /**
+   * The connection to use. It stays open to the server that answered, and the caller must close it. Default: a
+   * connection for this call only.
+   */
   readonly connection?: StickyConnection;
 }
 
@@ -33,7 +36,7 @@ export interface JsonResponse {
 const STATUS: JsonCall = { method: 'GET', path: 'status' };
 
 /**
- * Sends the admin requests that the native protocol lacks over HTTP. A request that changes data is
+ * Sends admin requests over HTTP, for the operations that the native protocol lacks. A request that changes data is
  * never repeated once a server may have received it.
  */
 export class JsonApi {
@@ -44,8 +47,8 @@ export class JsonApi {
   #lastGood: Endpoint = '';
 
   /**
-   * `end` is aborted when the client is closed. `feature` names the API in the error for a release
-   * that lacks it.
+   * `end` is aborted when the client is closed. `feature` is the name of this API, for the error that is thrown if a
+   * server's release does not have it.
    */
   constructor(settings: Settings, end: AbortSignal, feature: string) {
     this.#settings = settings;
@@ -69,7 +72,7 @@ export class JsonApi {
         ? withConnection((own) => this.#failover(call, options, endpoints, own))
         : this.#failover(call, options, endpoints, connection));
     } catch (error) {
-      // The original's stack is too deep to reach the caller.
+      // Recreate the error, because the original was thrown so deep that its stack trace does not reach the caller.
       throw forCaller(error);
     }
   }
@@ -91,7 +94,8 @@ export class JsonApi {
     const { clock } = ports;
     const endsAt = clock.monotonicNow() + checkTimeout(timeoutMs);
     const signals = [this.#end, signal];
-    // A server that hangs must leave time for the others, which may also be behind the same address.
+    // Limit each attempt, so that a server that hangs leaves time for the others. That applies even with one endpoint,
+    // since several servers may be behind the same address.
     const { attemptMs = Math.ceil(timeoutMs / Math.max(2, endpoints.length)) } = options;
     const timeout = new GrowingTimeout(clock, attemptMs);
     const within = (ms: number): SendOptions => ({
@@ -103,8 +107,8 @@ export class JsonApi {
     return await failover({
       endpoints: () => [...endpoints.slice(first), ...endpoints.slice(0, first)],
       attempt: async (endpoint) => {
-        // A change cannot be retried elsewhere, so it is sent on a connection on which a server has
-        // just answered.
+        // A change cannot be retried on another server. So ask for the status first, and send the change on the
+        // connection on which a server has just answered.
         if (!isRepeatable(call)) await timeout.run((ms) => send(ports, endpoint, STATUS, within(ms)));
         const attempt = (ms: number): Promise<JsonResponse> => this.#attempt(endpoint, call, within(ms));
         const response = await (isRepeatable(call) ? timeout.run(attempt) : attempt(Infinity));

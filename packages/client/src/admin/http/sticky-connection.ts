@@ -5,7 +5,7 @@
 export class StickyConnection {
   #current = new AbortController();
 
-  /** For the `connection` of a request. */
+  /** The signal to pass as the `connection` of a request. */
   get signal(): AbortSignal {
     return this.#current.signal;
   }
@@ -16,14 +16,14 @@ export class StickyConnection {
     this.#current = new AbortController();
   }
 
-  /** Goes on with the open connection of `other`, which no longer has it. */
+  /** Takes over the open connection of `other`, which is left without one. */
   takeOver(other: StickyConnection): void {
     this.close();
     [this.#current, other.#current] = [other.#current, this.#current];
   }
 }
 
-/** Closes the connection when `run` has ended. */
+/** Calls `run` with a new connection, and closes the connection when `run` has settled. */
 export async function withConnection<Result>(
   run: (connection: StickyConnection) => Promise<Result>,
 ): Promise<Result> {

@@ -88,7 +88,7 @@ export function leaderMove(to: string | undefined): Change<LeaderResult> {
   };
 }
 
-/** An id or a name of a member. */
+/** Validates and trims the id or name of a member. */
 export function checkId(id: unknown): string {
   // `.` and `..` have a special meaning in a URL path.
   if (typeof id !== 'string' || id.trim() === '' || id === '.' || id === '..')

@@ -34,8 +34,8 @@ export class MemberCall {
   readonly #endpoints: Endpoint[];
   readonly #signal: AbortSignal;
   /**
-   * The connection to the server that last returned the members. Behind a balancer, a new one might
-   * reach a server that is down.
+   * The connection to the server that last returned the member list. It is reused because, behind a load balancer, a
+   * new connection might reach a server that is down.
    */
   readonly #connection: StickyConnection;
   /** Why the last attempt failed. */
@@ -44,8 +44,8 @@ export class MemberCall {
   #lost: SeaworthyError | undefined;
 
   /**
-   * `endpoints` is shared by all calls, and an endpoint that fails moves to its end. `signal` ends
-   * the call. The caller closes `connection`.
+   * `endpoints` is shared by all calls, and an endpoint that fails is moved to the end of that list. `signal` ends the
+   * call. The caller must close `connection`.
    */
   constructor(settings: Settings, endpoints: Endpoint[], signal: AbortSignal, connection: StickyConnection) {
     this.#connection = connection;
@@ -84,8 +84,8 @@ export class MemberCall {
   }
 
   /**
-   * Sends a change to a server that has just answered, so that a black-holed address costs time but
-   * does not make the outcome unknown.
+   * Sends a change to a server that has just answered. An address that silently drops traffic then only costs time, and
+   * does not leave the outcome of the change unknown.
    */
   async change<Result>(change: Change<Result>, first: Found): Promise<Result> {
     const before = first.members;
@@ -97,7 +97,7 @@ export class MemberCall {
         this.#lost = result;
         return await this.#pollUntilApplied(change, before);
       }
-      // The server has already waited for the other change to end.
+      // Do not retry `change_in_progress`, because the server has already waited for the other change to end.
       if (!result.retryable || result.code === 'change_in_progress') throw result;
       this.#failure = result;
       await this.#pause(POLL_MS);

@@ -11,24 +11,27 @@ export type MemberRole = (typeof ROLES)[number];
 
 /** One node of a cluster, as its leader knows it. */
 export interface Member {
-  /** Never used by two data directories: `n2`, or `n2..k3f9x2ab` for one that came later. */
+  /**
+   * A unique id, which no two data directories ever share. It is a name such as `n2`, with a suffix as in
+   * `n2..k3f9x2ab` for a node that joined later.
+   */
   readonly id: string;
   /** The name that the node was started with; empty until it has started. */
   readonly name: string;
   readonly role: MemberRole;
-  /** Whether it leads. */
+  /** Whether the member is the leader. */
   readonly leader: boolean;
-  /** Where the other nodes reach it, as `host:port`; null where that is not known. */
+  /** The address at which the other nodes reach the member, as `host:port`. Null if it is not known. */
   readonly peerAddress: string | null;
-  /** Where clients reach it; null where that is not known. */
+  /** The URL at which clients reach the member. Null if it is not known. */
   readonly clientUrl: string | null;
   /** Whether the member responds to the leader. */
   readonly active: boolean;
-  /** The last log entry that it is known to have; null where the leader does not know yet. */
+  /** The index of the last log entry that the member is known to have. Null if the leader does not know yet. */
   readonly match: number | null;
   /** The last log entry of the leader. */
   readonly last: number;
-  /** How many log entries it lacks; null where the leader does not know yet. */
+  /** How many log entries the member lacks. Null if the leader does not know yet. */
   readonly behind: number | null;
 }
 
@@ -73,7 +76,7 @@ export function readMember(fields: JsonFields): Member {
   };
 }
 
-/** The member that `text` names: by its id or, where only one has it, by its name. */
+/** Finds a member by its id, or by its name if no other member has the same name. */
 export function findMember({ members }: Members, text: string): Member | undefined {
   const named = members.filter(({ name }) => name === text);
   return members.find(({ id }) => id === text) ?? (named.length === 1 ? named[0] : undefined);

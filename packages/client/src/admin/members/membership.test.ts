@@ -7,7 +7,10 @@ import type { JoinProgress } from './membership.ts';
 
 type Answer = JsonAnswer | 'refuse' | 'lose' | 'silence' | undefined;
 
-/** Servers `n1:1` to `n3:1` over one model. `intervene` may answer, or not answer, before the model does. */
+/**
+ * Sets up the servers `n1:1` to `n3:1`, which share one model. `intervene` sees each request first, and may answer it
+ * or withhold the answer.
+ */
 function setUp(intervene: (request: JsonRequest, host: string) => Answer = () => undefined) {
   const world = new World(3);
   const model = new MemberModel('n1', 'n2', 'n3');
@@ -22,7 +25,7 @@ function setUp(intervene: (request: JsonRequest, host: string) => Answer = () =>
   return { world, model, requestJson, client: world.client({ requestJson }) };
 }
 
-/** The error of a call, without moving time for it. */
+/** Returns the error of a call, without advancing the clock. */
 const caught = (promise: Promise<unknown>): Promise<unknown> => promise.catch((error: unknown) => error);
 
 const isChange = ({ method }: JsonRequest): boolean => method !== 'GET';
@@ -79,7 +82,7 @@ describe('the members', () => {
     ['nobody to wait for', ({ members }) => members.untilVoter('')],
     ['a blank leader', (client) => client.moveLeader('')],
     ['a deadline of nothing', ({ members }) => members.list({ timeoutMs: 0 })],
-  ])('are not asked for %s', async (_, call) => {
+  ])('cannot be managed with %s, and no request is sent', async (_, call) => {
     const { client, model, world } = setUp();
     expect(await world.failure(call(client))).toMatchObject({ code: 'invalid_argument', outcome: 'none' });
     expect(model.asked).toEqual([]);
@@ -105,7 +108,7 @@ describe('a server', () => {
     expect(world.clock.monotonicNow()).toBe(1000);
   });
 
-  it('that needs seconds to ask a distant leader is waited for, and gets the change on that connection', async () => {
+  it('that needs seconds to consult a distant leader is waited for, and then receives the change on the same connection', async () => {
     const { world, model } = setUp();
     const requests: JsonRequest[] = [];
     const requestJson: RequestJson = (request, signal) => {
@@ -119,7 +122,7 @@ describe('a server', () => {
     expect(world.clock.timers).toBe(0);
   });
 
-  it('that refuses a change has the final word', async () => {
+  it('that refuses a change makes the call fail with that refusal, without a retry', async () => {
     const { client, world } = setUp((request) =>
       isChange(request) ? httpRefusal(409, 'quorum_at_risk') : undefined,
     );
@@ -132,7 +135,7 @@ describe('a server', () => {
     expect(world.clock.monotonicNow()).toBe(0);
   });
 
-  it('that is busy with another change has its message passed to the caller', async () => {
+  it("that is busy with another change makes the call fail with the server's message", async () => {
     const { client, world } = setUp((request) =>
       isChange(request) ? httpRefusal(409, 'change_in_progress', true) : undefined,
     );
@@ -153,7 +156,7 @@ describe('a server', () => {
     expect((await world.until(client.members.remove('n1'))).members).toHaveLength(2);
   });
 
-  it('that cannot answer because it was removed has still made the change', async () => {
+  it('that makes a change but cannot confirm it, because it was removed, does not make the call fail', async () => {
     const { client, model, world } = setUp((request) => {
       if (!isChange(request)) return undefined;
       model.answer(request);
@@ -183,14 +186,14 @@ describe('a server', () => {
     ['tells nonsense', { status: 200, body: { cluster: 5 } }],
     ['tells of no list', { status: 200, body: { cluster: 'a', identity: '', leader: null, members: {} } }],
     ['tells of nobody', { status: 200, body: { cluster: 'a', identity: '', leader: null, members: [null] } }],
-  ])('that %s is named', async (_, answer) => {
+  ])('that %s is named in a protocol error', async (_, answer) => {
     const { client, world } = setUp(() => answer);
     const error = await world.failure(client.members.list());
     expect(error).toMatchObject({ code: 'protocol' });
     expect(error.message).toContain('http://n1:1');
   });
 
-  it('is waited for until the deadline, and the last reason is reported', async () => {
+  it('that is unreachable is retried until the deadline, and the last failure is reported', async () => {
     const { client, world } = setUp(() => 'refuse');
     const error = await world.failure(client.members.list({ timeoutMs: 2000 }));
     expect(error).toMatchObject({ code: 'unavailable', outcome: 'none', retryable: true });
@@ -201,7 +204,7 @@ describe('a server', () => {
 });
 
 describe('a change', () => {
-  it('has a longer timeout than other calls, except for finding a leader', async () => {
+  it('has a longer timeout than other calls, but finding a leader keeps the normal timeout', async () => {
     let leaderless = false;
     const { client, world } = setUp((request) => {
       if (leaderless) return httpRefusal(503, 'not_leader', true);
@@ -222,7 +225,7 @@ describe('a change whose answer was lost', () => {
     ['promote', ({ members }) => members.promote('n3'), { leader: 'n1' }],
     ['move the leader to', (client) => client.moveLeader('n3'), { leader: 'n3' }],
     ['move the leader', (client) => client.moveLeader(), { leader: 'n2' }],
-  ])('has succeeded if the list shows it: %s', async (_, call, result) => {
+  ])('counts as successful if the member list shows its effect: %s', async (_, call, result) => {
     const { client, model, world } = setUp((request) => (isChange(request) ? 'lose' : undefined));
     model.set('n3', { role: 'learner' });
     expect(await world.until(call(client))).toMatchObject(result);
@@ -253,7 +256,7 @@ describe('a change whose answer was lost', () => {
     expect(world.clock.timers).toBe(0);
   });
 
-  it('may take effect when its caller gives up, or the client is closed', async () => {
+  it('has an unknown outcome if its caller aborts, or if the client is closed', async () => {
     const { client, world } = setUp((request) => (isChange(request) ? 'silence' : undefined));
     const controller = new AbortController();
     const aborted = caught(client.members.remove('n1', { signal: controller.signal }));
@@ -268,7 +271,7 @@ describe('a change whose answer was lost', () => {
 });
 
 describe('waiting for a new member', () => {
-  it('reports its progress until it votes', async () => {
+  it("reports the member's progress until it becomes a voter", async () => {
     let reachable = true;
     const { client, model, world } = setUp(() => (reachable ? undefined : 'refuse'));
     const { id } = await world.until(client.members.add('n4:2'));
@@ -309,8 +312,8 @@ describe('waiting for a new member', () => {
   });
 });
 
-describe('a client whose fetchJson alone was replaced', () => {
-  it('sends no real request, and says what it needs', async () => {
+describe('a client with a custom fetchJson but no custom requestJson', () => {
+  it('sends no real request, and reports that it needs requestJson', async () => {
     const world = new World();
     const client = world.client({ fetchJson: () => Promise.resolve({}) });
     const error = await world.failure(client.members.list());

@@ -25,9 +25,12 @@ export interface AddOptions extends CallOptions {
    * promoted.
    */
   readonly role?: 'voter' | 'learner' | undefined;
-  /** Id or name of a member that leaves when the new one votes. */
+  /** The id or name of a member that is removed once the new member becomes a voter. */
   readonly replaces?: string | undefined;
-  /** Add it even if no node answers at the address yet: it joins as soon as it is started there. Default false. */
+  /**
+   * Adds the node even if nothing answers at its address yet. The node joins as soon as it is started there. Default
+   * false.
+   */
   readonly unstarted?: boolean | undefined;
 }
 
@@ -50,7 +53,7 @@ export interface JoinProgress {
 
 const PROGRESS_MS = 500;
 /**
- * The minimum default timeout of a change, because servers wait for each other and for the new
+ * The minimum default timeout of a change. It is long, because the servers have to wait for each other and for the new
  * node.
  */
 const CHANGE_MS = 30_000;
@@ -83,8 +86,8 @@ export class Membership {
   }
 
   /**
-   * The status of a member of the {@link list}, relayed by the endpoints: for a client that cannot
-   * reach the member's own address. Rejects with `unavailable` if no server can get it.
+   * The status of a member from {@link list}, relayed through the client's endpoints. Use this if the client cannot
+   * reach the member's own address. Rejects with `unavailable` if no server can get the status.
    */
   async status(member: Member, options: CallOptions = {}): Promise<ServerStatus> {
     this.#warn('status', options);
@@ -112,7 +115,7 @@ export class Membership {
     return await this.#change(removal(id), options);
   }
 
-  /** As {@link add}, and the member `old` leaves when the new one votes. */
+  /** Like {@link add}, but the member `old` is removed once the new member becomes a voter. */
   async replace(old: string, address: string, options: CallOptions = {}): Promise<Member> {
     this.#warn('replace', options);
     return await this.#change(addition(address, { role: 'voter', replaces: checkId(old) }), options);
@@ -125,9 +128,9 @@ export class Membership {
   }
 
   /**
-   * Waits until a member votes, and reports its progress. Rejects with `member_not_found` if it is
-   * not, or no longer, a member. Pass the id that {@link add} returned, because a name may also
-   * match a predecessor.
+   * Waits until a member is a voter, and reports its progress. Rejects with `member_not_found` if it is not a member,
+   * or is no longer one. Pass the id that {@link add} returned, because a name may also match an earlier member with
+   * the same name.
    */
   async untilVoter(id: string, options: WaitOptions = {}): Promise<Member> {
     this.#warn('untilVoter', options, 'onProgress');
@@ -160,7 +163,7 @@ export class Membership {
   /** The members, or the retryable error that prevented listing them. */
   async #tryList(signal: AbortSignal): Promise<Members | SeaworthyError> {
     try {
-      // Interceptors replace `this.list`, and should see only the call that polls.
+      // Bypass `this.list`, which interceptors replace. They should see only the outer call, not each poll.
       return await Membership.prototype.list.call(this, { signal });
     } catch (error) {
       if (signal.aborted) throw abortedBy(signal);
@@ -197,7 +200,10 @@ export class Membership {
     });
   }
 
-  /** Gives `run` a signal that is aborted by the caller, with the client, or with `late` at the deadline. */
+  /**
+   * Calls `run` with a signal that is aborted when the caller aborts, when the client is closed, or at the deadline.
+   * `late` is the text of the timeout error.
+   */
   async #withDeadline<Result>(
     options: CallOptions,
     late: string,

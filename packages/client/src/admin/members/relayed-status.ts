@@ -23,15 +23,16 @@ export interface NoStatus {
 }
 
 /**
- * Enough to reach each of seven servers behind a random balancer, in all but one of 10,000 cases.
+ * Enough attempts to reach a given one of seven servers behind a load balancer that picks at random, in all but one of
+ * 10,000 cases.
  */
 const MAX_ATTEMPTS = 60;
 /**
- * The reporting server may itself be cut off. A member counts as unresponsive once two servers say
- * so, or one says so this often.
+ * A single report that a member is unreachable is not enough, because the reporting server may itself be cut off. A
+ * member counts as unresponsive once two servers have reported it, or one server has reported it this many times.
  */
 const MAX_UNREACHABLE_REPORTS = 8;
-/** A server's report on itself, without events, which would only make the response long. */
+/** The path of a server's report on itself. `since` excludes all events, which would only make the response longer. */
 const OWN_REPORT_PATH = `/v1/look?since=${Number.MAX_SAFE_INTEGER}`;
 
 interface Body {
@@ -55,7 +56,7 @@ export async function fetchRelayedStatus(
   if (name === '') return { failure: `${id} has not been started yet`, isUnresponsive: true };
   const { clock } = ports;
   const endsAt = clock.monotonicNow() + timeoutMs;
-  // The relaying server waits one second for a member that is down.
+  // Allow extra time, because the relaying server waits one second for a member that is down.
   const requests = new HedgedRequests(ports, 1.5 * attemptTimeoutMs, signals);
   const reporters: unknown[] = [];
   let failure = `no endpoint returns the status of ${id}`;

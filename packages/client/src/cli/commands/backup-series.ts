@@ -6,12 +6,21 @@ import { basename, join } from 'node:path';
 import { readBackupHeader } from '../../backup/backup-file.ts';
 
 const SUFFIX = '.seaworthy-backup';
-/** A backup is neither deleted nor counted while a file with its name and this ending exists. */
+/**
+ * The suffix of a marker file. As long as a backup has such a marker beside it, the backup is neither deleted nor
+ * counted.
+ */
 const MARK = '.keep';
-/** Lists the backups, the oldest first, for as long as a wrong clock has given their names another order. */
+/**
+ * The name of a file that lists the backups, oldest first. It exists only as long as a wrong clock has left their names
+ * in a different order.
+ */
 const ORDER = '.order';
 
-/** The path for a backup that begins now. A clock that was set back repeats its times, so a name that is taken moves on by a second. */
+/**
+ * The path for a backup that begins now. A clock that was set back repeats its times, so if a name is taken, the name
+ * for the next second is tried.
+ */
 export function nextInSeries(directory: string): string {
   for (let ms = Date.now(); ; ms += 1_000) {
     const file = join(directory, `${new Date(ms).toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
@@ -31,7 +40,7 @@ async function seriesIn(directory: string): Promise<readonly string[]> {
   const names = (await readdir(directory)).filter((name) => isInSeries(name)).sort();
   const order = join(directory, ORDER);
   const listed = existsSync(order) ? (await readFile(order, 'utf8')).split('\n') : [];
-  // A backup that is not listed was taken after the list was written, as by an earlier release.
+  // A backup that is not in the list was taken after the list was written, for example by an earlier release.
   const ordered = new Set([...listed.filter((name) => names.includes(name)), ...names]);
   return [...ordered].map((name) => join(directory, name));
 }
@@ -54,8 +63,9 @@ function isMarked(file: string): boolean {
 }
 
 /**
- * Marks and returns each backup after which the revision has gone back. Nodes that have all lost their disks form an
- * empty cluster by themselves, whose backups would push out the only copies of the data.
+ * Finds each backup whose successor has a lower revision, marks it to be kept, and returns those backups. If all nodes
+ * lose their disks, they form a new, empty cluster on their own. The backups of that cluster would otherwise displace
+ * the only copies of the data.
  */
 export async function markLastOfLostClusters(directory: string): Promise<readonly string[]> {
   const marked: string[] = [];
@@ -76,7 +86,7 @@ export async function removeOld(directory: string, keep: number): Promise<void> 
   await storeOrder(directory, await seriesIn(directory));
 }
 
-/** A failed backup of a series is never resumed, because each has a new name. */
+/** Deletes partial files. A failed backup in a series is never resumed, because each backup gets a new name. */
 export async function removeUnfinished(directory: string): Promise<void> {
   for (const name of await readdir(directory))
     if (name.endsWith('.part') && isInSeries(name.slice(0, -'.part'.length)))

@@ -19,7 +19,7 @@ async function serve(listener: RequestListener): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-it('keeps the newest backup of a series, and files with other names', async () => {
+it('backup --every keeps the newest backup of a series, and leaves files with other names alone', async () => {
   const answer = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '', isLast: true };
   const endpoints = await serve((_, response) => response.end(JSON.stringify(answer)));
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-backups-'));
@@ -42,7 +42,7 @@ it('keeps the newest backup of a series, and files with other names', async () =
   ]);
 });
 
-it('adds one backup to a series with --keep alone, and deletes none if that fails', async () => {
+it('backup --keep without --every adds one backup to a series, and deletes no old backup if the new one fails', async () => {
   const answer = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '', isLast: true };
   const denial = { code: 'permission_denied', error: 'no' };
   let isDenied = true;
@@ -63,7 +63,7 @@ it('adds one backup to a series with --keep alone, and deletes none if that fail
   expect((await backUp(join(folder, 'file'))).stderr).toContain('a directory that exists');
 });
 
-it('never deletes the last backup of a cluster that an empty one has replaced', async () => {
+it('backup --keep never deletes the last backup of a cluster that was replaced by an empty cluster', async () => {
   const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
   const endpoints = await serve((_, response) => response.end(JSON.stringify(answer)));
   const folder = dirname(await newFile());
@@ -88,7 +88,7 @@ it('never deletes the last backup of a cluster that an empty one has replaced', 
 it.each([
   ['ahead', [2001, 2099, 2003, 2004, 2005]],
   ['behind', [2001, 2002, 1970, 2004, 2005]],
-])('keeps the latest backups, and warns of none, although the clock was once %s', async (_, years) => {
+])('backup --keep keeps the latest backups without a warning, even if the clock was once %s', async (_, years) => {
   const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
   const endpoints = await serve((__, response) => response.end(JSON.stringify(answer)));
   const folder = dirname(await newFile());
@@ -107,7 +107,7 @@ it.each([
   expect(await readdir(folder)).toHaveLength(2);
 });
 
-it('replaces no backup when a corrected clock shows the same time again', async () => {
+it('backup --keep overwrites no backup when a corrected clock shows the same time again', async () => {
   const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
   const endpoints = await serve((_, response) => response.end(JSON.stringify(answer)));
   const folder = dirname(await newFile());
@@ -125,7 +125,10 @@ it('replaces no backup when a corrected clock shows the same time again', async 
   expect(warnings).toEqual([false, true, false]);
 });
 
-/** Three servers of the release that names no holder of a backup. Each request reaches the next one; the second holds the backup. */
+/**
+ * Simulates three servers of an earlier release, whose errors do not say which server holds a backup. Successive
+ * requests reach the servers in turn, and the second server holds the backup.
+ */
 async function earlierRelease(revisions: { read: number; backup: number }): Promise<string> {
   let turn = 0;
   return await serve(({ method, url = '' }, response) => {
@@ -151,7 +154,7 @@ it.each([
   ['is behind a linearizable read', { read: 7, backup: 6 }, [], true],
   ['was asked for with --serializable', { read: 7, backup: 7 }, ['--serializable'], true],
 ])(
-  'finds the holder among earlier servers behind one address, and tells of a backup that %s',
+  'backup finds its server among several of an earlier release behind one address, and correctly reports a backup that %s',
   async (_, revisions, flags, possiblyStale) => {
     const [endpoints, file] = [await earlierRelease(revisions), await newFile()];
     const { code, stdout } = await runProgram({ args: ['backup', file, ...flags], endpoints });
@@ -160,7 +163,7 @@ it.each([
     let bytes = 0;
     for await (const chunk of chunks) bytes += chunk.length;
     expect({ ...header, bytes }).toMatchObject({ cluster: 'c', bytes: 12, possiblyStale });
-    // The file is whole, but these servers sent no state.
+    // The file is intact, but these fake servers sent no valid state.
     const verified = await runProgram({ args: ['backup', 'verify', file], endpoints });
     expect([verified.code, verified.stdout]).toEqual([1, expect.stringContaining('cannot be restored')]);
   },

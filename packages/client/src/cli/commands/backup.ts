@@ -36,7 +36,7 @@ interface BackupFlags {
   readonly keep?: number;
 }
 
-/** Adds the commands on backups. */
+/** Adds the backup commands. */
 export function addBackupCommands(program: Command, context: CommandContext): void {
   const backup = program
     .command('backup')
@@ -80,7 +80,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .action((file: string, flags: BackupFlags) =>
       verify(context, file, { ...backup.opts<BackupFlags>(), ...flags }),
     );
-  // Set last, because a subcommand would inherit it.
+  // Set this last, because subcommands that are added afterwards would inherit it.
   backup.allowExcessArguments();
 }
 
@@ -136,7 +136,7 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
   });
 }
 
-/** Takes a backup that is named by the time. Old ones are deleted only after it has succeeded. */
+/** Takes a backup whose name is the current time. Old backups are deleted only after the new one has succeeded. */
 async function addToSeries(
   context: CommandContext,
   directory: string,

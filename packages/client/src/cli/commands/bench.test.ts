@@ -58,7 +58,7 @@ describe('bench', () => {
     expect(stdout).toMatch(/\n- \d+ errors: value_too_large\n/);
   });
 
-  it('fails where no server can be reached', async () => {
+  it('fails if no server can be reached', async () => {
     await listening[Symbol.asyncDispose]();
     const { code, stdout, stderr } = await bench([...BRIEF, '--timeout', '100ms']);
     expect([code, stdout]).toEqual([1, '']);
@@ -66,7 +66,7 @@ describe('bench', () => {
     listening = await listen(server);
   });
 
-  it('ends at Ctrl-C with what was measured until then', async () => {
+  it('ends at Ctrl-C, and prints what was measured until then', async () => {
     const { code, stdout } = await bench(['--warmup', '0s', '--duration', '1000s'], {
       onInterruptible: (interrupt) => {
         void until('1,000 calls', () => server.calls.length > 1000).then(interrupt);
@@ -76,7 +76,7 @@ describe('bench', () => {
     expect(stdout).toMatch(/\n1 .*\d/);
   });
 
-  it('says so when Ctrl-C left nothing to print', async () => {
+  it('says so if Ctrl-C came before anything was measured', async () => {
     const { code, stdout } = await bench(['--warmup', '1000s'], {
       onInterruptible: (interrupt) => {
         void until('100 calls', () => server.calls.length > 100).then(interrupt);
@@ -86,7 +86,7 @@ describe('bench', () => {
     expect(stdout).toContain('interrupted before the first round');
   });
 
-  it('does not wait for a server at Ctrl-C', async () => {
+  it('stops waiting for a server at Ctrl-C', async () => {
     server.greet = () => null;
     const { code, stdout, stderr } = await bench(['--timeout', '1000s'], {
       onInterruptible: (interrupt) => {

@@ -5,7 +5,7 @@ const SHELLS = ['bash', 'zsh', 'fish'] as const;
 
 /** A command, with the subcommands and options that may follow it. */
 interface CommandNode {
-  /** The words that lead to it; empty for the program itself. */
+  /** The words that invoke this command. Empty for the program itself. */
   readonly path: readonly string[];
   readonly words: readonly string[];
 }
@@ -85,7 +85,7 @@ complete -F _seaworthy seaworthy
 `;
 }
 
-/** The same for fish: `__seaworthy_at` says whether the words before belong to a command. */
+/** The fish script. Its function `__seaworthy_at` tests whether the preceding words invoke a given command. */
 function fish(nodes: readonly CommandNode[]): string {
   const paths = nodes.map(({ path }) => `'${path.join(' ')}'`).slice(1);
   const lines = nodes.flatMap(({ path, words }) =>

@@ -6,11 +6,14 @@ import { quoted } from '../output/safe-text.ts';
 
 const EXPECTED = 'expected {"key": "a", "value": "1"}';
 const DATA_FIELDS = ['key', 'keyBase64', 'keyEncoding', 'value', 'valueBase64', 'encoding'];
-/** What `list --json`, `watch --json` and the HTTP API print beside the data. The cluster assigns these itself. */
+/**
+ * The fields that `list --json`, `watch --json` and the HTTP API print in addition to the data. The cluster assigns
+ * their values itself.
+ */
 const METADATA = ['revision', 'createRevision', 'modRevision', 'version', 'previous'];
 /** Fields with which other programs mark a key as expiring or deleted, or its text as encoded. */
 const MEANINGFUL = /ttl|expir|encod|base64|charset|compress|^deleted?$/i;
-/** Fields of the exports of etcd and Consul, whose base64 has no mark. */
+/** Fields that identify an export from etcd or Consul. These exports use base64 without saying so. */
 const FOREIGN = ['mod_revision', 'create_revision', 'flags'];
 
 export interface ImportItem {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { startKeysCli } from '../keys-cli.test.support.ts';
 
-it('put --ttl --if-absent writes a key that expires, once', async () => {
+it('put --ttl --if-absent writes a key that expires, and refuses to write it a second time', async () => {
   await using kv = await startKeysCli();
   expect(await kv.out('put', 'k', 'first', '--ttl', '16.1s', '--if-absent')).toMatch(/^ok, revision/);
   expect([...kv.model.leases.values()]).toEqual([16_100]);
@@ -12,7 +12,7 @@ it('put --ttl --if-absent writes a key that expires, once', async () => {
   expect((await kv.cli('get', 'k')).code).toBe(3);
 });
 
-it('put takes either --ttl or --lease', async () => {
+it('put refuses --ttl together with --lease', async () => {
   await using kv = await startKeysCli();
   expect((await kv.cli('put', 'k', 'v', '--ttl', '1s', '--lease', '1')).code).toBe(2);
 });

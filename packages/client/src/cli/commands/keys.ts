@@ -12,7 +12,7 @@ import { quoted } from '../output/safe-text.ts';
 import { timeParser } from '../times.ts';
 import { hintAtWildcard } from './wildcard-hint.ts';
 
-/** Adds the commands on single keys. */
+/** Adds the commands for single keys. */
 export function addKeyCommands(program: Command, context: CommandContext): void {
   program
     .command('get')
@@ -106,7 +106,8 @@ async function get(context: CommandContext, key: string, flags: GetFlags): Promi
   }
   const printer = context.printer();
   if (printer.json) printer.result('', { key, value: null });
-  // Standard output may be a file that is to hold the value.
+  // Print the notice on standard error, because standard output may be redirected to a file that should hold only the
+  // value.
   else if (raw === true) context.stderr.write(`(no key ${quoted(key)})\n`);
   else printer.result(`(no key ${quoted(key)})`, {});
   context.exit(EXIT.no);

@@ -13,7 +13,7 @@ import type { CommandContext } from '../context.ts';
 
 type LeaseState = Extract<TransactionPart, { did: 'lease' }>;
 
-/** Adds the commands on leases. */
+/** Adds the lease commands. */
 export function addLeaseCommands(program: Command, context: CommandContext): void {
   const lease = program
     .command('lease')
@@ -115,8 +115,8 @@ async function keep(context: CommandContext, id: number): Promise<void> {
         const untilDueMs = Math.max(0, sentAt + state.ttlMs / RENEWALS - performance.now());
         await setTimeout(Math.min(untilDueMs, MAX_TIMER_MS), undefined, { signal });
       } catch (error) {
-        // The cluster may be without a leader for a while; the lease is still valid, and renewing
-        // twice is harmless.
+        // Retry for as long as the lease may still be valid. The cluster may be without a leader for a while, and
+        // renewing twice is harmless.
         const mayRetry = isSeaworthyError(error) && (error.retryable || error.outcome === 'unknown');
         if (!mayRetry || performance.now() >= endsAt) throw error;
         await setTimeout(RETRY_MS, undefined, { signal });

@@ -22,7 +22,7 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** A shell script that says that it has begun. */
+/** A shell script that creates the file `begun` between running `before` and `after`. */
 const script = (before: string, after = ''): readonly string[] => [
   ...['sh', '-c', `${before}\n: > ${join(folder, 'begun')}\n${after}`],
 ];
@@ -51,7 +51,7 @@ describe('lease', () => {
     expect((await kv.cli('put', '--lease', '1', 'a', 'x')).stderr).toMatch(/\(lease_not_found\)/);
   });
 
-  it('keep renews a lease until Ctrl-C, or until the lease has ended anyway', async () => {
+  it('keep renews a lease until Ctrl-C, or until the lease ends for another reason', async () => {
     await kv.out('lease', 'grant', '30ms');
     const renewals = () => kv.server.received.filter(({ command }) => command.request.op === 'txn').length;
     let interrupt = (): void => undefined;
@@ -72,7 +72,7 @@ describe('lease', () => {
 });
 
 describe('lock', () => {
-  it('runs a command, which knows its token, and returns its exit code', async () => {
+  it("runs a command with the fencing token in its environment, and returns the command's exit code", async () => {
     await kv.out('put', 'k', 'v');
     const command = [
       'sh',
@@ -96,7 +96,7 @@ describe('lock', () => {
     expect(kv.model.leases.size).toBe(0);
   });
 
-  it('is held until what the command left running has ended', async () => {
+  it("holds the lock until the command's background processes have ended", async () => {
     const [go, done] = [join(folder, 'go'), join(folder, 'done')];
     const worker = `(while [ ! -e ${go} ]; do sleep 0.01; done; : > ${done}) >/dev/null 2>&1 &`;
     const ended = kv.cli('lock', 'jobs', '--', ...script(worker));
@@ -107,7 +107,7 @@ describe('lock', () => {
     expect(existsSync(done)).toBe(true);
   });
 
-  it('stops the processes that outlive a signalled command before it frees the lock', async () => {
+  it('stops any processes that outlive a signalled command, before it releases the lock', async () => {
     const stopped = join(folder, 'stopped');
     const worker = script(`trap ": > ${stopped}; exit" TERM`, WAIT);
     const ended = await supervise('sh', ['-c', '"$@"; true', 'sh', ...worker], {
@@ -130,7 +130,7 @@ describe('lock', () => {
     expect(stderr).toMatch(/no longer holding jobs: .*\(lease_not_found\)\n$/);
   });
 
-  it('reports that a command cannot be run, and leaves no lock', async () => {
+  it('reports a command that cannot be run, and releases the lock', async () => {
     const missing = await kv.cli('lock', 'jobs', '--', join(folder, 'none'));
     expect(missing).toMatchObject({ code: 127 });
     expect(missing.stderr).toMatch(/no such command/);
@@ -138,7 +138,7 @@ describe('lock', () => {
     expect(kv.model.leases.size).toBe(0);
   });
 
-  it('without a command is held until a signal comes; others wait', async () => {
+  it('without a command holds the lock until it receives a signal, and makes other clients wait', async () => {
     let send: (signal: NodeJS.Signals) => void = () => undefined;
     const { code, stdout } = await kv.run({
       args: ['lock', 'jobs'],
@@ -188,7 +188,7 @@ describe('lock', () => {
   it.runIf(process.platform === 'linux')('waits for an orphan that has cleared its environment', async () => {
     const orphan = `(${join(folder, 'orphan')} &)`;
     const done = join(folder, 'done');
-    // The orphan goes on when the command has ended, and then takes longer than one search for processes.
+    // The orphan waits until the command has ended, and then works for longer than one scan for processes takes.
     const work = `while kill -0 $COMMAND 2>/dev/null; do :; done; i=0; while [ $i -lt 200000 ]; do i=$((i+1)); done; : > ${done}`;
     writeFileSync(join(folder, 'orphan'), `#!/bin/sh\n${work}\n`, { mode: 0o755 });
     await supervise('env', ['-i', '/bin/sh', '-c', `export COMMAND=$$; ${orphan}`], {
@@ -200,7 +200,7 @@ describe('lock', () => {
     expect(existsSync(done)).toBe(true);
   });
 
-  it('kills a command that does not end when it should', async () => {
+  it('kills a command that ignores the request to stop', async () => {
     const lost = new AbortController();
     const [command = '', ...args] = script('trap "" TERM', 'exec sleep 60');
     const ended = supervise(command, args, {
@@ -217,7 +217,7 @@ describe('lock', () => {
 });
 
 describe('elect', () => {
-  it('leads until Ctrl-C, and others can observe it', async () => {
+  it('leads until Ctrl-C, and other clients can observe the leader', async () => {
     let resign = (): void => undefined;
     let stop = (): void => undefined;
     const leader = (value: string, screen: () => string) =>

@@ -97,13 +97,14 @@ async function elect(
 /** A held lock and its signal handling. */
 interface Held {
   readonly lock: Lock;
-  /** Aborted by a process signal while `receive` is unset. */
+  /** Aborted when the process receives a signal, unless `receive` is set. */
   readonly stop: AbortSignal;
   receive: ((signal: NodeJS.Signals) => void) | undefined;
 }
 
 /**
- * Acquires a lock, runs `use`, and releases the lock however that ends. A signal cancels the wait.
+ * Acquires a lock, runs `use`, and releases the lock whether or not `use` succeeds. A signal cancels the wait for the
+ * lock.
  */
 async function withLock(
   context: CommandContext,
@@ -152,7 +153,7 @@ async function withLock(
 /** Null if the lock is taken and the user does not want to wait. */
 async function acquire(context: CommandContext, name: string, options: LockOptions): Promise<Lock | null> {
   const limitMs = context.timeoutMs();
-  // The wait outlasts outages, so a wrong endpoint must be reported before it.
+  // Connect first. Waiting for the lock continues through outages, so it would never report a wrong endpoint.
   const beganAt = performance.now();
   await context.client().ready({ signal: options.signal });
   if (limitMs === 0) return await context.client().tryLock(name, options);
@@ -184,7 +185,10 @@ function checkNotLost({ signal }: Lock, message: string): void {
   if (signal.aborted) throw new SeaworthyError('lease_not_found', message, { cause: signal.reason });
 }
 
-/** A failure is only a warning: the lock expires with its lease, and the work under it is done. */
+/**
+ * Releases the lock. A failure causes only a warning, because the work is done, and the lock will expire with its
+ * lease.
+ */
 async function release(context: CommandContext, lock: Lock): Promise<void> {
   await lock.release({
     onError: (error) =>
@@ -217,7 +221,7 @@ async function watchLeader(context: CommandContext, name: string, value: string 
   });
 }
 
-/** A holder may have no value; its key identifies it then. */
+/** The name to show for a holder: its value, or its key if the value is empty. */
 function nameOf({ keyBytes, value }: KeyValue): string {
   return inLine(value.length === 0 ? keyBytes : value);
 }

@@ -56,8 +56,8 @@ class Reporter {
     const isSilent = this.#silent >= SILENT_REPORTS;
     const text = `${this.#id} ${isSilent ? 'does not respond to the leader; is it running?' : format(progress)}`;
     const seconds = Math.floor((performance.now() - this.#began) / 1000);
-    // The entry count stands still during a snapshot transfer; the elapsed time shows that the
-    // command is alive.
+    // Show the elapsed time too. The entry count does not change during a snapshot transfer, so the time shows that the
+    // command is still alive.
     if (stderr.isTTY === true) this.#line.show(seconds === 0 ? text : `${text}, ${seconds} s`);
     else if (this.#reports++ % REPORTS_PER_LINE === 0) stderr.write(`${text}\n`);
   }

@@ -82,7 +82,7 @@ describe('member', () => {
     expect(json.stderr).toBe('');
   });
 
-  it('add takes nodes that are started later', async () => {
+  it('add --unstarted adds a node that will be started later', async () => {
     const { code, stdout } = await cli('add', 'n4:7500', '--unstarted');
     expect([code, stdout]).toEqual([
       0,
@@ -118,7 +118,7 @@ describe('member', () => {
     expect(model.bodies).toEqual([{ address: 'n4:7500', role: 'voter', replaces: 'n3' }]);
   });
 
-  it('remove, promote and move-leader say who is left, votes and leads', async () => {
+  it('remove, promote and move-leader report the resulting voters or leader', async () => {
     model.set('n3', { role: 'learner' });
     expect((await cli('promote', 'n3')).stdout).toBe('n3 votes now; voters are n1, n2, n3\n');
     expect((await cli('remove', 'n2')).stdout).toBe('removed n2; voters are n1, n3\n');
@@ -161,7 +161,7 @@ describe('member', () => {
     expect(stderr).toContain('replace [options] <old> <address>');
   });
 
-  it('is known at the prompt', async () => {
+  it('is available in the interactive prompt', async () => {
     const { code, stdout } = await run({ args: [], stdin: 'member move-leader n2\nmember list' });
     expect(code).toBe(0);
     expect(stdout).toMatch(/^n2 leads now\nID .*\nn1 .*\nn2 +voter +\* /);
@@ -183,7 +183,7 @@ describe('member', () => {
 });
 
 describe('doctor', () => {
-  it('says why another server cannot reach a member, as its advertised address may never lead there from here', async () => {
+  it("reports why another server cannot reach a member, since the member's advertised address may be unreachable from the client anyway", async () => {
     for (const id of ['n1', 'n2', 'n3']) model.set(id, { clientUrl: 'http://127.0.0.1:1' });
     const silent = { code: 'node_unreachable', error: 'n3 does not answer n1: timed out', askedBy: 'n1' };
     answer = (request) => {
@@ -213,7 +213,7 @@ describe('status', () => {
     expect(lines).toHaveLength(5);
   });
 
-  it('relays through the endpoint for members that it cannot reach, or that advertise the endpoint itself', async () => {
+  it("fetches a member's status through the endpoint if the member is unreachable, or advertises the endpoint's own address", async () => {
     model.set('n2', { clientUrl: `http://${listening.endpoint}` });
     model.set('n3', { clientUrl: null });
     answer = (request) => {

@@ -10,7 +10,7 @@ import { waitForVote } from './member-wait.ts';
 const ADDRESS = 'peer address as host:port (--listen-peers)';
 const WHO = 'id or name of the member';
 
-/** Adds the commands on the nodes of the cluster. */
+/** Adds the commands that manage the members of the cluster. */
 export function addMemberCommands(program: Command, context: CommandContext): void {
   const member = program
     .command('member')

@@ -28,7 +28,7 @@ describe('list', () => {
       await kv.out('put', key, value);
   });
 
-  it('prints a line per key, whatever is in it', async () => {
+  it('prints one line per key, whatever characters the value contains', async () => {
     expect(await kv.out('list')).toBe('a/1\tone\na/2\ttwo\nb\t"\\u001b[2J\\u009b2J"\nc\t"\\""\n');
     kv.model.pageKeys = 1;
     expect(await kv.out('list', '--keys-only', '--reverse')).toBe('c\nb\na/2\na/1\n');
@@ -46,7 +46,7 @@ describe('list', () => {
     ]);
   });
 
-  it('takes ranges and revisions, and counts', async () => {
+  it('accepts ranges and revisions, and can count keys', async () => {
     expect(await kv.out('list', '--from', 'a/2', '--to', 'c', '--keys-only')).toBe('a/2\nb\n');
     expect(await kv.out('list', '--revision', '1')).toBe('a/1\tone\n');
     expect(await kv.out('list', '--count')).toBe('4\n');
@@ -55,7 +55,7 @@ describe('list', () => {
     expect(await kv.out('list', 'none')).toBe('');
   });
 
-  it('reads no faster than its output is read', async () => {
+  it('fetches keys no faster than its output is consumed', async () => {
     kv.model.pageKeys = 10;
     for (let key = 0; key < 200; key++) kv.model.apply(put(`n/${key}`));
     const stdout = new PassThrough({ highWaterMark: 1 });
@@ -73,7 +73,7 @@ describe('list', () => {
 });
 
 describe('watch', () => {
-  /** Watches until `changes` were made and the last of them is shown. */
+  /** Runs `watch` while `changes` makes changes, until the text `last` is shown. */
   const watch = async (args: readonly string[], last: string, changes: () => Promise<void>) => {
     let interrupt = (): void => undefined;
     return await kv.run({
@@ -120,7 +120,7 @@ describe('watch', () => {
   });
 });
 
-describe('the other commands on the order and history of keys', () => {
+describe('the other commands for ranges and revisions', () => {
   it('read past revisions, and compact them', async () => {
     await kv.out('put', 'k', 'old');
     await kv.out('put', 'k', 'new');
@@ -134,14 +134,14 @@ describe('the other commands on the order and history of keys', () => {
     expect((await kv.cli('get', 'k', '--revision', '1')).stderr).toMatch(/\(compacted\)/);
   });
 
-  it('delete many keys, but all only with --all', async () => {
+  it('delete keys by prefix, but delete all keys only with --all', async () => {
     for (const key of ['a/1', 'a/2', 'b']) await kv.out('put', key, 'v');
     expect(await kv.cli('del', '--prefix', '')).toMatchObject({ code: 2 });
     expect(await kv.out('del', '--prefix', 'a/')).toBe('deleted 2 keys, revision 4\n');
     expect(await kv.out('del', '--all', '--json')).toBe('{"deleted":1,"revision":5}\n');
   });
 
-  it('count, and compare revisions', async () => {
+  it('increment counters, compare revisions and show previous values', async () => {
     expect(await kv.out('incr', 'n')).toBe('1\n');
     expect(await kv.out('incr', 'n', '-5')).toBe('-4\n');
     expect(await kv.out('cas', '--revision', '2', 'n', '7')).toBe('ok, revision 3\n');

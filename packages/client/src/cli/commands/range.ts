@@ -11,7 +11,7 @@ import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 import { hintAtWildcard } from './wildcard-hint.ts';
 
-/** Adds the commands on many keys. */
+/** Adds the commands for ranges of keys. */
 export function addRangeCommands(program: Command, context: CommandContext): void {
   program
     .command('list')

@@ -11,7 +11,7 @@ import { benchTable, formatPlan, remarks } from '../output/bench-report.ts';
 import { ProgressLine } from '../output/progress-line.ts';
 import type { BenchContext, BenchOptions } from './bench.ts';
 
-/** Added to the call timeout for the final wait: no operation stays open past its deadline. */
+/** The margin that is added to the call timeout for the final wait. No operation stays open past its deadline. */
 const DRAIN_SLACK_MS = 1000;
 
 /** Puts the cluster under load and prints what was measured, also after an interrupt. */

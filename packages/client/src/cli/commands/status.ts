@@ -8,9 +8,12 @@ import { EXIT } from '../io.ts';
 import { statusTable, type ShownServer } from '../output/status-table.ts';
 import type { CommandContext } from '../context.ts';
 
-/** Only a leader knows the members, and there may be none: the table must not wait long for one. */
+/**
+ * The maximum wait for the member list. Only a leader can provide the list, and there may be no leader, so the table
+ * must not wait long for it.
+ */
 const MAX_MEMBERS_MS = 8000;
-/** This leaves time for a second, longer attempt. */
+/** The default timeout. It leaves time for a second, longer attempt. */
 const DEFAULT_TIMEOUT_MS = 3000;
 
 /** Shows every server that is an endpoint, and the other members of their cluster. */
@@ -22,7 +25,7 @@ export async function status(context: CommandContext): Promise<void> {
     client.status(undefined, options),
     membersOf(client, { ...options, timeoutMs: Math.min(timeoutMs, MAX_MEMBERS_MS) }),
   ]);
-  // A follower needs longer for the list if its leader is far away.
+  // A follower needs longer to fetch the member list if its leader is far away, so try again if a leader exists.
   const isLate = listed === null && endpoints.some((each) => each.reachable && each.leader !== null);
   const isPatient = isLate && context.timeoutMs() === undefined;
   const members =
@@ -51,8 +54,8 @@ async function membersOf(client: Client, options: CallOptions): Promise<readonly
 }
 
 /**
- * The status of members that are not among `endpoints`. `relayMs` is the timeout for relaying
- * through the endpoints, behind which a server may hang.
+ * The status of the members that are not among `endpoints`. `relayMs` is the timeout for fetching a status through the
+ * endpoints, since a server behind an endpoint may hang.
  */
 async function othersOf(
   client: Client,

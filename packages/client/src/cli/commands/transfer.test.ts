@@ -7,7 +7,7 @@ import { readItems } from './import-reader.ts';
 
 const GOOD = '{"key":"a","value":"1"}\n';
 
-it('imports the last line of a key, and exports it', async () => {
+it('import keeps the last line for a repeated key, and export prints that line', async () => {
   await using kv = await startKeysCli();
   const last = '{"key":"a","valueBase64":"/w=="}\n';
   expect(
@@ -20,7 +20,7 @@ it('imports the last line of a key, and exports it', async () => {
 });
 
 it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}', '{"key":"caf\xe9","value":"1"}'])(
-  'names the line %s, and writes nothing',
+  'import reports the number of the invalid line %s, and writes nothing',
   async (line) => {
     await using kv = await startKeysCli();
     const stdin = Buffer.from(`${GOOD.repeat(5_000)}${line}\n${GOOD}`, 'latin1');
@@ -32,7 +32,7 @@ it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}', '{"key":"caf
 it.each([
   ['txn', /^error: line 2: .*\(value_too_large\)/],
   ['put', /^stopped near line 1; 0 keys are written/],
-])('names the line if the cluster refuses a %s', async (op, message) => {
+])('import reports the line number if the cluster refuses a %s', async (op, message) => {
   await using kv = await startKeysCli();
   const { onRequest } = kv.server;
   kv.server.onRequest = (received) => {
@@ -44,7 +44,7 @@ it.each([
   expect(stderr).toMatch(message);
 });
 
-it('imports the bytes that it exported', async () => {
+it('export and import preserve arbitrary bytes', async () => {
   await using kv = await startKeysCli();
   const texts = ['\uFEFFa', 'a\uFFFD', 'a\r\nb\u2028', '\0', '\u{e0001}😀', '"\\', '9007199254740993'];
   const samples = [...texts.map((text) => Buffer.from(text)), Buffer.from('eda080', 'hex'), Buffer.of(255)];
@@ -55,7 +55,7 @@ it('imports the bytes that it exported', async () => {
   expect(items.map(({ key, value }) => [key, value])).toEqual(samples.map((each) => [each, each]));
 });
 
-it('imports another encoding if it is named', async () => {
+it('import reads another encoding if --encoding names it', async () => {
   await using kv = await startKeysCli();
   const stdin = Buffer.from('{"key":"caf\xe9","value":"5 \x80"}', 'latin1');
   expect((await kv.run({ args: ['import'], stdin })).stderr).toContain('line 1: the byte 0xE9 at offset 11');
@@ -107,7 +107,7 @@ describe('the input of import', () => {
     ['[{"key":"b","value":"1"}', 'Unexpected end'],
     ['{"key":"b","value":"1', 'not closed'],
     ['['.repeat(100_000), 'nested deeper'],
-  ])('is refused, case %#', (line, message) => {
+  ])('is refused with the line number if it is malformed (case %#)', (line, message) => {
     expect(() => read(GOOD + line)).toThrow(new RegExp(`^line 2\\b.*${message}`));
   });
 
@@ -115,7 +115,7 @@ describe('the input of import', () => {
     ['{"key":"a","value":"1","lease":7}', 'will not expire'],
     ['{"key":"a","value":"1","note":1.10}', '"note" is ignored'],
     [`{"items":[${GOOD}],"next":"/v1/kv?from=b"}`, 'not complete'],
-  ])('%s gets a warning', (input, message) => {
+  ])('gets a warning if it is %s', (input, message) => {
     const warnings: string[] = [];
     expect([read(input, warnings), warnings]).toEqual([[['a', '1']], [expect.stringContaining(message)]]);
   });

@@ -15,7 +15,9 @@ import { hintAtWildcard } from './wildcard-hint.ts';
 /** The maximum number of concurrent writes. */
 const MAX_IN_FLIGHT = 512;
 const MAX_BYTES_IN_FLIGHT = 8 * 1_048_576;
-/** The keys that are remembered to find repeated ones; a `Map` holds at most 2^24. */
+/**
+ * The maximum number of keys that are remembered in order to detect repeated keys. A `Map` holds at most 2^24 entries.
+ */
 const MAX_REMEMBERED_KEYS = 10_000_000;
 const MAX_WARNINGS = 20;
 
@@ -112,7 +114,10 @@ function checkItems(context: CommandContext, json: Buffer, skips: boolean): Set<
   return new Set(Object.values(longest));
 }
 
-/** Has the cluster check an item against its limits: it validates the `else` of a transaction that never runs it. */
+/**
+ * Has the cluster check an item against its size limits without writing it. The put is in the `else` branch of a
+ * transaction, which the cluster validates but never runs.
+ */
 async function checkSize(context: CommandContext, { key, value, line }: ImportItem): Promise<void> {
   try {
     await context.client().transaction({ else: [{ put: key, value }] }, callOptions(context));
@@ -160,7 +165,7 @@ async function writeItems(
   return counts;
 }
 
-/** Says whether the key was written. */
+/** Writes one item, and returns whether the key was written. */
 async function write(
   client: Client,
   { key, value }: ImportItem,

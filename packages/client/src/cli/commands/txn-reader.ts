@@ -12,7 +12,7 @@ import { bytesOf, jsonEncodingOf, type JsonEncoding } from '../input/json-bytes.
 import { isJsonObject, JsonReader, type JsonObject } from '../input/json-reader.ts';
 import { UsageError } from '../io.ts';
 
-/** Characters of an invalid value that an error message quotes. */
+/** The maximum number of characters of an invalid value that an error message quotes. */
 const MAX_QUOTED = 60;
 
 const EXAMPLES: Readonly<Record<string, string>> = {
@@ -94,7 +94,7 @@ function planOf(root: unknown): PlainTransaction<Bytes> {
   return decoded(plan, [], { keys, values }) as PlainTransaction<Bytes>;
 }
 
-/** A part of a valid transaction, with bytes in the place of base64. */
+/** Returns a part of a valid transaction with its base64 strings decoded to bytes. */
 function decoded(part: unknown, path: Path, form: Record<'keys' | 'values', JsonEncoding>): unknown {
   if (Array.isArray(part)) return part.map((each, index) => decoded(each, [...path, index], form));
   if (isJsonObject(part))

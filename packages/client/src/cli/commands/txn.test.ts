@@ -30,7 +30,7 @@ it('txn runs one of its two branches, and reports which', async () => {
   });
 });
 
-it('txn in the prompt needs an argument', async () => {
+it('txn needs an argument when it is used in the interactive prompt', async () => {
   await using kv = await startKeysCli();
   const stdin = `txn '{"then": [{"put": "a", "value": "1"}]}'\ntxn\n`;
   const { code, stdout, stderr } = await kv.run({ args: [], stdin });
@@ -38,7 +38,7 @@ it('txn in the prompt needs an argument', async () => {
   expect(stderr).toMatch(/not available here/);
 });
 
-it('txn reads other encodings and base64, and refuses to guess', async () => {
+it('txn reads other encodings and base64 when told to, and never guesses the encoding', async () => {
   await using kv = await startKeysCli();
   const stdin = Buffer.from('{"then":\n[{"put": "a", "value": "M\xfcller"}]}', 'latin1');
   expect((await kv.run({ args: ['txn'], stdin })).stderr).toContain('line 2: the byte 0xFC');

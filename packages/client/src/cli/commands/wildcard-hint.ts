@@ -1,6 +1,9 @@
 import type { CommandContext } from '../context.ts';
 
-/** Explains why a prefix finds nothing. A key may contain `*`, so it cannot be a wildcard, as it is in Redis. */
+/**
+ * Explains why a prefix with `*` finds nothing. Unlike in Redis, `*` is not a wildcard, because a key may contain that
+ * character.
+ */
 export function hintAtWildcard(context: CommandContext, prefix: string | undefined): void {
   if (prefix?.includes('*') !== true || context.printer().json) return;
   context.stderr.write(

@@ -8,8 +8,8 @@ import { findInvalid, formatByte } from './text-encoding.ts';
 export const REPLACEMENT = '\uFFFD';
 
 /**
- * Refuses arguments that were not UTF-8. Where their bytes are unknown (off Linux, or behind npx),
- * a replacement character may be meant, and gets a warning.
+ * Refuses arguments that were not valid UTF-8. The original bytes are not available on systems other than Linux, or
+ * under npx. A replacement character may then be intentional, so it causes only a warning.
  */
 export function checkArguments(args: readonly string[], { stderr, env }: CliIo): void {
   const warn = (what: string): void =>

@@ -1,7 +1,7 @@
 import { UsageError } from '../io.ts';
 import { toJson } from '../output/safe-text.ts';
 
-/** How a JSON string stands for bytes, as in the HTTP API. */
+/** How a JSON string encodes bytes, as in the HTTP API. */
 export type JsonEncoding = 'utf8' | 'base64';
 
 /** Validates the field `encoding` or `keyEncoding`; `where` names it in the error. */
@@ -17,7 +17,7 @@ export function bytesOf(text: string, encoding: JsonEncoding, where: string): Bu
   if (encoding === 'utf8') return Buffer.from(text);
   const standard = text.replace(/\s/g, '').replaceAll('-', '+').replaceAll('_', '/');
   const bytes = Buffer.from(standard, 'base64');
-  // Node skips what it cannot decode, which only the way back reveals.
+  // Node silently skips characters that it cannot decode, so encode the bytes again and compare.
   const again = bytes.toString('base64');
   if (again === standard || again.replace(/=+$/, '') === standard) return bytes;
   throw new UsageError(`${where} is not base64`);

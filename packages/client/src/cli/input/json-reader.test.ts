@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { JsonReader } from './json-reader.ts';
 
-it('reads what JSON.parse reads', () => {
+it('JsonReader reads the same values as JSON.parse', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme' }), fc.nat(2), (value, spaces) => {
       const json = JSON.stringify(value, null, spaces);

@@ -2,7 +2,7 @@ import { UsageError } from '../io.ts';
 import { quoted } from '../output/safe-text.ts';
 
 const MAX_DEPTH = 128;
-/** A double keeps any decimal number with this many significant digits. */
+/** A double preserves any decimal number with up to this many significant digits. */
 const EXACT_DIGITS = 15;
 const [TAB, LINE_FEED, RETURN, SPACE, QUOTE, BACKSLASH] = [0x09, 0x0a, 0x0d, 0x20, 0x22, 0x5c];
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
@@ -19,9 +19,9 @@ export function isJsonObject(value: unknown): value is JsonObject {
 }
 
 /**
- * Reads a sequence of JSON values from valid UTF-8. Unlike `JSON.parse` it knows lines, and refuses
- * what would change the input: a repeated field, a lone surrogate and, with `exactNumbers`, a number
- * that loses digits. Throws {@link UsageError}.
+ * Reads a sequence of JSON values from valid UTF-8. Unlike `JSON.parse`, it tracks line numbers, and refuses input that
+ * parsing would silently alter. That includes a repeated field, a lone surrogate and, with `exactNumbers`, a number
+ * that would lose digits. Throws {@link UsageError}.
  */
 export class JsonReader {
   readonly #bytes: Buffer;
@@ -35,12 +35,12 @@ export class JsonReader {
     this.#exactNumbers = exactNumbers;
   }
 
-  /** The line up to which the input is read. */
+  /** The number of the line that the reader has reached. */
   get line(): number {
     return this.#line;
   }
 
-  /** The line on which an object or array of the latest value begins. */
+  /** The line on which an object or array begins. It must be part of the value that was read last. */
   lineOf(value: unknown): number | undefined {
     return this.#lines.get(value);
   }
@@ -140,7 +140,7 @@ export class JsonReader {
     return Number(text);
   }
 
-  /** Reads the comma before another member, or else `close`. */
+  /** Consumes either a comma or the `close` character. Returns true if another member follows. */
   #continues(close: string): boolean {
     if (this.#take(',')) return true;
     if (this.#take(close)) return false;

@@ -3,8 +3,8 @@ import type { Readable } from 'node:stream';
 import { detectEncoding, toUtf8 } from './text-encoding.ts';
 
 /**
- * The lines of a pipe as they arrive, as bytes, so that the caller can refuse those that are not
- * UTF-8. UTF-16 is converted, once the pipe has ended.
+ * Yields the lines of a pipe as they arrive. They are bytes, so that the caller can refuse lines that are not UTF-8.
+ * UTF-16 input is converted, but only after the pipe has ended.
  */
 export async function* pipedLines(input: Readable): AsyncGenerator<Buffer> {
   // In Latin-1 each byte is one character.

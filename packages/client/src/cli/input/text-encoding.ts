@@ -22,8 +22,8 @@ export function encodingOption(): Option {
 }
 
 /**
- * The encoding that the first bytes show: by a byte order mark, or by the zero byte of an ASCII
- * character in UTF-16.
+ * Detects the encoding from the first bytes, using either a byte order mark or the zero byte of an ASCII character in
+ * UTF-16.
  */
 export function detectEncoding(bytes: Uint8Array): string | undefined {
   const [first, second] = bytes;
@@ -34,8 +34,8 @@ export function detectEncoding(bytes: Uint8Array): string | undefined {
 }
 
 /**
- * Converts text to UTF-8 without a byte order mark. A detected encoding wins over `fallback`.
- * Throws a {@link UsageError} with the line and the first byte that is not of the encoding.
+ * Converts text to UTF-8 without a byte order mark. A detected encoding takes precedence over `fallback`. Throws a
+ * {@link UsageError} that names the first invalid byte and its line.
  */
 export function toUtf8(bytes: Uint8Array, fallback = 'utf-8'): Buffer {
   if (isUtf32(bytes)) throw new UsageError('the input is UTF-32 or binary; save it as UTF-8');

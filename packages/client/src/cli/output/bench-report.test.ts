@@ -34,7 +34,7 @@ function resultOf(part: Partial<LoadResult> = {}): LoadResult {
 }
 
 describe('the table', () => {
-  it('has a line for every round, in milliseconds', () => {
+  it('has a line for every round, with latencies in milliseconds', () => {
     expect(benchTable(resultOf())).toBe(
       [
         'round   ops/s  errors    p50   p90   p99  p99.9   max  stall  cpu s',
@@ -79,7 +79,7 @@ describe('the remarks', () => {
     ]);
   });
 
-  it('report a missed rate, and why', () => {
+  it('report a rate that was not reached, and the reasons', () => {
     const plan = parsePlan({ rate: 1000 });
     const lagMs = { ...LATENCIES, p50: 0.1, p99: 2, max: 3 };
     const said = remarks(resultOf({ plan, rounds: [{ ...ROUND, lagMs, heldBack: 7, backlog: 5000 }] }));
@@ -92,7 +92,7 @@ describe('the remarks', () => {
   });
 });
 
-describe('the load in words', () => {
+describe('the description of the load', () => {
   it('includes the rate', () => {
     expect(formatPlan(parsePlan({ mix: { get: 9, put: 1 }, rate: 5000, connections: 2, keys: 1 }))).toBe(
       'get=9,put=1: values of 256 bytes, 1 key (uniform), 5,000 per second, up to 64 in flight over ' +
@@ -105,7 +105,7 @@ describe('the progress', () => {
   const plan = parsePlan({ keys: 4000 });
   const progress = { phase: 'round', round: 2, seconds: 3, operations: 9000, failures: 0 } as const;
 
-  it('is computed since the previous report', () => {
+  it('shows the rate since the previous report', () => {
     const before = { ...progress, seconds: 2, operations: 8000 };
     expect(formatProgress(progress, before, plan)).toBe('round 2 of 3: 1,000 ops/s');
     expect(formatProgress({ ...progress, failures: 1 }, undefined, plan)).toBe(
@@ -117,7 +117,7 @@ describe('the progress', () => {
     expect(formatProgress(progress, { ...progress, round: 1 }, plan)).toBe('round 2 of 3: 3,000 ops/s');
   });
 
-  it('of the fill is a share of the keys', () => {
+  it('of the fill phase is shown as a percentage of the keys', () => {
     expect(formatProgress({ ...progress, phase: 'fill', round: 0, operations: 3000 }, undefined, plan)).toBe(
       'filling, 75 %: 1,000 ops/s',
     );

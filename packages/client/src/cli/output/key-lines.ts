@@ -13,7 +13,9 @@ export function describeKey(item: KeyValue): object {
   return { ...describeBytes('key', item.keyBytes), ...describe(item), lease: item.lease };
 }
 
-/** A change in a line: revision, put or delete, key, value and, if wanted, the value before. */
+/**
+ * Formats a change as one line: the revision, put or delete, the key, the value and, optionally, the previous value.
+ */
 export function eventLine({ type, revision, keyBytes, value, previous }: KeyEvent, all: boolean): string {
   const cells = [String(revision), type, inLine(keyBytes)];
   if (type === 'put' || all) cells.push(inLine(value));

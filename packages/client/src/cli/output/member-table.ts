@@ -3,7 +3,7 @@ import { table } from './table.ts';
 
 const COLUMNS = ['id', 'role', 'leader', 'address', 'behind'] as const;
 
-/** All members in a table, one a line. */
+/** Formats the members as a table, with one line for each. */
 export function memberTable(members: readonly Member[]): string {
   const rows = members.map((member) => {
     const { id, role, leader, peerAddress } = member;

@@ -4,7 +4,7 @@ import type { StoredValue } from '../../keys/single-results.ts';
 import { EXIT, UsageError, type CliIo, type ExitCode } from '../io.ts';
 import { decode, isPrintable, printable, quoted, toJson } from './safe-text.ts';
 
-/** Writes results and errors for people or, with `json`, one JSON object a line for programs. */
+/** Writes results and errors as human-readable text or, with `json`, as one JSON object per line. */
 export class Printer {
   readonly json: boolean;
   readonly #io: CliIo;

@@ -9,12 +9,12 @@ export function quoted(text: string): string {
   return toJson(text);
 }
 
-/** JSON in one line that is safe to print; parsers read the same from it. */
+/** Formats a value as one line of JSON that is safe to print. The added escapes do not change what a parser reads. */
 export function toJson(value: unknown): string {
   return JSON.stringify(value).replaceAll(UNSAFE, escapeOf);
 }
 
-/** Text of several lines that is safe to print. */
+/** Escapes text so that it is safe to print. Line breaks and tabs are kept. */
 export function printable(text: string): string {
   return text.replaceAll(UNSAFE_IN_TEXT, escapeOf);
 }

@@ -2,15 +2,17 @@ import type { ServerStatus, UnreachableServer } from '../../admin/status.ts';
 import { table } from './table.ts';
 
 /**
- * `relayed`: the server at `endpoint` fetched this status from the member. An unreachable server
- * may still be known as a member.
+ * A row of the status table. `relayed` means that the server at `endpoint` fetched this status from the member. An
+ * unreachable server has a `node` if it is known as a member.
  */
 export type ShownServer =
   (ServerStatus & { readonly relayed?: true }) | (UnreachableServer & { readonly node?: string });
 
 const COLUMNS = ['endpoint', 'node', 'role', 'term', 'leader', 'commit', 'applied', 'last'] as const;
 
-/** All servers in a table, one a line; a server that did not answer says why instead. */
+/**
+ * Formats the servers as a table, with one line for each. For a server that did not answer, the line gives the reason.
+ */
 export function statusTable(servers: readonly ShownServer[]): string {
   const rows = servers.map((server) => {
     const endpoint = server.endpoint.replace(/^http:\/\//, '');

@@ -1,6 +1,6 @@
 /**
- * Formats aligned columns under their names. A row with fewer cells ends in free text, which widens
- * no column.
+ * Formats aligned columns under their names. If a row has fewer cells than there are columns, its last cell is free
+ * text and does not affect the column widths.
  */
 export function table(names: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [names.map((name) => name.toUpperCase()), ...rows];

@@ -18,7 +18,7 @@ afterEach(() => {
 
 const modeOf = (path: string): number => statSync(path).mode & 0o777;
 
-it('keeps lines for the next session, for their owner only', () => {
+it('the history keeps lines for the next session, in a file that only its owner can read', () => {
   const path = join(folder, '.local', 'state', 'seaworthy', 'history');
   const history = new History({ HOME: folder });
   expect(history.read()).toEqual([]);

@@ -13,15 +13,15 @@ import { dirname, isAbsolute, join } from 'node:path';
 import type { CliIo } from '../io.ts';
 
 const MAX_LINES = 1_000;
-/** Longer lines hold values rather than commands. */
+/** Longer lines are not stored in the history, because they consist mostly of a value. */
 const MAX_LINE = 4_096;
 /** Above this size the file is rewritten with its last lines only. */
 const MAX_BYTES = 262_144;
 const OWNER_ONLY = 0o600;
 
 /**
- * The REPL's history across sessions, in a file that only its owner can read. Without a usable
- * file, the REPL works without it.
+ * The REPL's history across sessions, stored in a file that only its owner can read. If no file is usable, the REPL
+ * works without a stored history.
  */
 export class History {
   #path: string | null;
@@ -31,7 +31,7 @@ export class History {
     this.#path = pathIn(env);
   }
 
-  /** The latest first. */
+  /** Returns the stored lines, newest first. */
   read(): string[] {
     const path = this.#path;
     if (path === null) return [];
@@ -68,7 +68,9 @@ export class History {
   }
 }
 
-/** `SEAWORTHY_HISTORY` names the file; if it is empty, or `off`, there is none. */
+/**
+ * The path of the history file, which `SEAWORTHY_HISTORY` can set. If that variable is empty or `off`, no file is used.
+ */
 function pathIn({ HOME: home, SEAWORTHY_HISTORY: file, XDG_STATE_HOME: state }: CliIo['env']): string | null {
   if (file !== undefined) return isAbsolute(file) ? file : null;
   if (state !== undefined && isAbsolute(state)) return join(state, 'seaworthy', 'history');
@@ -79,7 +81,7 @@ function isKept(line: string): boolean {
   return line !== '' && line.length <= MAX_LINE && !line.startsWith(' ') && !/\p{Cc}/u.test(line);
 }
 
-/** The end of a file, from the beginning of a line on. */
+/** Reads the end of a file, starting at the beginning of a line. */
 function lastBytes(path: string, size: number): string {
   const length = Math.min(size, MAX_BYTES);
   const bytes = Buffer.alloc(length);

@@ -18,9 +18,10 @@ import { splitWords } from './words.ts';
 const NOT_UTF8 = 'the line has U+FFFD, which stands for bytes that are not UTF-8; set the terminal to UTF-8';
 
 /**
- * Reads commands line by line: from a terminal with a prompt, history and completion, else until the input ends.
- * A command that fails does not end it. Returns the code of the first command that failed or was called in the wrong
- * way; from a terminal, always 0.
+ * Reads commands line by line. On a terminal it offers a prompt, history and completion. Otherwise it reads until the
+ * input ends. A failing command does not end the REPL.
+ *
+ * Returns the exit code of the first command that failed or was used wrongly. On a terminal, it always returns 0.
  */
 export async function runRepl(
   client: Client,
@@ -64,7 +65,7 @@ function invalidByteIn(line: Buffer, number: number): string | undefined {
   return `line ${number}: the byte ${byte} is not UTF-8; save the commands as UTF-8`;
 }
 
-/** Puts the names of a command and its subcommand in lower case. Keys and values keep theirs. */
+/** Converts the names of a command and its subcommand to lower case. Keys and values keep their case. */
 function lowerCommands(parent: Command, words: readonly string[]): readonly string[] {
   const name = words[0]?.toLowerCase();
   if (name === undefined || parent.commands.length === 0) return words;
@@ -105,7 +106,7 @@ class Repl {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Ends the command that runs; false if there is none. */
+  /** Interrupts the running command. Returns false if no command is running. */
   interrupt(): boolean {
     this.#onInterrupt?.();
     this.#running?.abort();
@@ -132,7 +133,7 @@ class Repl {
     }
   }
 
-  /** A new parser for every line, because commander keeps the options of the previous one. */
+  /** Creates a new parser for every line, because commander would keep the options from the previous line. */
   #program(signal: AbortSignal): Command {
     const program = newProgram('seaworthy', this.#io, this.#printer)
       .usage('<command>')
@@ -155,7 +156,7 @@ class Repl {
         Promise.reject(
           new UsageError('`-` is not available here, because the commands come from standard input'),
         ),
-      // A missing key is an answer; it does not make a script fail.
+      // A missing key is a valid answer, so it does not make a script fail.
       exit: (code) => {
         if (code !== EXIT.no && this.exitCode === EXIT.ok) this.exitCode = code;
       },

@@ -22,7 +22,7 @@ describe('splitWords', () => {
     ['put p C:\\temp\\new', ['put', 'p', 'C:\\temp\\new']],
     ['put p "C:\\\\temp"', ['put', 'p', 'C:\\temp']],
     ['put k 5\u00a0km', ['put', 'k', '5\u00a0km']],
-  ])('%j is %j', (line, words) => {
+  ])('splits %j into %j', (line, words) => {
     expect(splitWords(line)).toEqual(words);
   });
 
@@ -36,7 +36,7 @@ describe('splitWords', () => {
     ['put j "{"a":1}"', 'quotation marks of'],
     ['put p \\\\host\\share', 'backslashes of'],
     ['put p "C:\\temp\\new"', 'Windows path'],
-  ])('%j is refused', (line, message) => {
+  ])('refuses %j', (line, message) => {
     expect(() => splitWords(line)).toThrow(message);
   });
 
@@ -47,7 +47,7 @@ describe('splitWords', () => {
     [String.raw`"\\host\temp" ".\temp" "path=C:\temp" "D:\\a\new" "%HOME%\temp"`, 5],
     [String.raw`"a\tb\n" "path=C:\\temp" "note:\nb" '.\temp' '' ""`, 0],
     [`--note="a b" 'it'\\''s' "a b" a\\ b`, 0],
-  ])('%j gets %d warnings', (line, count) => {
+  ])('given %j, gives %d warnings', (line, count) => {
     const warnings: string[] = [];
     splitWords(line, (message) => warnings.push(message));
     expect(warnings).toHaveLength(count);

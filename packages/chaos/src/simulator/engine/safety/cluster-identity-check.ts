@@ -2,8 +2,8 @@ import type { Observation } from '../plan.ts';
 import { assertProperty } from './observed-node.ts';
 
 /**
- * Split-brain check: all nodes belong to one cluster for ever. A second bootstrap would lose all committed
- * entries.
+ * Checks for a split brain: all nodes must always belong to the same cluster. A second bootstrap would lose all
+ * committed entries.
  */
 export class ClusterIdentityCheck {
   /** The identity drawn at bootstrap, as reported by the first node that committed. */
@@ -12,8 +12,8 @@ export class ClusterIdentityCheck {
   check({ id, identity, commit, configuration, configurationIndex }: Observation): void {
     if (identity === undefined || commit === 0) return;
     this.#identity ??= identity;
-    // A cluster of release 0.1.0 has no identity until a sole remaining member is upgraded. Nodes that left
-    // earlier never learn it.
+    // A cluster founded by release 0.1.0 has no identity. It gets one when it is down to a single member and that
+    // member is upgraded. Nodes that left before then never learn the identity.
     if (identity === '') return;
     if (this.#identity === '' && configurationIndex > 0 && configuration.voters.join() === id)
       this.#identity = identity;

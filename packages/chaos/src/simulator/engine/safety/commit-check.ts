@@ -10,14 +10,15 @@ export class CommitCheck {
   /** By index, the term of each entry that any node has committed. */
   readonly #terms: number[] = [0];
   /**
-   * By index, the term of the first node seen to commit the entry: it was committed in that term or earlier.
+   * For each index, the current term of the first node that was seen to commit the entry. The entry was committed in
+   * that term or earlier.
    */
   readonly #committedIn: number[] = [0];
   /** For each node, the highest committed index that was seen to be durable on it. */
   readonly #held = new Map<string, number>();
-  /** The states of nodes before their disks lost data: acknowledgements from then may still be in flight. */
+  /** The states that nodes had before their disks lost data. Acknowledgements from that time may still be in flight. */
   readonly #beforeLoss = new Map<string, ObservedNode[]>();
-  /** The last durable entry of each node that has taken part since it was last observed. */
+  /** The last durable entry of each node that has taken part in Raft since it was last observed. */
   readonly #unobserved = new Map<string, { readonly index: number; readonly term: number }>();
   readonly #onCommitted: (index: number, term: number, id: string) => void;
 
@@ -42,15 +43,21 @@ export class CommitCheck {
     this.staysDurable(node, log);
   }
 
-  /** A server acknowledges entries while it replays its log, and can be observed only after that. */
+  /**
+   * Records an entry that a starting server has stored. A server already acknowledges entries while it replays its log,
+   * but cannot be observed until the replay has finished.
+   */
   storedWhileStarting(id: string, index: number, term: number): void {
     this.#unobserved.set(id, { index, term });
   }
 
-  /** Whether a voter has, or had before its disk lost data, the entry that the leader commits. */
+  /**
+   * Whether a voter has durably stored the entry that the leader is committing. An entry that the voter had before its
+   * disk lost data counts too.
+   */
   #hasDurable(voter: string, leader: Observation, seen: ObservedNodes): boolean {
     const stored = this.#unobserved.get(voter);
-    // A log that ends with an entry of the leader's term matches the leader's up to there (Raft §5.3).
+    // A log that ends with an entry of the leader's term matches the leader's log up to that entry (Raft §5.3).
     if (stored?.term === leader.term && stored.index >= leader.commit) return true;
     return [seen.get(voter), ...(this.#beforeLoss.get(voter) ?? [])].some((state) =>
       hasCommit(state, leader),
@@ -85,7 +92,8 @@ export class CommitCheck {
     if (staysLeader(last, node)) return;
     for (let index = node.firstStored; index <= this.highest; index++) {
       const term = this.#terms[index];
-      // A leader that was paused as it was elected may learn of it when later terms have committed more.
+      // Skip entries that were committed in this leader's term or later. A leader that was paused during its election
+      // may learn that it won only after later terms have committed more entries.
       if (term === undefined || (this.#committedIn[index] ?? 0) >= node.term) continue;
       assertProperty(
         node.termAt(index) === term,
@@ -96,8 +104,8 @@ export class CommitCheck {
   }
 
   /**
-   * Leader completeness at commit time: acknowledgements may reach an old leader after its successor was
-   * elected.
+   * Checks that the leaders of later terms have the entry that is now being committed. Acknowledgements may reach an
+   * old leader after its successor was elected.
    */
   #laterLeadersHold({ id, commit, term }: Observation, seen: ObservedNodes): void {
     for (const [other, { observation, log }] of seen) {
@@ -111,7 +119,7 @@ export class CommitCheck {
     }
   }
 
-  /** Requires a majority to have the highest committed entry, counting `node` only with its current log. */
+  /** Checks that a majority still has the highest committed entry. For `node`, only its current log counts. */
   stillHeld(node: Observation, deciders: Configuration | null, seen: ObservedNodes): void {
     const index = this.highest;
     const term = this.#terms[index];
@@ -135,8 +143,8 @@ export class CommitCheck {
   }
 
   /**
-   * An entry that is committed and durable on a node stays there, also across restarts: every later leader
-   * has it, so none truncates it. If the log begins after the entry, the snapshot contains it.
+   * Checks that an entry which is committed and durable on a node stays on that node, even across restarts. Every later
+   * leader has the entry, so no leader truncates it. If the log begins after the entry, the snapshot contains it.
    */
   staysDurable(node: Observation, log: ObservedLog): void {
     const held = this.#held.get(node.id) ?? 0;
@@ -149,8 +157,8 @@ export class CommitCheck {
           `${node.id} has lost ${this.#terms[held] ?? ''}/${held}, which is committed and was durable on it; its log now ends at ${node.last}`,
       );
     }
-    // The node's entry at that index may differ from the committed one; then only its own commit index
-    // counts.
+    // The node's entry at that index may differ from the committed entry. In that case, rely only on the node's own
+    // commit index.
     const most = Math.min(node.durable, this.highest);
     if (most <= held) return;
     const sure = log.at(most) === this.#terms[most] ? most : Math.min(node.durable, node.commit);
@@ -168,15 +176,19 @@ function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
   );
 }
 
-/** A node that is down keeps its durable entries; one whose log begins later has the entry in its snapshot. */
+/**
+ * Whether a node has durably stored the entry at the leader's commit index. A node that is down keeps its durable
+ * entries. A node whose log begins after the entry has it in its snapshot.
+ */
 function hasCommit(found: ObservedNode | undefined, { commit, term }: Observation): boolean {
   if (found === undefined) return false;
   return found.log.first > commit || (found.observation.durable >= commit && found.log.at(commit) === term);
 }
 
 /**
- * An entry that a leader commits is durable on a quorum of the current configuration. Each of those voters
- * acknowledged it to this leader, and every later leader has it too, so none has truncated it (Raft §5.4.3).
+ * Checks that an entry which a leader commits is durable on a quorum of the current configuration. Each voter in that
+ * quorum acknowledged the entry to this leader. Every later leader has the entry too, so none of them can have
+ * truncated it (Raft §5.4.3).
  */
 function onQuorum(
   node: Observation,
@@ -187,7 +199,8 @@ function onQuorum(
   const { id, commit, configuration, term } = node;
   const holds = (voter: string): boolean =>
     voter === id ? hasCommit({ observation: node, log }, node) : hasDurable(voter);
-  // This very commit may have activated the newest configuration; then the previous one was the quorum.
+  // This commit may itself have activated the newest configuration. In that case, the quorum came from the previous
+  // configuration.
   const decided = [configuration, last.observation.configuration].some((deciders) =>
     decides(deciders, holds),
   );

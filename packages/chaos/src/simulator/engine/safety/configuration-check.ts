@@ -75,9 +75,12 @@ export class ConfigurationCheck {
   }
 
   /**
-   * A leader appends a configuration only after the previous one and an entry of its own term have committed;
-   * otherwise two leaders' changes could commit on disjoint majorities (raft-dev, 2015). Checking after the
-   * step is sound: the commit index only grows, so a condition that fails now also failed at the append.
+   * Checks that a leader appends a configuration only after two entries have committed: the previous configuration, and
+   * an entry of the leader's own term. Otherwise the changes of two leaders could commit on disjoint majorities
+   * (raft-dev, 2015).
+   *
+   * It is sound to check this after the step. The commit index only grows, so a condition that fails now also failed at
+   * the time of the append.
    */
   #proposes(node: Observation, before: Observation): void {
     const { id, term, commit, configuration, configurationIndex: index, termAt } = node;
@@ -94,8 +97,8 @@ export class ConfigurationCheck {
       () => `${id} changes the configuration at ${index} before it has committed anything in term ${term}`,
     );
     const proposed = { index, term, configuration };
-    // An unobserved configuration in between must have committed, which would put the commit index past the
-    // previous end of the log.
+    // Compare the two configurations only if they are consecutive. If there was an unobserved configuration between
+    // them, it must have committed, which would have moved the commit index past the previous end of the log.
     if (commit <= before.last)
       this.#assertOverlap(
         { index: before.configurationIndex, configuration: before.configuration },

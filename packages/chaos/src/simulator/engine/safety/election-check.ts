@@ -27,7 +27,7 @@ export class ElectionCheck {
     this.#electedByQuorum(node, last);
   }
 
-  /** A vote became durable. No node votes twice in a term, also across restarts. */
+  /** Called when a vote has become durable. No node may vote twice in one term, even across restarts. */
   voted(id: string, term: number, candidate: string): void {
     const before = this.#votes.get(id);
     assertProperty(
@@ -39,7 +39,7 @@ export class ElectionCheck {
     this.#votes.set(id, { term, candidate });
   }
 
-  /** Forgets a node's vote, which an older disk no longer holds. */
+  /** Forgets a node's vote, because the node now runs on an older disk that does not hold the vote. */
   forget(id: string): void {
     this.#votes.delete(id);
   }
@@ -65,8 +65,8 @@ export class ElectionCheck {
   }
 
   /**
-   * A term has at most one leader, in one incarnation of its process: its vote for itself was durable before
-   * it led, so after a restart it can only campaign in a later term.
+   * Checks that a term has at most one leader, and that this leader does not lead the same term again after a restart.
+   * Its vote for itself was durable before it began to lead, so after a restart it can campaign only in a later term.
    */
   #electionSafety({ id, incarnation, term }: Observation): void {
     const leader = this.#leaders.get(term);
@@ -84,8 +84,9 @@ export class ElectionCheck {
   }
 
   /**
-   * A new leader has durable votes of a majority, possibly including its own; in a joint configuration, of
-   * both majorities. A node that has since voted in a later term may have voted in this one.
+   * Checks that a new leader has durable votes from a majority, possibly including its own vote. In a joint
+   * configuration it needs both majorities. A node that has since voted in a later term is assumed to have voted for
+   * this leader.
    */
   #electedByQuorum({ id, term, configuration }: Observation, last: ObservedNode | null): void {
     const mayHaveVoted = (voter: string): boolean => {

@@ -10,13 +10,13 @@ interface Origin {
 }
 
 /**
- * Checks log matching (Raft §5.3) by recording the predecessor of every entry seen in any log. A leader
- * creates at most one entry per index and only appends, and followers accept an entry only after the same
- * predecessor, so the predecessor is the same everywhere and for ever. By induction, logs that share an entry
- * share all earlier ones, and whole logs need not be compared.
+ * Checks log matching (Raft §5.3) by recording the predecessor of every entry that is seen in any log. A leader only
+ * appends, and creates at most one entry per index. A follower accepts an entry only after the same predecessor. So an
+ * entry must always have the same predecessor, in every log. By induction, logs that share an entry share all earlier
+ * entries, and whole logs need not be compared.
  */
 export class LogMatchingCheck {
-  /** By index, then by term: hardly ever more than one. */
+  /** The origin of each entry, by index and then by term. An index hardly ever has more than one term. */
   readonly #origins: Map<number, Origin>[] = [];
 
   /** Checks the new entries of a log, from index `from` on. */

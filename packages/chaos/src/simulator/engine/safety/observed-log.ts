@@ -25,8 +25,9 @@ export class ObservedLog {
   }
 
   /**
-   * Updates the copy. Returns the lowest index that was removed or replaced, and the lowest that is new, each
-   * or null. Only a suffix of a log changes, so the search goes back from the end to the first match.
+   * Updates the copy. Returns the lowest index that was removed or replaced (`replaced`), and the lowest index that is
+   * new (`changed`). Either may be null. Only a suffix of a log ever changes, so the search runs backwards from the end
+   * until it finds a matching entry.
    */
   follow({ firstStored, last, termAt }: Observation): {
     readonly replaced: number | null;

@@ -12,8 +12,8 @@ export interface ObservedNode {
 export type ObservedNodes = ReadonlyMap<string, ObservedNode>;
 
 /**
- * Whether a node is unchanged: `observe` then returns the same object, and a log with the same last entry is
- * the same log.
+ * Whether a node is unchanged since its last observation. In that case `observe` has returned the same object. Only the
+ * last log entry needs comparing, because logs with the same last entry are identical.
  */
 export function isUnchanged({ observation, log }: ObservedNode, now: Observation): boolean {
   return observation === now && log.at(now.last) === now.termAt(now.last);

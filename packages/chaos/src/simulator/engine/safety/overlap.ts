@@ -4,8 +4,8 @@ import { decides } from '@seaworthy/core/testing';
 type Halves = Pick<Configuration, 'voters' | 'outgoing'>;
 
 /**
- * Finds a quorum of `one` and a quorum of `other` that are disjoint; null if there are none. Tries every
- * split of the nodes, which are few.
+ * Finds a quorum of `one` and a quorum of `other` that have no node in common. Returns null if there is no such pair.
+ * It tries every way of splitting the nodes, which is cheap because there are few nodes.
  */
 export function disjointMajorities(one: Halves, other: Halves): [string, string] | null {
   const nodes = [...new Set([...one.voters, ...one.outgoing, ...other.voters, ...other.outgoing])];

@@ -3,8 +3,8 @@ import { membersOf } from '../world/members.ts';
 import { assertProperty, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
 
 /**
- * Checks that a new member becomes a voter only after it has the log up to its own addition (thesis §4.2.1).
- * Before that it would count towards the quorum size without being able to acknowledge entries.
+ * Checks that a new member becomes a voter only after it has received the log up to the entry that added it (thesis
+ * §4.2.1). Before that, it would count towards the size of the quorum without being able to acknowledge entries.
  */
 export class PromotionCheck {
   /** For each member, the index of the configuration that added it. */

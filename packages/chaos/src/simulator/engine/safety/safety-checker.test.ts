@@ -14,27 +14,27 @@ beforeEach(() => {
 const ALL = ['n1', 'n2', 'n3'] as const;
 
 describe('an ordinary run', () => {
-  it('has no violation: two leaders in turn, a restart, a snapshot, a truncated log', () => {
+  it('has no violation with two successive leaders, a restart, a snapshot and a truncated log', () => {
     cluster.seeAll(ALL, {});
     expect(cluster.reign('n1', ['n2', 'n3'], { term: 1, log: [1, 1, 1], commit: 3 })).toBeNull();
     // The leader appends an entry that no follower receives.
     expect(cluster.see('n1', { log: [1, 1, 1, 1], durable: 4 })).toBeNull();
     expect(cluster.reign('n2', ['n3'], { term: 2, log: [1, 1, 1, 2], commit: 4 })).toBeNull();
-    // It comes back, follows, and has its own entry replaced.
+    // The old leader restarts as a follower, and its uncommitted entry is replaced.
     expect(cluster.see('n1', { incarnation: 2, role: 'follower', commit: 0, applied: 0 })).toBeNull();
     expect(cluster.see('n1', { term: 2, log: [1, 1, 1], durable: 3, votedFor: null })).toBeNull();
     expect(cluster.see('n1', { log: [1, 1, 1, 2], commit: 4, applied: 4 })).toBeNull();
     expect(cluster.see('n1', { durable: 4 })).toBeNull();
-    // A snapshot, and a log that begins behind it.
+    // It takes a snapshot, and its log then begins after that snapshot.
     expect(cluster.see('n1', { snapshot: 3 })).toBeNull();
     expect(cluster.see('n1', { firstStored: 4, baseTerm: 1, log: [2] })).toBeNull();
-    // A newcomer gets a snapshot: for a moment, nothing is durable and the state stands where it was.
+    // A new node receives a snapshot. For a moment, nothing is durable and its state machine has not advanced.
     expect(cluster.see('n4', { term: 2 })).toBeNull();
     expect(cluster.see('n4', { firstStored: 4, baseTerm: 1, commit: 3 })).toBeNull();
     expect(cluster.see('n4', { snapshot: 3, applied: 3, durable: 3 })).toBeNull();
   });
 
-  it('of the real store has no violation either', async () => {
+  it('has no violation with the real store either', async () => {
     for (const seed of [2, 4]) {
       const { violation, exercised } = await simulate(choosePlan(seed, { durationMs: 5_000 }));
       expect(violation).toBeNull();
@@ -42,7 +42,7 @@ describe('an ordinary run', () => {
     }
   });
 
-  it('has a description of every property', () => {
+  it('is checked against properties that each have a description', () => {
     for (const meaning of Object.values(SAFETY_PROPERTIES)) expect(meaning.length).toBeGreaterThan(20);
   });
 });
@@ -53,12 +53,12 @@ describe('election-safety', () => {
     expect(cluster.see('n2', { term: 1, votedFor: 'n1', role: 'leader', log: [1] })).toBe('election-safety');
   });
 
-  it('is violated by a leader that leads its term once more after a restart', () => {
+  it('is violated by a leader that leads the same term again after a restart', () => {
     cluster.lead('n1', { term: 1 });
     expect(cluster.see('n1', { incarnation: 2 })).toBe('election-safety');
   });
 
-  it('allows a leader of each of two terms, and the same leader in both', () => {
+  it('allows different terms to have different leaders, or the same leader', () => {
     expect(cluster.lead('n1', { term: 1 })).toBeNull();
     expect(cluster.lead('n2', { term: 2 })).toBeNull();
     expect(cluster.see('n1')).toBeNull();
@@ -74,7 +74,7 @@ describe('vote-once', () => {
     expect(cluster.see('n2', { votedFor: null })).toBe('vote-once');
   });
 
-  it('is violated by two durable votes, whatever was seen in between', () => {
+  it('is violated by two different durable votes in a term, whatever was observed in between', () => {
     expect(cluster.voted('n1', 1, 'n2')).toBeNull();
     expect(cluster.voted('n1', 1, 'n2')).toBeNull();
     expect(cluster.voted('n1', 1, 'n3')).toBe('vote-once');
@@ -88,7 +88,7 @@ describe('vote-once', () => {
     expect(cluster.see('n1', { incarnation: 2, votedFor: null })).toBe('vote-once');
   });
 
-  it('allows a vote in each term, and a restart that forgets what was not durable', () => {
+  it('allows one vote in each term, and a restart that forgets a vote which was not durable', () => {
     cluster.see('n1', { term: 1, votedFor: 'n2' });
     expect(cluster.see('n1', { term: 2, votedFor: null })).toBeNull();
     expect(cluster.see('n1', { votedFor: 'n3' })).toBeNull();
@@ -107,7 +107,7 @@ describe('elected-by-quorum', () => {
     expect(cluster.see('n1', leads)).toBe('elected-by-quorum');
   });
 
-  it('is violated by votes of an earlier term, and of non-voters', () => {
+  it('is violated by a leader that counts votes from an earlier term, or from non-voters', () => {
     cluster.elect('n1', 1, ALL);
     cluster.elect('n1', 2, ['n1']);
     expect(cluster.see('n1', { ...leads, term: 2 })).toBe('elected-by-quorum');
@@ -116,7 +116,7 @@ describe('elected-by-quorum', () => {
     expect(other.see('n1', leads)).toBe('elected-by-quorum');
   });
 
-  it('is violated by votes that are not durable, the leader’s own among them', () => {
+  it('is violated by a leader that counts votes which are not durable, including its own vote', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.elect('n1', 1, ['n2']);
     expect(cluster.see('n1', leads)).toBe('elected-by-quorum');
@@ -133,7 +133,7 @@ describe('elected-by-quorum', () => {
     expect(other.see('n1', { ...leads, configuration })).toBeNull();
   });
 
-  it('allows a voter that has voted in a later term since', () => {
+  it('counts a voter that has since voted in a later term', () => {
     cluster.elect('n1', 1, ['n1']);
     cluster.elect('n3', 5, ['n2']);
     expect(cluster.see('n1', leads)).toBeNull();
@@ -169,7 +169,7 @@ describe('leader-append-only', () => {
     expect(cluster.seeAgain('n1', [1, 2, 2])).toBe('leader-append-only');
   });
 
-  it('allows a leader to append, and to forget what a snapshot holds', () => {
+  it('allows a leader to append entries, and to discard entries that a snapshot covers', () => {
     lead();
     expect(cluster.see('n1', { log: [1, 2, 3, 3, 3] })).toBeNull();
     expect(cluster.see('n1', { commit: 3, applied: 3 })).toBeNull();
@@ -189,13 +189,13 @@ describe('log-matching', () => {
     expect(cluster.see('n2', { term: 3, log: [1, 1, 3] })).toBe('log-matching');
   });
 
-  it('is violated when a node accepts an entry behind one that does not match', () => {
+  it('is violated when a node accepts an entry whose predecessor does not match', () => {
     cluster.see('n1', { term: 2, log: [1, 2, 2] });
     expect(cluster.see('n2', { term: 2, log: [1, 1] })).toBeNull();
     expect(cluster.see('n2', { log: [1, 1, 2] })).toBe('log-matching');
   });
 
-  it('is violated by what a crashed node holds, too', () => {
+  it('is also violated by the log that a node has after a crash', () => {
     cluster.see('n1', { term: 3, log: [1, 2, 3], durable: 3 });
     cluster.see('n3', { term: 3 });
     expect(cluster.see('n3', { incarnation: 2, log: [1, 1, 3] })).toBe('log-matching');
@@ -225,7 +225,7 @@ describe('log-terms', () => {
     expect(cluster.see('n1', { term: 3, log: [1, 3, 2] })).toBe('log-terms');
   });
 
-  it('is violated by an entry behind a snapshot of a later term', () => {
+  it('is violated by an entry that has a lower term than the snapshot before it', () => {
     const behind = { snapshot: 2, applied: 2, commit: 2, firstStored: 3, durable: 3 };
     expect(cluster.see('n1', { term: 3, baseTerm: 3, log: [2], ...behind })).toBe('log-terms');
   });
@@ -259,14 +259,14 @@ describe('leader-completeness', () => {
     expect(cluster.see('n1', { commit: 2, applied: 2 })).toBe('leader-completeness');
   });
 
-  it('allows an old leader not to hold what was committed after it', () => {
+  it('allows an old leader to lack entries that a later leader committed', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2', 'n3'], { term: 1, log: [1] });
     cluster.reign('n2', ['n3'], { term: 2, log: [1, 2], commit: 2 });
     expect(cluster.see('n1', { log: [1, 1] })).toBeNull();
   });
 
-  it('allows a leader of term 3 to lack an entry of term 2 that commits in term 4 only', () => {
+  it('allows a leader of term 3 to lack an entry of term 2 that is not committed until term 4', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2', 'n3'], { term: 1, log: [1], commit: 1 });
     cluster.see('n2', { term: 2, log: [1, 2], durable: 2, votedFor: null });
@@ -275,7 +275,7 @@ describe('leader-completeness', () => {
     cluster.see('n1', { term: 4, votedFor: 'n2', log: [1, 2, 4], durable: 3 });
     cluster.lead('n2', { term: 4, log: [1, 2, 4] });
     expect(cluster.see('n2', { durable: 3, commit: 3, applied: 3 })).toBeNull();
-    // Paused since its election, it still believes that it leads.
+    // n3 has been paused since its election, so it still believes that it leads.
     expect(cluster.see('n3', { log: [1, 3, 3] })).toBeNull();
   });
 
@@ -296,7 +296,7 @@ describe('state-machine-safety', () => {
     );
   });
 
-  it('is violated by a node that commits something else after a restart', () => {
+  it('is violated by a node that commits a different entry at the same index after a restart', () => {
     cluster.see('n1', { term: 3, log: [1, 2], commit: 2, applied: 2 });
     expect(cluster.see('n1', { incarnation: 2, log: [1, 3] })).toBe('state-machine-safety');
   });
@@ -340,14 +340,14 @@ describe('committed-on-quorum', () => {
     expect(other.see('n1', { commit: 2 })).toBe('committed-on-quorum');
   });
 
-  it('allows a leader to commit what its own disk does not have yet (thesis §10.2.1)', () => {
+  it('allows a leader to commit an entry that is not yet on its own disk (thesis §10.2.1)', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.lead('n1', { term: 1, log });
     cluster.seeAll(['n2', 'n3'], { log, durable: 2 });
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
-  it('counts a voter that acknowledged and went down since', () => {
+  it('counts a voter that acknowledged the entry and has since gone down', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.lead('n1', { term: 1, log, durable: 2 });
     cluster.see('n2', { log, durable: 2 });
@@ -359,7 +359,7 @@ describe('committed-on-quorum', () => {
     [2, 1, null],
     [1, 1, 'committed-on-quorum'],
     [2, 0, 'committed-on-quorum'],
-  ])('judges by what a voter has stored while it starts: entry %i of term %i', (index, term, violation) => {
+  ])('takes into account what a voter stored during its startup: entry %i of term %i', (index, term, violation) => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.lead('n1', { term: 1, log, durable: 2 });
     cluster.watch.storedWhileStarting('n2', index, term);
@@ -382,7 +382,7 @@ describe('committed-on-quorum', () => {
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
-  it('does not count a voter with another entry at that index, nor learners', () => {
+  it('counts neither learners nor a voter that has a different entry at that index', () => {
     cluster.seeAll(['n2', 'n3'], { term: 2, votedFor: 'n1' });
     cluster.lead('n1', { term: 2, log: [2], durable: 1 });
     cluster.seeAll(['n2'], { log: [1], durable: 1 });
@@ -401,7 +401,7 @@ describe('committed-on-quorum', () => {
     expect(cluster.see('n1', { commit: 2 })).toBeNull();
   });
 
-  it('uses the previous configuration if this very commit activated the next one', () => {
+  it('uses the previous configuration if this commit itself activated the next configuration', () => {
     const all = { term: 1, votedFor: 'n1', configuration: joint(['n2', 'n3', 'n4'], ALL) };
     cluster.seeAll(['n2', 'n3', 'n4'], all);
     cluster.lead('n1', { ...all, log, durable: 2, configurationIndex: 2 });
@@ -453,7 +453,7 @@ describe('committed-durable', () => {
     expect(cluster.see('n2', { ...short, log: [1], durable: 1 })).toBe('committed-durable');
   });
 
-  it('allows a restart to lose what was not durable, or not committed', () => {
+  it('allows a restart to lose entries that were not durable, or not committed', () => {
     commit();
     cluster.see('n2', { log: [1, 1, 1, 1], durable: 4 });
     expect(
@@ -472,7 +472,7 @@ describe('committed-durable', () => {
     expect(cluster.see('n2', { incarnation: 2 })).toBeNull();
   });
 
-  it('allows a node to lose a conflicting log of the same length', () => {
+  it('allows a node to discard entries that conflict with a committed log of the same length', () => {
     cluster.seeAll(ALL, {});
     cluster.see('n2', { term: 2, log: [1, 1, 1], durable: 3 });
     cluster.reign('n1', ['n3'], { term: 3, log: [3, 3, 3], commit: 3 });
@@ -519,7 +519,7 @@ describe('configuration-safety', () => {
     expect(cluster.see('n1', change([1, 2, 2], voters('n1', 'n4', 'n5')))).toBe('configuration-safety');
   });
 
-  it('allows joint consensus to replace all voters, and one voter at a time', () => {
+  it('allows replacing all voters by joint consensus, and changing one voter at a time', () => {
     lead();
     expect(cluster.see('n1', change([1, 2, 2], joint(['n4', 'n5', 'n6'], ALL)))).toBeNull();
     const other = new WatchedCluster();
@@ -534,7 +534,7 @@ describe('configuration-safety', () => {
     expect(cluster.see('n1', change([1, 2, 2, 2], voters('n1', 'n4', 'n5')))).toBe('configuration-safety');
   });
 
-  it('is violated by a change before the leader has committed in its own term', () => {
+  it('is violated by a change that is made before the leader has committed an entry in its own term', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2', 'n3'], { term: 2, log: [1, 2] });
     expect(cluster.see('n1', change([1, 2, 2], voters(...ALL, 'n4')))).toBe('configuration-safety');
@@ -580,7 +580,7 @@ describe('configuration-safety', () => {
 
   it('is violated when two consecutive committed configurations have disjoint majorities', () => {
     lead();
-    // No leader was seen to propose the configuration, only to use and commit it.
+    // No leader was observed proposing this configuration. It is only observed being used and committed.
     cluster.see('n2', change([1, 2, 2], voters('n3', 'n4', 'n5')));
     expect(cluster.see('n2', { commit: 3, applied: 3 })).toBe('configuration-safety');
   });
@@ -609,7 +609,7 @@ describe('state-order', () => {
   it.each([
     [9, null],
     [8, 'state-order'],
-  ])('judges a log from entry 10 by the snapshot at %i that is being restored', (restoring, violated) => {
+  ])('checks a log that begins at entry 10 against a snapshot at index %i that is being restored', (restoring, violated) => {
     const node = { term: 1, commit: 9, firstStored: 10, baseTerm: 1, log: [], durable: 9, applied: 2 };
     expect(cluster.see('n1', { ...node, restoring })).toBe(violated);
   });
@@ -638,7 +638,7 @@ describe('the monotonic properties', () => {
     ['monotonic-commit', { commit: 2 }],
     ['monotonic-applied', { applied: 1 }],
     ['monotonic-snapshot', { snapshot: 0 }],
-  ])('%s', (property, change) => {
+  ])('report a violation of %s when that value decreases', (property, change) => {
     expect(cluster.see('n1', grown)).toBeNull();
     expect(cluster.see('n1', change)).toBe(property);
   });
@@ -658,7 +658,7 @@ describe('the monotonic properties', () => {
 });
 
 describe('one-birth', () => {
-  it('allows the last member of a cluster of release 0.1.0 to give it an identity, once', () => {
+  it('allows the last member of a cluster founded by release 0.1.0 to give the cluster an identity, but only once', () => {
     const alone = { configuration: voters('n1'), configurationIndex: 1 };
     expect(
       cluster.see('n1', { ...alone, term: 1, log: [1], durable: 1, commit: 1, identity: '' }),

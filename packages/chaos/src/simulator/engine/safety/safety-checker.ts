@@ -42,10 +42,10 @@ export const SAFETY_PROPERTIES = {
 export type SafetyProperty = keyof typeof SAFETY_PROPERTIES;
 
 /**
- * Invariant checker for Raft's five safety properties (Raft figure 3) and those that follow from them. It
- * observes a node from outside after each step, and remembers every entry that was ever committed. No check
- * depends on messages that a node has yet to receive, so a correct cluster causes no violation. Each check
- * costs time in proportion to what changed.
+ * Checks Raft's five safety properties (Raft figure 3), and further properties that follow from them. It observes a
+ * node from outside after each step, and remembers every entry that was ever committed. No check depends on messages
+ * that a node has yet to receive, so a correct cluster causes no violation. The cost of each check is proportional to
+ * what changed in the step.
  */
 export class SafetyChecker implements InvariantChecker {
   readonly #seen = new Map<string, ObservedNode>();
@@ -75,7 +75,8 @@ export class SafetyChecker implements InvariantChecker {
   }
 
   /**
-   * Excuses the data that a damaged disk lost: the node has detected the loss and does not rely on that data.
+   * Tells the checks to tolerate the loss of data on a damaged disk. The node has detected the loss, and does not rely
+   * on that data.
    */
   lost(id: string): void {
     this.#commits.lost(id, this.#seen.get(id));
@@ -93,7 +94,7 @@ export class SafetyChecker implements InvariantChecker {
     const before = this.#seen.get(node.id) ?? null;
     const last = before?.observation.incarnation === node.incarnation ? before : null;
     if (last !== null && isUnchanged(last, node)) {
-      // Other nodes may have committed its entries in the meantime.
+      // The node is unchanged, but other nodes may have committed some of its entries in the meantime.
       this.#commits.staysDurable(node, last.log);
       return;
     }
@@ -115,8 +116,9 @@ export class SafetyChecker implements InvariantChecker {
 }
 
 /**
- * `snapshot <= applied <= committed <= last`, `durable <= last`, and there is no gap between snapshot and
- * log, except while a received snapshot is being installed, when none of the log is durable yet.
+ * Checks that `snapshot <= applied <= committed <= last` and `durable <= last`. There must also be no gap between the
+ * snapshot and the log. A gap is allowed only while a received snapshot is being installed, and none of the log is
+ * durable yet.
  */
 function stateOrder(node: Observation): void {
   const { id, snapshot, applied, commit, durable, last, firstStored } = node;
@@ -131,7 +133,10 @@ function stateOrder(node: Observation): void {
   );
 }
 
-/** A leader that is removed leads, without counting itself, until its removal has committed (thesis §4.2.2). */
+/**
+ * A leader that is being removed continues to lead, without counting itself, but only until its removal has committed
+ * (thesis §4.2.2).
+ */
 function leadsAsMember({ id, role, term, commit, configuration, configurationIndex }: Observation): void {
   const { voters, outgoing } = configuration;
   const member = voters.some((voter) => voter === id) || outgoing.some((voter) => voter === id);
@@ -142,7 +147,10 @@ function leadsAsMember({ id, role, term, commit, configuration, configurationInd
   );
 }
 
-/** After a restart, a node need not know what was committed, nor a term that was not durable. */
+/**
+ * Checks that terms and indexes never decrease. After a restart only the snapshot index is checked, because a node may
+ * forget its commit index, and a term that was not durable.
+ */
 function monotonic(before: Observation, now: Observation, sameIncarnation: boolean): void {
   const names = sameIncarnation
     ? (['term', 'commit', 'applied', 'snapshot'] as const)

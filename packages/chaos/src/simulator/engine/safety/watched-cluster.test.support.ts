@@ -4,7 +4,7 @@ import type { Observation } from '../plan.ts';
 import { ViolationError } from '../world/world.ts';
 import { SafetyChecker } from './safety-checker.ts';
 
-/** What a test says of a node; `log` are the terms of its entries from `firstStored` on. */
+/** The state that a test gives a node. `log` lists the terms of the node's entries, starting at `firstStored`. */
 export interface Facts extends Omit<Observation, 'id' | 'last' | 'termAt'> {
   readonly log: readonly number[];
   /** The term of the entry right before the log. */
@@ -67,7 +67,7 @@ export class WatchedCluster {
     return this.#try(() => this.watch.observe([observation]));
   }
 
-  /** The same change on several nodes, one after the other. */
+  /** Applies the same changes to several nodes, one after the other. */
   seeAll(ids: readonly string[], changes: Partial<Facts>): string | null {
     return ids.map((id) => this.see(id, changes)).find((found) => found !== null) ?? null;
   }
@@ -76,7 +76,7 @@ export class WatchedCluster {
     return this.#try(() => this.watch.voted(id, term, candidate));
   }
 
-  /** The same vote by several nodes. */
+  /** Records a durable vote for `candidate` by each node in `by`. */
   elect(candidate: string, term: number, by: readonly string[]): string | null {
     return by.map((id) => this.voted(id, term, candidate)).find((found) => found !== null) ?? null;
   }
@@ -92,8 +92,8 @@ export class WatchedCluster {
   }
 
   /**
-   * `leader` is elected in `term` by `followers`, with `log` (which ends with an entry of the term) durable on all of
-   * them and committed up to `commit`.
+   * Makes `followers` elect `leader` in `term`. Afterwards `log` is durable on all of them, and is committed up to
+   * `commit`. `log` must end with an entry of that term.
    */
   reign(
     leader: string,

@@ -4,7 +4,7 @@ import type { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import type { DiskPart } from '../plan.ts';
 
 const SEGMENT_HEADER_BYTES = 512;
-/** About the last two records of a log. */
+/** The approximate size of the last two records of a log. */
 const END_BYTES = 150;
 
 /** Flips one bit in the given part of the data. A bit chosen from the whole disk would usually lie in unused space. */
@@ -21,7 +21,7 @@ function offsetIn(part: DiskPart, used: number, random: SeededRandom): number {
   switch (part) {
     case 'log-header':
       return random.below(Math.min(used, SEGMENT_HEADER_BYTES));
-    // The watermark has two copies, of which the second ends the file.
+    // The watermark is stored twice, and the second copy is at the end of the file.
     case 'watermark':
     case 'log-end':
       return used - 1 - random.below(Math.min(used, END_BYTES));

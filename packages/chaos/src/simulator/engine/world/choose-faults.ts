@@ -53,7 +53,7 @@ export function chooseFaults(
     kinds.push(plan.size === 1 ? 'crash' : random.pick(DISRUPTIVE));
   const faults: Fault[] = [];
   const everyMs = random.pick([1_000, 3_000, 8_000]);
-  // Disk faults hit the same node for the whole run, so that a majority still has the data that it loses.
+  // Disk faults hit the same node throughout the run, so that a majority still has the data that this node loses.
   const fragile = 1 + random.below(plan.size);
   for (let atMs = 2_000; atMs < plan.durationMs - 5_000; atMs += 200 + random.below(2 * everyMs)) {
     const fault = chooseFault(random, plan, random.pick(kinds), atMs, fragile);

@@ -8,7 +8,7 @@ export const OPERATIONS = ['emptied-disk', 'old-disk', 'copied-disk', 'wrong-lis
 
 export type Operation = (typeof OPERATIONS)[number];
 
-/** Chooses what operators do at `atMs`; two changes of the members may come at once. */
+/** Chooses what the operators do at `atMs`. They may make two membership changes at the same time. */
 export function chooseOperation(
   random: SeededRandom,
   plan: ClusterPlan,
@@ -45,9 +45,9 @@ export function chooseOperation(
 }
 
 /**
- * For a DNS name that resolves to more nodes than `--expect`: that many nodes lose their disks and restart
- * while the nodes with data are down, partitioned, or slow to read. The empty nodes are enough to bootstrap a
- * second cluster, and must not.
+ * Draws outages for a cluster whose DNS name resolves to more nodes than `--expect`. As many nodes as `--expect` lose
+ * their disks and restart, while the nodes with data are down, partitioned, or slow to read their disks. The empty
+ * nodes are then numerous enough to bootstrap a second cluster, but must not do so.
  */
 export function chooseOutages(plan: ClusterPlan): readonly Fault[] {
   const expect = outgrownExpect(plan);

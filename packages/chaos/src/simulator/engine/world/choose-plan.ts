@@ -8,9 +8,9 @@ import { DEFAULTS } from '../../../util/defaults.ts';
 const ELECTION_TIMEOUT_MS = 500;
 
 /**
- * Draws a cluster and its faults from a seed. Which kinds of fault happen at all is drawn first, so that
- * runs differ in character and not only in detail ("swarm testing", Groce et al., ISSTA 2012).
- * `chooseOwn` is not called if `overrides` has `faults`.
+ * Draws a cluster and its faults from a seed. It first draws which kinds of fault occur at all, so that runs differ in
+ * character and not only in detail ("swarm testing", Groce et al., ISSTA 2012). `chooseOwn` is not called if
+ * `overrides` has `faults`.
  */
 export function chooseClusterPlan(
   seed: number,

@@ -7,9 +7,9 @@ const SINGLE_NODE_MOMENTS: readonly Moment[] = ['write', 'sync', 'rename'];
 const STEERED_PER_RUN = 2;
 
 /**
- * The faults of a plan that begins with one node. A partition, a transfer or a follower's crash does nothing
- * to such a cluster, and a run that exercised nothing has no verdict. So faults that need a peer are replaced
- * until a peer may have joined, and one crash is always added.
+ * Adapts the faults of a plan that starts with one node. A partition, a leadership transfer or the crash of a follower
+ * has no effect on such a cluster, and a run that exercised nothing has no verdict. Faults that need a peer are
+ * therefore replaced, up to the time at which a peer may have joined. One crash is always added.
  */
 export function singleNodeFaults(plan: ClusterPlan, faults: readonly Fault[]): readonly Fault[] {
   const random = new SeededRandom(plan.seed ^ 0xa10e);

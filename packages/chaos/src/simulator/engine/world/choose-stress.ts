@@ -16,8 +16,8 @@ const SLOW = { heartbeatMs: 250, electionTimeoutMs: 1_250 } as const;
 export type ChooseOwn = (random: SeededRandom, plan: ClusterPlan) => object;
 
 /**
- * Makes a plan harsher: faults that overlap or wait for a trigger point, and what `chooseOwn` adds. Uses its own
- * random source, so that the rest of the plan is unaffected.
+ * Makes a plan harsher. It adds faults that overlap or wait for a trigger point, and the fields that `chooseOwn`
+ * returns. Uses its own random source, so that the rest of the plan is unaffected.
  */
 export function addStress(plan: ClusterPlan, chooseOwn: ChooseOwn): ClusterPlan {
   const random = new SeededRandom(plan.seed ^ 0x70e6);
@@ -57,8 +57,8 @@ function combineFault(random: SeededRandom, plan: ClusterPlan, fault: Fault): re
 const COMBINABLE: ReadonlySet<Fault['type']> = new Set([...INSTANT, 'transfer', 'snapshot']);
 
 /**
- * Each seed takes the next few pairs of a fault and a trigger point, so that all pairs occur equally often across
- * seeds.
+ * Adds faults that wait for a trigger point. Each seed takes the next few (fault, trigger point) pairs from the list of
+ * all pairs, so that all pairs occur equally often across seeds.
  */
 function steer(random: SeededRandom, plan: ClusterPlan): readonly Fault[] {
   const pairs = STEERED.length * MOMENTS.length;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { ClientLink, type ClientLinkOptions } from './client-link.ts';
 import { Scheduler } from './scheduler.ts';
 
-/** Sends 100 kB on each flow of a link with 100 kB/s, and returns when the last byte of each has arrived. */
+/** Sends 100 kB on each flow of a 100 kB/s link, and returns the time at which each flow's last byte arrives. */
 function arrivals(directions: readonly ('up' | 'down')[], cuts: ClientLinkOptions['cuts'] = []): number[] {
   const scheduler = new Scheduler();
   const link = new ClientLink(scheduler, { bitsPerSecond: 800_000, roundTripMs: 300, cuts });
@@ -31,7 +31,7 @@ describe("a client's link", () => {
     expect(arrivals(['up', 'up'])).toEqual([2_110, 2_150]);
   });
 
-  it('holds bytes back during a cut', () => {
+  it('holds back the bytes while it is cut', () => {
     expect(arrivals(['up'], [{ atMs: 500, forMs: 7_000 }])).toEqual([8_150]);
   });
 });

@@ -2,24 +2,26 @@ import type { Scheduler } from './scheduler.ts';
 
 /** The payload of one TCP segment. */
 const MIN_CHUNK_BYTES = 1_460;
-/** On a faster link, segments travel together in chunks of this duration, which saves steps. */
+/**
+ * On a fast link, several segments are sent as one chunk that takes this long to transmit. That saves simulation steps.
+ */
 const CHUNK_MS = 20;
 
 export interface ClientLinkOptions {
-  /** In each direction. */
+  /** The bandwidth in each direction. */
   readonly bitsPerSecond: number;
   readonly roundTripMs: number;
-  /** Times in which the link sends nothing. Its connections stay open. */
+  /** The periods during which the link sends nothing. Its connections stay open. */
   readonly cuts: readonly { readonly atMs: number; readonly forMs: number }[];
 }
 
-/** Bytes, or an event of a connection that keeps its place among them, such as its end. */
+/** Either bytes, or a connection event, such as the end of the stream, that is delivered in order with the bytes. */
 export type Transmission = Buffer | (() => void);
 
 /** One direction of one connection. */
 export interface Flow {
   readonly deliver: (transmission: Transmission) => void;
-  /** Whether an end has aborted the connection, so that its unsent bytes are dropped. */
+  /** Whether either end has aborted the connection. Its unsent bytes are then dropped. */
   readonly isReset: () => boolean;
 }
 
@@ -46,7 +48,7 @@ export class ClientLink {
 class Bottleneck {
   readonly #scheduler: Scheduler;
   readonly #options: ClientLinkOptions;
-  /** The flows that have something to send, the next one first. */
+  /** The flows that have something to send, in the order of their turns. */
   readonly #queues = new Map<Flow, Transmission[]>();
   #isBusy = false;
 

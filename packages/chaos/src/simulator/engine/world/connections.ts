@@ -11,7 +11,7 @@ const RETRY_MS = 50;
 export interface ConnectionsOptions {
   readonly scheduler: Scheduler;
   readonly delayMs: () => number;
-  /** What the distance between two processes adds to every delay. */
+  /** The extra delay that is caused by the distance between two processes. */
   readonly distanceMs: (from: EventLoop, to: EventLoop) => number;
   /** Whether the link from one process to the other is cut. */
   readonly isCut: (from: EventLoop, to: EventLoop) => boolean;
@@ -22,10 +22,10 @@ interface Listening {
   readonly loop: EventLoop;
 }
 
-/** Sends bytes to the other end of a connection, or an action on it. */
+/** Sends bytes to the other end of a connection, or sends an action to be performed on that end. */
 type Send = (what: Buffer | ((other: SimulatedSocket) => void)) => void;
 
-/** One end of a connection, with as much of `Socket` as Node's HTTP and `ws` use. */
+/** One end of a connection. It implements the parts of `Socket` that Node's HTTP module and `ws` use. */
 class SimulatedSocket extends Duplex {
   readonly loop: EventLoop;
   readonly remoteAddress: string;
@@ -43,13 +43,13 @@ class SimulatedSocket extends Duplex {
     // Data is pushed as it arrives.
   }
 
-  /** It must not call `_writev`: the server wraps both methods, and would see one write twice. */
+  /** This must not delegate to `_writev`. The server wraps both methods, and would see the same write twice. */
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
     this.#send(Buffer.from(chunk));
     done();
   }
 
-  /** What was written together arrives together, as over a socket. */
+  /** Chunks that were written together arrive together, as they would over a real socket. */
   override _writev(chunks: readonly { readonly chunk: Buffer }[], done: () => void): void {
     this.#send(Buffer.concat(chunks.map(({ chunk }) => chunk)));
     done();
@@ -108,7 +108,7 @@ class SimulatedSocket extends Duplex {
 export class Connections {
   readonly #options: ConnectionsOptions;
   readonly #listening = new Map<string, Listening>();
-  /** The backends of each load balancer address, the next one first. */
+  /** The backends of each load balancer address, in the order of their turns. */
   readonly #balancers = new Map<string, string[]>();
   readonly #links = new Map<EventLoop, ClientLink>();
   readonly #servers: Server[] = [];
@@ -129,8 +129,8 @@ export class Connections {
     Server.prototype.listen = function (this: Server, ...at: unknown[]) {
       return listen(this, at);
     } as typeof before.listen;
-    // Hono's adapter for Node waits for a timer without a delay before it sends a stream; a real timer would fire at an
-    // unpredictable step.
+    // Hono's adapter for Node waits for a timer without a delay before it sends a stream. Simulate such timers, because
+    // a real timer would fire at an unpredictable step.
     globalThis.setTimeout = ((run: () => void, ...rest: [delayMs?: number]) =>
       rest.length === 0 && EventLoop.current !== null
         ? EventLoop.current.schedule('timers', 0, run)
@@ -143,7 +143,10 @@ export class Connections {
     };
   }
 
-  /** Hands each connection to `address` to the next of `backends` that listens, as a TCP balancer does. */
+  /**
+   * Makes `address` act as a TCP load balancer, which passes each connection to the next of `backends` that is
+   * listening.
+   */
   balance(address: string, backends: readonly string[]): void {
     this.#balancers.set(address, [...backends]);
   }
@@ -190,7 +193,8 @@ export class Connections {
     let far: SimulatedSocket | null = null;
     const there = this.#path(from, to, link?.up, () => [near, far]);
     const back = this.#path(to, from, link?.down, () => [far, near]);
-    // The process may die while the first bytes are on a slow link, and then has no socket to reset.
+    // The server process may die while the first bytes are still on a slow link. It then has no socket that could send
+    // a reset, so the reset is simulated here.
     if (link !== undefined)
       from.schedule('connections', link.roundTripMs, () => {
         if (far === null && to.isClosed) near.fail('ECONNRESET');
@@ -206,7 +210,10 @@ export class Connections {
     return (what) => there(typeof what === 'function' ? () => void (far !== null && what(far)) : what);
   }
 
-  /** One direction of a connection: over a client's link if there is one, and otherwise over a lane. */
+  /**
+   * Creates one direction of a connection. It goes over the client's bandwidth-limited link if there is one, and
+   * otherwise over a plain `#lane`.
+   */
   #path(
     from: EventLoop,
     to: EventLoop,
@@ -234,7 +241,10 @@ export class Connections {
     return found;
   }
 
-  /** Node retains the timers and parsers of open sockets, and through them the memory of the whole run. */
+  /**
+   * Closes all servers and sockets. Otherwise Node would retain the timers and parsers of open sockets, which keep the
+   * whole run in memory.
+   */
   async #closeAll(): Promise<void> {
     for (const server of this.#servers) server.close();
     while (this.#ends.size + this.#abandoned.length > 0) {

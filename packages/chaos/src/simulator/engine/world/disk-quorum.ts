@@ -10,8 +10,9 @@ export interface KnownConfiguration {
 }
 
 /**
- * Whether a majority of the voters would keep intact disks if `losing` lost theirs. Checks every
- * configuration that is or may come into effect; `founders` are the voters while no node has a configuration.
+ * Whether a majority of the voters would still have intact disks if the nodes in `losing` lost theirs. Checks every
+ * configuration that is in effect, or may come into effect. As long as no node has a configuration, the `founders` are
+ * the voters.
  */
 export function canLose(
   nodes: readonly SimulatedNode[],

@@ -14,7 +14,10 @@ interface QueuedTask {
  * the process is paused, and dropped after it has ended.
  */
 export class EventLoop {
-  /** The loop of the running process: the last one entered, including the promise callbacks that follow. */
+  /**
+   * The loop of the process that is currently running. This is the loop that was entered last, and it stays current
+   * during the promise callbacks that follow.
+   */
   static current: EventLoop | null = null;
   readonly #scheduler: Scheduler;
   readonly #afterTask: () => void;
@@ -46,7 +49,7 @@ export class EventLoop {
     this.#afterTask();
   }
 
-  /** Attributes the code that runs next to this process. */
+  /** Marks this process as the current one, so that the code which runs next counts as part of it. */
   enter(): void {
     EventLoop.current = this;
   }
@@ -73,8 +76,8 @@ export class EventLoop {
   }
 
   /**
-   * Runs the queued tasks, in order within each source, but the sources in random order, like a process that
-   * wakes with all timers due and all sockets readable.
+   * Runs the queued tasks. The tasks of one source run in order, but the sources take their turns in random order. This
+   * imitates a process that wakes up with all its timers due and all its sockets readable.
    */
   resume(random: SeededRandom): void {
     let held = this.#queued ?? [];

@@ -11,7 +11,7 @@ import type { SimulatedNode } from './simulated-node.ts';
 import { findNodes } from './targets.ts';
 import type { World } from './world.ts';
 
-/** A node loses power this long after its disk is damaged, and restarts after the same time again. */
+/** A node loses power this long after its disk is damaged, and restarts the same amount of time later. */
 const RECRASH_MS = 500;
 
 const UPGRADE_MS = 100;
@@ -270,8 +270,8 @@ export class FaultInjector {
 
   #upgrade(fault: Fault & { readonly type: 'upgrade' }): void {
     const world = this.#world;
-    // Before the first election, a member may have stored nothing. After the upgrade, its peers would rightly treat it
-    // as a member whose disk was wiped.
+    // Postpone the upgrade until the first election. Before that, a member may have stored nothing, and after the
+    // upgrade its peers would rightly treat it as a member whose disk was wiped.
     if (world.exercised.elections === 0) {
       world.scheduler.schedule(UPGRADE_MS, () => this.#upgrade(fault));
       return;
@@ -286,8 +286,8 @@ export class FaultInjector {
   }
 
   /**
-   * Corrupts stored data or the next write, then restarts the node so that it reads the disk again. The
-   * damaged node, always a minority, is only required not to treat corrupt data as valid.
+   * Corrupts stored data or the next write, and then restarts the node so that it reads its disk again. Damaged nodes
+   * are always a minority. The only requirement is that they do not treat corrupt data as valid.
    */
   #damage(node: SimulatedNode, kind: 'bit-rot' | 'torn-write' | 'misdirected-write', where?: DiskPart): void {
     const world = this.#world;
@@ -327,10 +327,11 @@ export class FaultInjector {
         changes.push({ type, id: node.id });
     };
     const { voters, learners } = raft.status();
-    // The sole remaining member of a 0.1.0 cluster gives it an identity, which nodes that left earlier lack.
+    // A cluster founded by 0.1.0 gets its identity from its sole remaining member. Nodes that left earlier lack that
+    // identity.
     const { identity = '' } = leader.facts;
     const isRenamed = world.plan.isOld === true && identity !== '';
-    // A waiting node knows only the founders, and accepts no peer once none of them is a member.
+    // A node that waits to be added knows only the founders. Once no founder is a member any more, it accepts no peer.
     const isKnown = world.founders.some((id) => voters.includes(id) || learners.includes(id));
     const fits = ({ host, facts }: SimulatedNode): boolean =>
       isKnown && (!isRenamed || !world.founders.includes(host) || facts['identity'] === identity);

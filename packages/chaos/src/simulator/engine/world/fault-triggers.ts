@@ -28,7 +28,7 @@ export class FaultTriggers {
     });
   }
 
-  /** `node` has reached `moment`. Starts the first fault that waits for it. */
+  /** Called when `node` has reached `moment`. Starts the first fault that is waiting for that trigger point. */
   fire(moment: Moment, node: SimulatedNode): void {
     if (this.#waiting.length === 0) return;
     this.#take((one) => one.moment === moment)?.begin(node);

@@ -47,7 +47,7 @@ export async function finish(
       `no write succeeded within ${RECOVERY_TIMEOUTS} election timeouts of healing`,
     );
   for (const { begin, failure } of steps) {
-    // After a violation, clients may still have calls open, and cannot begin others.
+    // Stop after a violation, because clients may still have calls in flight, and could not start new ones.
     if (world.violation !== null) return;
     if (!(await within(world, CATCH_UP_TIMEOUTS * electionTimeoutMs, begin())))
       return world.violate('liveness', failure);

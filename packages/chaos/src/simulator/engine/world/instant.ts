@@ -1,7 +1,8 @@
 import type { Fault } from '../plan.ts';
 
 /**
- * Faults that can be injected in the middle of a node's call: they change only its environment, or kill it.
+ * The faults that can be injected while a node's code is running. They only change the node's environment, or kill the
+ * node.
  */
 export const INSTANT: ReadonlySet<Fault['type']> = new Set([
   'partition',

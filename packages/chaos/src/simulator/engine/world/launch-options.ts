@@ -10,7 +10,7 @@ export type LaunchMode =
   | { readonly type: 'alone' }
   /** `--cluster NAME --expect N`, where the name resolves to `at`. */
   | { readonly type: 'found'; readonly expect: number; readonly at: readonly NodeId[] }
-  /** `--join` names members; without any, it is `--wait-to-be-added`. */
+  /** `--join` with the members in `by`. If `by` is empty, the flag is `--wait-to-be-added` instead. */
   | { readonly type: 'joins'; readonly by: readonly NodeId[]; readonly as: 'voter' | 'learner' }
   /** A program will add the node by `changeMembership`. */
   | { readonly type: 'waits'; readonly members: readonly NodeId[] };
@@ -32,9 +32,9 @@ export interface LaunchOptions {
 const PORT = 1;
 
 /**
- * The `--expect` of a cluster whose DNS name resolves to more nodes than that, as after growing. It is a
- * minority of the nodes, so that as many disks can be emptied without losing the cluster. Null if the plan
- * has no such name.
+ * The `--expect` value for a cluster whose DNS name resolves to more nodes than expected, as happens after a cluster
+ * has grown. The value is a minority of the nodes, so that this many disks can be emptied without losing the cluster.
+ * Null if the plan has no such DNS name.
  */
 export function outgrownExpect({ size, changedBy, byName, isOld }: ClusterPlan): number | null {
   const hasName = changedBy === 'operators' && byName === true && isOld !== true;
@@ -80,7 +80,7 @@ export function hostsTo(count: number): readonly NodeId[] {
 type Timing = 'heartbeatMs' | 'electionTimeoutMs' | 'forwardProposals';
 type Sizes = 'snapshotEveryEntries' | 'keepEntries' | 'maxAppendBytes' | 'maxLogMemoryBytes';
 
-/** Raft's settings in a plan, as the options of a member. */
+/** The Raft settings of a plan, as the options of a member. */
 export interface RaftOptions extends Pick<ClusterPlan, Timing | Sizes> {
   readonly leases?: { readonly maxClockDrift: number };
 }

@@ -13,8 +13,8 @@ interface IdleClient {
 }
 
 /**
- * Slows clients down except in bursts around faults and leader changes. Calls take most of a run's CPU time,
- * and in a healthy cluster they all take the same code path.
+ * Slows the clients down, except for bursts around faults and leader changes. Client calls take most of a run's CPU
+ * time, yet in a healthy cluster they all follow the same code path.
  */
 export class LoadThrottle {
   readonly #scheduler: Scheduler;
@@ -46,8 +46,8 @@ export class LoadThrottle {
   }
 
   /**
-   * Calls `run` after `waitMs` if that is within a burst; otherwise after the slowed wait, or in the next
-   * burst.
+   * Calls `run` after `waitMs`, if that time falls within the current burst. Otherwise the wait is multiplied by the
+   * slowdown, but ends early if a new burst starts.
    */
   after(waitMs: number, run: () => void): void {
     const scheduler = this.#scheduler;

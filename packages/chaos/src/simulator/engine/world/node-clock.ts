@@ -3,11 +3,14 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import type { EventLoop } from './event-loop.ts';
 import type { Scheduler } from './scheduler.ts';
 
-/** The clocks of one computer: they may run at a wrong rate, and the wall clock may jump. They outlive processes. */
+/**
+ * The clocks of one computer. They may run at the wrong rate, and the wall clock may jump. They keep running when a
+ * process ends.
+ */
 export class ComputerClock {
   readonly #scheduler: Scheduler;
   #rate = 1;
-  /** What the monotonic clock showed when the rate last changed, and when that was. */
+  /** The reading of the monotonic clock when its rate last changed, and the virtual time of that change. */
   #shownMs = 0;
   #sinceMs = 0;
   #wallOffsetMs: number;

@@ -4,8 +4,8 @@ import type { Observation } from '../plan.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 
 /**
- * The current state of a node; null if it is not running. Most steps change nothing observable: then
- * `before`, the previous observation, is returned and nothing is allocated.
+ * The current state of a node, or null if it is not running. Most steps change nothing observable. In that case the
+ * previous observation, `before`, is returned, and nothing is allocated.
  */
 export function observe(node: SimulatedNode, before: Observation | undefined): Observation | null {
   const inspection = node.process?.node?.inspect();
@@ -39,15 +39,15 @@ function identityOf({ facts }: SimulatedNode): Pick<Observation, 'identity'> {
   return identity === undefined ? {} : { identity };
 }
 
-/** A node in a line of the trace. */
+/** Describes a node's state for a line of the trace. */
 export function describe(observation: Observation): string {
   const { id, role, term, snapshot, applied, commit, durable, last } = observation;
   return `${id} ${role} term=${term} snapshot=${snapshot} applied=${applied} commit=${commit} durable=${durable} last=${last}`;
 }
 
 /**
- * The snapshot index. While a received snapshot is being restored, the state machine is still at its old
- * applied index.
+ * The snapshot index to report. It is capped at the applied index, because the state machine is still at its old index
+ * while a received snapshot is being restored.
  */
 function snapshotIndexOf({ view, applied }: NodeInspection): number {
   return Math.min(view.snapshot, applied);

@@ -15,7 +15,10 @@ import type { World } from './world.ts';
 const REACTION_MS = 1_000;
 const STARTING_MS = 100;
 const RESPONSE_TIMEOUT_MS = 20_000;
-/** A new member looks left over until its node has learnt its id, which takes up to this many round trips and syncs. */
+/**
+ * A new member looks like a leftover until its node has learnt its own id. That takes up to this many round trips and
+ * syncs.
+ */
 const JOINING_ROUNDS = 20;
 
 type FaultOf<Type extends Fault['type']> = Fault & { readonly type: Type };
@@ -26,13 +29,13 @@ interface HostPlan {
   readonly usual: LaunchMode;
   /** Whether the node is meant to be a member. */
   readonly wanted: boolean;
-  /** Whether its removal was requested; the node may learn of that late. */
+  /** Whether the node's removal was requested. The node may not learn of it until later. */
   readonly removable: boolean;
 }
 
 /**
- * What operators do about a server that refused to run: correct its command, replace its disk, or nothing, because it
- * should stay out of the cluster.
+ * What the operators do about a server that refused to run. They correct its command (`command`), replace its disk
+ * (`disk`), or do nothing because the server should stay out of the cluster (`none`).
  */
 type Remedy = 'command' | 'disk' | 'none';
 
@@ -46,7 +49,7 @@ export class Operators implements OperatorActions {
   readonly staleDisks: StaleDisks;
   readonly #transport: MemoryTransport;
   readonly #hostPlans = new Map<SimulatedNode, HostPlan>();
-  /** When each member first looked left over. */
+  /** When each member first appeared to be a leftover. */
   readonly #leftOverSince = new Map<NodeId, number>();
 
   constructor(world: World, hasCuts: () => boolean) {
@@ -126,12 +129,12 @@ export class Operators implements OperatorActions {
     this.#world.scheduler.schedule(REACTION_MS, () => {
       if (node.disk !== disk || !this.#hostPlan(node).wanted || node.configuration !== null) return;
       const change = { type: 'add', address: addressOf(node.host), role: as, replaces: replaced?.id ?? null };
-      // The retry replaces no member, since that member may be gone.
+      // The retry does not ask to replace a member, because that member may have left by then.
       this.#requestChange(change, `add ${node.host}`, () => this.#inviteLater(node, as));
     });
   }
 
-  /** One of the commands `seaworthy member remove`, `promote` and `move-leader`. */
+  /** Runs one of the commands `seaworthy member remove`, `promote` and `move-leader`. */
   change({ change, member }: FaultOf<'member'>): void {
     const node = this.#world.find(member);
     if (node === undefined) return;
@@ -170,7 +173,10 @@ export class Operators implements OperatorActions {
       );
   }
 
-  /** A server exited with a membership error, or was removed (null). The operators follow its message. */
+  /**
+   * Called when a server has exited with a membership error, or was removed (`error` is null). The operators then do
+   * what its message advises.
+   */
   refused(node: SimulatedNode, error: MembershipError | null): void {
     const world = this.#world;
     world.exercised.refusals++;
@@ -201,7 +207,7 @@ export class Operators implements OperatorActions {
         if (listsUnknownMember(node.launched)) return 'command';
         return removable ? 'none' : null;
       case 'member_not_found':
-        // The member that it was to replace has already left.
+        // The member that this node was meant to replace has already left.
         return isInvited(usual) ? 'command' : null;
       default:
         return null;
@@ -215,7 +221,7 @@ export class Operators implements OperatorActions {
       node.start();
       return;
     }
-    // A second server that runs on a copy of its disk is dealt with later, by `StaleDisks`.
+    // If a second server runs on a copy of this node's disk, `StaleDisks` deals with it later.
     if (this.staleDisks.hasCopy(node)) return;
     const newest = this.staleDisks.takeNewest(node);
     if (newest === null) return this.#renew(node, 0);
@@ -223,7 +229,7 @@ export class Operators implements OperatorActions {
     node.start();
   }
 
-  /** A disk is beyond repair: restarts the server on an empty one. */
+  /** Called when a disk is beyond repair. Restarts the server on an empty disk. */
   lost(node: SimulatedNode): void {
     this.#world.scheduler.schedule(REACTION_MS, () => {
       if (node.state === 'lost') this.#renew(node, 0);
@@ -247,8 +253,8 @@ export class Operators implements OperatorActions {
   }
 
   /**
-   * Periodically removes members that no host is meant to run. A node that was wiped before its removal
-   * leaves such a member behind.
+   * Periodically removes leftover members, which are members that no host is meant to run. A node that was wiped before
+   * its removal leaves such a member behind.
    */
   removeLeftovers(): void {
     this.#world.scheduler.schedule(REACTION_MS, () => this.removeLeftovers());
@@ -337,7 +343,7 @@ export class Operators implements OperatorActions {
     return wanted.filter(() => random.chance(0.7)).concat(wanted.slice(0, 1));
   }
 
-  /** Whether a majority of the voters would still have their disks without that of `node`. */
+  /** Whether a majority of the voters would still have their disks if `node` lost its disk. */
   canSpare(node: SimulatedNode): boolean {
     return this.#canLose(node);
   }

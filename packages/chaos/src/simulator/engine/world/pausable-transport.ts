@@ -19,7 +19,7 @@ export interface PausableTransportOptions {
   readonly onMoment: (moment: Moment) => void;
 }
 
-/** The trigger point that sending each message type reaches. */
+/** For each message type, the trigger point that a node reaches by sending it. */
 const MOMENT_OF: Readonly<Partial<Record<Message['type'], Moment>>> = {
   'append-request': 'append',
   'vote-response': 'vote',
@@ -137,7 +137,10 @@ export class PausableTransport {
     return this.#transport.close();
   }
 
-  /** The subset of the transport that release 0.1.0 had: no peer requests, and only configured peers. */
+  /**
+   * The subset of the transport that release 0.1.0 had. It supports no peer requests, and talks only to configured
+   * peers.
+   */
   get released(): Transport {
     return {
       start: (handler) => this.start(handler),

@@ -7,9 +7,12 @@ import type { World } from './world.ts';
 export interface SimulatedLoad {
   /** Called once the nodes have been told to start. */
   start(): void;
-  /** The liveness phase, after the plan's time, unless a property was violated; see `finish`. */
+  /**
+   * Runs the liveness phase after the plan's duration has elapsed; see `finish`. It is skipped if a property was
+   * violated.
+   */
   finish(faults: FaultInjector): Promise<void>;
-  /** Runs the last checks, even after a violation. Returns the reason if they reach no verdict, and otherwise null. */
+  /** Runs the final checks, even after a violation. Returns null, or the reason why they reached no verdict. */
   judge?(): string | null;
   close(): void;
 }

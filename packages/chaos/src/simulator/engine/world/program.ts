@@ -18,11 +18,14 @@ import type { Address, LaunchMode, LaunchOptions, RaftOptions } from './launch-o
 export interface Program<Process extends SimulatedProcess> {
   /** Starts a process. The process must use time, randomness, disk and network only through `context`. */
   start(context: ProcessContext): Promise<Process>;
-  /** Equal on members that hold the same state; undefined if the process cannot say. */
+  /**
+   * A digest of the process's state, which is equal on members that hold the same state. Undefined if the process
+   * cannot provide one.
+   */
   digest(process: Process): string | undefined;
 }
 
-/** A running instance of a {@link Program}. Operators change the members by sending requests to its transport. */
+/** A running instance of a {@link Program}. Operators change the membership by sending requests to its transport. */
 export interface SimulatedProcess {
   /** Null until the process belongs to a cluster. */
   readonly node: RaftNode<unknown> | null;
@@ -33,7 +36,7 @@ export interface SimulatedProcess {
 /** What a process is started with. */
 export interface ProcessContext {
   readonly name: NodeId;
-  /** Differs from `name` on a computer that runs a copy of another's disk. */
+  /** Differs from `name` on a computer that runs on a copy of another computer's disk. */
   readonly host: NodeId;
   readonly launch: LaunchMode;
   /** Closed once the process has ended. */
@@ -53,11 +56,14 @@ export interface ProcessOptions extends LaunchOptions, RaftOptions {
   readonly watchSteps: (begin: NodeInspection) => StepWatch;
   readonly clock: Clock;
   readonly random: SeededRandom;
-  /** Without `note` for a node of release 0.1.0. */
+  /** For a node of release 0.1.0, the storage has no `note` method. */
   readonly openStorage: () => Promise<Omit<Storage, 'note'> & Partial<Pick<Storage, 'note'>>>;
   readonly onEvent: (event: NodeEvent) => void;
-  /** The process cannot continue. A `MembershipError` is a refusal, to which operators react. */
+  /**
+   * Called when the process cannot continue. A `MembershipError` counts as a refusal to run, which the operators react
+   * to.
+   */
   readonly onFailure: (error: Error) => void;
-  /** The cluster has removed the member; the node then stops the process. */
+  /** Called when the cluster has removed the member. The node then stops the process. */
   readonly onRemoved?: () => void;
 }

@@ -11,8 +11,8 @@ interface Event {
 }
 
 /**
- * Times are rounded up to multiples of 1/1024 ms. Otherwise a timer set from the difference of two clock
- * readings could fire a rounding error early, and be rescheduled with no delay for ever.
+ * Times are rounded up to multiples of 1/1024 ms. Otherwise, a timer whose delay is the difference of two clock
+ * readings could fire slightly early because of a rounding error. It would then be rescheduled with no delay, for ever.
  */
 const GRID = 1_024;
 
@@ -104,9 +104,11 @@ function isBefore(one: Event, other: Event): boolean {
 }
 
 /**
- * Drains the microtask queue; promise chains in a simulation wait only for scheduler events. Node runs a
- * `nextTick` callback after all pending microtasks and without an event loop tick, provided that the caller
- * itself runs in a promise callback.
+ * Drains the microtask queue. That settles everything that can settle, because promise chains in a simulation wait only
+ * for scheduler events.
+ *
+ * The caller must itself be running in a promise callback. Node then runs a `nextTick` callback after all pending
+ * microtasks, without a tick of the event loop.
  */
 export function settlePromises(): Promise<void> {
   return new Promise((resolve) => nextTick(resolve));

@@ -18,9 +18,9 @@ import { syncDelayMs } from './site.ts';
 
 /** Log segments are small, so that a run of one minute fills many of them. */
 const SEGMENT_BYTES = 32 * 1024;
-/** The trigger point that each disk operation reaches. */
+/** For each disk operation, the trigger point that a node reaches by performing it. */
 const MOMENT_OF: Readonly<Record<string, Moment>> = { write: 'write', datasync: 'sync', rename: 'rename' };
-/** The time of a disk operation other than a sync, which a slow disk multiplies. */
+/** The duration of a disk operation other than a sync. A slow disk multiplies it. */
 const OPERATION_MS = 0.05;
 export const DIRECTORY = '/data';
 /** How long a supervisor waits before it restarts a process that has exited. */
@@ -49,16 +49,16 @@ export interface SimulatedNodeOptions<Process extends SimulatedProcess> {
   readonly onMoment: (moment: Moment) => void;
   /** Called when the node violates a property. */
   readonly onViolation: (property: string, message: string) => void;
-  /** Called after everything that happened to the node. */
+  /** Called after each event that the node has handled. */
   readonly onStep: () => void;
-  /** Called with the last durable entry of a server that takes part in Raft although its start has not finished. */
+  /** Called with the last durable entry of a server that already takes part in Raft while it is still starting. */
   readonly onStoredWhileStarting: (index: number, term: number) => void;
   readonly onEvent: (event: NodeEvent) => void;
   /** Called with the server's warnings. */
   readonly onWarning: (message: string) => void;
-  /** The process failed, or did not start, although no injected fault explains it. */
+  /** Called when the process fails or does not start, and no injected fault explains why. */
   readonly onUnexpected: (error: Error) => void;
-  /** The server exited with a membership error; null: the cluster has removed it. */
+  /** Called when the server has exited with a membership error, or with null when the cluster has removed it. */
   readonly onRefused: (error: MembershipError | null) => void;
   /** The disk is damaged beyond repair. */
   readonly onLost: () => void;
@@ -67,9 +67,9 @@ export interface SimulatedNodeOptions<Process extends SimulatedProcess> {
    * sent.
    */
   readonly onEnding: () => void;
-  /** Connections of clients end with the process. */
+  /** Called when the process has ended, so that its client connections can be closed. */
   readonly onDown: () => void;
-  /** The server started without the data that its damaged disk lost. */
+  /** Called when the server has started without the data that its damaged disk lost. */
   readonly onRepaired: () => void;
 }
 
@@ -97,7 +97,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   damaged = false;
   /** Whether the disk was copied or is an old copy, so that peers may reject the node. */
   isSuspect = false;
-  /** Whether its server is of release 0.1.0, which stored no membership data outside the log. */
+  /** Whether the node runs release 0.1.0, which stored no membership data outside the log. */
   isOldRelease = false;
   /** Whether the disk is suspect and no leader has accepted the node since. */
   awaitsAdmission = false;
@@ -105,16 +105,19 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   hasRepairedLog = false;
   /** Whether a sync was made to fail, so that the server must end. */
   #expectsFailure = false;
-  /** Whether the server found damage at its start, and gets what it lost from its peers. */
+  /** Whether the server found damage when it started, and is fetching the lost data from its peers. */
   #isRepaired = false;
-  /** Whether a damaged snapshot was set aside since the last start that succeeded. The next process finds no damage. */
+  /**
+   * Whether a damaged snapshot has been set aside since the last successful start. This must be remembered, because the
+   * next process will find no damage.
+   */
   #hasLostSnapshot = false;
   #isPaused = false;
   /** Whether the last process ended by itself. */
   #hasEnded = false;
   #configuration: KnownConfiguration | null = null;
   #isEmptied = false;
-  /** How far the log was durable, and in which term, when the process last ended. */
+  /** The durable index and the term that the node had when its process last ended. */
   #before: { readonly durable: number; readonly term: number } = { durable: 0, term: 0 };
 
   constructor(options: SimulatedNodeOptions<Process>) {
@@ -145,8 +148,8 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   }
 
   /**
-   * Whether damage may have hit data that cannot be repaired from another copy. Aimed bit rot never hits such data, and
-   * does not appear in `disk.damage`.
+   * Whether damage may have hit data that cannot be repaired from another copy. Bit rot that is aimed at a specific
+   * part of the disk never hits such data, and is not listed in `disk.damage`.
    */
   get mayBeBeyondRepair(): boolean {
     return this.damaged && this.disk.damage.length > 0;
@@ -194,7 +197,10 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     return this.#state === 'up' || this.#state === 'stopping' ? this.#process : null;
   }
 
-  /** Equal on members that hold the same state; undefined if there is none. */
+  /**
+   * A digest of the node's state, which is equal on members that hold the same state. Undefined if no digest is
+   * available.
+   */
   digest(): string | undefined {
     const { process } = this;
     return process === null ? undefined : this.#options.program.digest(process);
@@ -205,7 +211,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     if (this.#state !== 'down' || launch === null) return;
     this.#state = 'starting';
     this.#launched = launch;
-    // A process that exited may still have been closing its locks and files, so they are released only now.
+    // A process that has exited may not have finished closing its locks and files, so they are released now.
     if (this.#hasEnded) this.disk.restart();
     this.#hasEnded = false;
     this.#incarnation++;
@@ -217,8 +223,8 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     const clock = new ProcessClock(this.computer, loop);
     const chance = new SeededRandom(random.uint32());
     const begin = (): Promise<Process> => program.start(this.#context(launch, loop, clock, chance));
-    // A listener belongs to the current event loop, and several nodes may start at once: each starts in a
-    // task of its own loop.
+    // A listener belongs to the event loop that is current when it is opened. Several nodes may start at once, so each
+    // starts in a task of its own loop.
     const started = this.#options.hasConnections
       ? new Promise<void>((resolve) => loop.schedule('start', 0, resolve)).then(begin)
       : begin();
@@ -325,8 +331,9 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   }
 
   /**
-   * The log format cannot distinguish a corrupted last write from one torn by a power loss. The log then ends
-   * before entries that were acknowledged, and the node would vote as if it had never had them.
+   * Whether damage has removed the end of the log. The log format cannot distinguish a corrupted last write from a
+   * write that a power loss tore. The log then lacks entries that the node had acknowledged, and the node would vote as
+   * if it had never had them.
    */
   #hasLostLogTail(): boolean {
     const { last = 0, term = 0 } = this.#process?.node?.status() ?? {};
@@ -334,8 +341,8 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   }
 
   /**
-   * A node whose log has become shorter may continue only if it knows of the loss. That happens if an earlier process
-   * repaired the log and then died during its start.
+   * A node whose log has become shorter may continue only if it knows of the loss. It does know if an earlier process
+   * repaired the log and then died while starting.
    */
   #onShorterLog(): void {
     if ((this.#process?.node?.inspect().view.lost ?? null) === null) this.#markLost();
@@ -353,7 +360,10 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     if (this.#state === 'refused') this.#state = 'down';
   }
 
-  /** Replaces the disk by a copy of `disk`, or by an empty one for null. The server must not be running. */
+  /**
+   * Replaces the node's disk with a copy of `disk`, or with an empty disk if `disk` is null. The server must not be
+   * running.
+   */
   replaceDisk(disk: SimulatedFileSystem | null): void {
     if (!this.#loop.isClosed) throw new Error(`${this.host} still runs`);
     this.#disk = disk?.copy({ before: (operation) => this.#delay(operation) }) ?? this.#emptyDisk();
@@ -375,8 +385,8 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   }
 
   /**
-   * Kills the process. With `survival` the host loses power too, and each unsynced write survives with that
-   * chance.
+   * Kills the process. If `survival` is given, the host also loses power, and each unsynced write survives with the
+   * given chance.
    */
   crash(survival: { readonly random: SeededRandom; readonly chance: number } | null): void {
     if (this.#state === 'lost' || this.#state === 'refused') return;
@@ -391,7 +401,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     const process = this.process;
     const loop = this.#loop;
     if (process === null || this.#isPaused || this.#state === 'stopping') return;
-    // A shutdown does not wait for a slow disk for ever, and may end with the lock still held.
+    // A shutdown eventually gives up on a slow disk, so the process may end while it still holds the lock.
     this.#hasEnded = true;
     this.#state = 'stopping';
     void process.stop().then(() => {
@@ -415,7 +425,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     this.disk.fail({ operation: 'datasync', code: 'EIO' });
   }
 
-  /** A full disk may make the process exit; it is then restarted. */
+  /** Limits the capacity of the disk. A full disk may make the process exit, and the process is then restarted. */
   limitDisk(capacityBytes: number): void {
     this.#expectsFailure ||= capacityBytes !== Infinity;
     this.disk.capacityBytes = capacityBytes;
@@ -452,7 +462,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
 
   #onFailure(error: Error): void {
     this.#hasEnded = true;
-    // A damaged disk may have lost the last acknowledged entry, which only the leader can detect.
+    // A damaged disk may have lost the last acknowledged entry. Only the leader can detect that loss.
     if (error instanceof MembershipError)
       return error.code === 'outdated' && this.damaged && !this.isSuspect
         ? this.#markLost()

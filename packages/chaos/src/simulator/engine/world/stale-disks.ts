@@ -12,15 +12,15 @@ type FaultOf<Type extends Fault['type']> = Fault & { readonly type: Type };
 export interface OperatorActions {
   /** Whether the node is a member with an intact disk. */
   isMember(node: SimulatedNode): boolean;
-  /** Whether a majority of the voters would still have their disks without that of `node`. */
+  /** Whether a majority of the voters would still have their disks if `node` lost its disk. */
   canSpare(node: SimulatedNode): boolean;
   recordMistake(what: string): void;
   kill(node: SimulatedNode): void;
 }
 
-/** What its peers know about a node that restarts from an old copy of its disk. */
+/** What the peers know about a node that restarts from an old copy of its disk. */
 interface PeerKnowledge {
-  /** The latest incarnation of the node that they saw. */
+  /** The latest incarnation of the node that the peers have seen. */
   readonly start: string;
   /** The highest committed index that the leader knows the node to have had. */
   readonly committed: number;
@@ -29,9 +29,9 @@ interface PeerKnowledge {
 }
 
 /**
- * Two operator mistakes: restoring an old copy of a disk, and starting a second server on a copy. Peers can
- * detect only a rollback of state that they saw. So these mistakes happen only while all members are
- * connected, and disruptive faults are skipped until the node is accepted or rejected.
+ * Simulates two operator mistakes: restoring an old copy of a disk, and starting a second server on a copy. Peers can
+ * detect a rollback only if they have seen the state that was rolled back. These mistakes are therefore made only while
+ * all members are connected, and disruptive faults are skipped until the node has been accepted or rejected.
  */
 export class StaleDisks {
   readonly #world: World;
@@ -108,7 +108,10 @@ export class StaleDisks {
     node.start();
   }
 
-  /** The peers accepted a node with a suspect disk: a violation if they knew of state that the disk lacks. */
+  /**
+   * Called when the peers have accepted a node with a suspect disk. That is a violation if they knew of state that the
+   * disk lacks.
+   */
   admitted(node: SimulatedNode): void {
     const knowledge = this.#examined.get(node);
     this.#examined.delete(node);
@@ -127,8 +130,8 @@ export class StaleDisks {
   }
 
   /**
-   * Returns the disk that an old copy replaced, only once, since peers may later have seen newer state on the
-   * copy.
+   * Returns the disk that an old copy replaced. It is returned only once, because the peers may later see newer state
+   * on the copy.
    */
   takeNewest(node: SimulatedNode): SimulatedFileSystem | null {
     const disk = this.#newest.get(node) ?? null;
@@ -136,7 +139,7 @@ export class StaleDisks {
     return disk;
   }
 
-  /** Starts a second server on a copy of a disk; the operators notice after `forMs`. */
+  /** Starts a second server on a copy of a disk. The operators notice the mistake after `forMs`. */
   copy({ node: target, forMs }: FaultOf<'copied-disk'>): void {
     const world = this.#world;
     const node = world.find(target);
@@ -162,7 +165,7 @@ export class StaleDisks {
     this.#operators.kill(copy);
     this.#copies.delete(copy);
     if (node.state !== 'refused') return;
-    // The peers know the copy as the latest incarnation.
+    // Keep the copy's disk, because the peers know the copy as the node's latest incarnation.
     node.replaceDisk(copy.disk);
     node.start();
   }
@@ -172,7 +175,7 @@ export class StaleDisks {
     for (const copy of [...this.#copies.keys()]) this.#find(copy);
   }
 
-  /** Whether all members but `away` are running, connected, and follow the same leader. */
+  /** Whether all members except `away` are running, connected, and following the same leader. */
   #isFullyConnected(away?: SimulatedNode): boolean {
     const { leader, nodes } = this.#world;
     const configuration = leader?.configuration;

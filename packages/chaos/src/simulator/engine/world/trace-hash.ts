@@ -1,6 +1,9 @@
 import { createHash } from 'node:crypto';
 
-/** How many characters of the trace are hashed at a time: a call for every line would cost more than the line. */
+/**
+ * How many characters of the trace are hashed at a time. Updating the hash for every line would cost more in call
+ * overhead than in hashing.
+ */
 const HASHED_CHARACTERS = 16 * 1024;
 
 /** The hash of a trace, line by line. */

@@ -56,7 +56,7 @@ export interface InvariantChecker {
   observe(nodes: readonly Observation[]): void;
   /** A node's vote became durable. */
   voted(id: string, term: number, candidate: string): void;
-  /** A node that cannot be observed yet, because it is starting, has its log durable up to this entry. */
+  /** Reports the last durable entry of a node that is still starting, and therefore cannot be observed yet. */
   storedWhileStarting?(id: string, index: number, term: number): void;
   /** A node restarted without some of its durable data, having detected disk damage. */
   lost(id: string): void;
@@ -87,7 +87,7 @@ export interface WorldOptions<Process extends SimulatedProcess, Plan extends Clu
   readonly hasConnections?: boolean;
   readonly checker: GivenChecker;
   readonly trace?: ((line: string) => void) | undefined;
-  /** Continues the hash of an earlier part of the run. Default: a new one. */
+  /** A hash from an earlier part of the run, which this world continues. Default: a new hash. */
   readonly hash?: TraceHash;
   /** Called now and then, when virtual time has passed. */
   readonly onProgress?: (() => void) | undefined;
@@ -145,7 +145,7 @@ export class World<
   readonly faultPhases = new Set<string>();
   readonly exercised: Counts<ClusterExercised> = zeroCounts(CLUSTER_EXERCISED);
   readonly yieldToNode: () => Promise<void>;
-  /** Work that needs real time. Each step waits for it, so it takes no virtual time. */
+  /** Pending work that needs real time. Each step waits until that work is done, so the work takes no virtual time. */
   protected realWork: { readonly isPending: boolean; finish(): Promise<void> } | null = null;
   readonly #program: Program<Process>;
   #checker: GivenChecker;
@@ -196,7 +196,7 @@ export class World<
     this.nodes = hostsTo(plan.size + plan.spares).map((host, position) =>
       this.#makeNode({ number: position + 1, host, launch: this.#launchOf(host) }),
     );
-    // Spare nodes that join by the current release's commands run the current release.
+    // Spare nodes that join with the current release's commands never run the old release.
     for (const node of this.nodes) node.isOldRelease = plan.isOld === true && node.launch !== null;
     const { minDelayMs, maxDelayMs, loss, duplication, reordering } = plan.link;
     this.setLinks({
@@ -244,7 +244,10 @@ export class World<
       : { type: 'listed', members: founders };
   }
 
-  /** Starts a second server on a copy of what is on a disk now, with the same command, on another computer. */
+  /**
+   * Starts a second server on another computer, with the same command and a copy of the current contents of the
+   * original's disk.
+   */
   startCopy(original: SimulatedNode<Process>): SimulatedNode<Process> {
     const host = nodeId(`${original.host}-${++this.#copies}`);
     const copy = this.#makeNode({ number: 0, host, name: original.host, launch: original.launch });
@@ -320,7 +323,7 @@ export class World<
   /** Stops tracing, since cleanup is not part of the run. */
   endTrace(): void {
     this.#trace = undefined;
-    // The next part of the run may continue the hash.
+    // Switch to a new hash, because the next part of the run may continue the old one.
     this.#hash = new TraceHash();
   }
 
@@ -343,7 +346,7 @@ export class World<
   /** Runs events until `endMs`, a violation, or until `condition` holds. */
   async run(endMs: number, condition: () => boolean = () => false): Promise<boolean> {
     const { scheduler } = this;
-    // Continue in a promise callback, whatever the caller was; see `settlePromises`.
+    // Always continue in a promise callback, regardless of where this was called from; see `settlePromises`.
     await Promise.resolve();
     await this.#settle();
     while (this.#violation === null && !condition()) {
@@ -385,7 +388,7 @@ export class World<
     return this.find('leader');
   }
 
-  /** A loop for a client: clients neither stop nor pause. */
+  /** Creates an event loop for a client. Clients never crash or pause. */
   clientLoop(): EventLoop {
     return new EventLoop(this.scheduler);
   }
@@ -427,7 +430,10 @@ export class World<
     this.check(() => this.#checker.observe([observation]));
   }
 
-  /** A node with a suspect disk counts as accepted, and is checked again, as soon as it has a leader. */
+  /**
+   * A node with a suspect disk counts as accepted as soon as it has a leader. From then on, the safety checks apply to
+   * it again.
+   */
   #isAdmitted(node: SimulatedNode<Process>, observation: Observation): boolean {
     if ((node.process?.node?.status().leader ?? null) === null) return false;
     this.note(`${node.id} takes part with the disk that it has`);

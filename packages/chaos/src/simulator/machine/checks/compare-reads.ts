@@ -1,25 +1,31 @@
 import { messageOf } from '../../../errors.ts';
 import { findDifference, toTree, withoutBytes, type Difference, type ValueTree } from './value-tree.ts';
 
-/** A query of `read`, and the value that it gave on the first of the other state machines. */
+/**
+ * A query that was passed to `read`, and the value that it returned on the first of the state machines that are
+ * compared with the reference.
+ */
 export interface Read {
   readonly query: (stateMachine: never) => unknown;
   readonly value: unknown;
   readonly ignoredFields: ReadonlySet<string>;
 }
 
-/** A difference counts once both state machines have repeated their values this many times: a query may choose a key by chance. */
+/**
+ * A difference counts only after both state machines have returned their values this many times, because a query may
+ * choose a key at random.
+ */
 const REPEATS = 16;
 
-/** The first of `others` on which the query gives another value than on `reference`. */
+/** Finds the first of `others` on which the query returns a different value than on `reference`. */
 export function findReadDifference<Other extends { readonly machine: { readonly user: unknown } }>(
   { query, value, ignoredFields }: Read,
   reference: unknown,
   others: readonly Other[],
 ): { readonly other: Other; readonly difference: Difference } | null {
-  // The replica refuses such a query, and its error says why.
+  // The replica rejects an asynchronous query itself, with an error that explains why.
   if (value instanceof Promise) return null;
-  // A query may serialize the state, whose bytes differ between equal states.
+  // Ignore bytes. A query may serialize the state, and equal states can be serialized to different bytes.
   const treeOf = (answer: unknown): ValueTree => withoutBytes(toTree(answer, ignoredFields));
   const ask = (user: unknown): ValueTree => {
     try {

@@ -2,7 +2,10 @@ import { types } from 'node:util';
 
 import { show, toTree } from './value-tree.ts';
 
-/** The path of an object that two state machines both hold at the same place, and can change; null if there is none. */
+/**
+ * Finds a mutable object that two state machines share at the same path. Returns that path, or null if there is no such
+ * object.
+ */
 export function findShared(
   one: unknown,
   other: unknown,
@@ -31,7 +34,7 @@ export function findShared(
   return null;
 }
 
-/** Without calling a getter. */
+/** Reads a field without invoking a getter. */
 function fieldOf(owner: object, key: string): unknown {
   return Object.getOwnPropertyDescriptor(owner, key)?.value;
 }

@@ -8,7 +8,7 @@ import { whereThrown } from '../guards/user-line.ts';
 import { hasParts, type RealWork } from '../real-work.ts';
 import { findDifference, show, toTree, type Difference, type ValueTree } from './value-tree.ts';
 
-/** Reports a violation, with the error that showed it. */
+/** Reports a violation. `cause` is the error that revealed it. */
 export type Violate = (property: string, message: string, cause?: unknown) => void;
 
 export interface MachineContext {
@@ -24,7 +24,7 @@ export type BinaryCommand = Entry & ApplyContext;
 export type Command =
   BinaryCommand | { readonly index: number; readonly json: string; readonly context: ApplyContext };
 
-/** All that can be seen of a state machine at one moment. */
+/** Everything that can be observed about a state machine at one moment. */
 export interface State {
   readonly fields: ValueTree;
   /** JSON text or bytes; null for a snapshot that comes in parts. */
@@ -37,7 +37,10 @@ export const FILES_ADVICE =
 const APPLY_ADVICE =
   'An exception stops every member, and does so again after each restart. Return a refusal as the result instead.';
 
-/** A state machine of the user, of either kind. Its methods run under the guards, and what they throw is reported. */
+/**
+ * Wraps a user's state machine, JSON or binary. Its methods run under the guards, and any error that they throw is
+ * reported.
+ */
 export class GuardedMachine {
   readonly user: AnyStateMachine;
   readonly isBinary: boolean;
@@ -70,7 +73,8 @@ export class GuardedMachine {
     const results: unknown = this.isBinary ? returned : [returned];
     if (!Array.isArray(results) || results.length !== commands.length)
       return this.#fail('apply() must return an array with one result for each command.');
-    // A service that turns every error into a status would hide the replica's `invalid_result`.
+    // Check the results here. The replica would report `invalid_result`, but a service that converts every error into a
+    // status would hide that.
     for (const [at, result] of results.entries()) {
       const why = result === undefined || result instanceof Uint8Array ? null : whyNotJson(result, 'result');
       if (why !== null)
@@ -136,9 +140,10 @@ export class GuardedMachine {
 }
 
 /**
- * The first difference in the fields, or else in a JSON snapshot, or else in the digest. The bytes of a binary snapshot
- * are not compared: those of `v8.serialize` or SQLite depend on how the state came about. As in a running cluster, a digest
- * takes the place of a JSON snapshot, which may hold such bytes too.
+ * Finds the first difference between two states. It compares the fields, then the JSON snapshot, and then the digest.
+ * The bytes of a binary snapshot are not compared, because the output of `v8.serialize` or SQLite depends on how the
+ * state was reached. If there is a digest, it is compared instead of the JSON snapshot, which may contain such bytes
+ * too. A running cluster does the same.
  */
 export function compareStates(one: State, other: State): Difference | null {
   const treeOf = ({ snapshot }: State): ValueTree =>

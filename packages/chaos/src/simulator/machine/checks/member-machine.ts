@@ -15,7 +15,9 @@ import { BATCH_ADVICE, type Reference, type Suspect } from './reference.ts';
 export interface MemberMachineOptions {
   readonly name: string;
   readonly machine: GuardedMachine;
-  /** Whether it is of the previous release, whose results are compared, but not its state. */
+  /**
+   * Whether the state machine belongs to the previous release. If so, its results are compared, but its state is not.
+   */
   readonly isOld: boolean;
   /** Whether the run begins with the previous release, so that a snapshot may have been written by that release. */
   readonly isUpgrade: boolean;
@@ -28,14 +30,17 @@ export interface MemberMachineOptions {
 const OLD_THREW =
   'This member runs the previous release. Propose a new kind of command with the level of the new release.';
 
-/** The state machine of one process. Checks it against the reference after every command, and for changes by others. */
+/**
+ * The state machine of one process. It is compared with the reference after every command, and is checked for changes
+ * made outside of `apply`.
+ */
 export class MemberMachine {
   readonly #options: MemberMachineOptions;
-  /** The state that `apply` left; null if it has not been looked at since a restore. */
+  /** The state after the last `apply`. Null if the state has not been captured since the last restore. */
   #state: State | null = null;
   /** Whether a client has had direct access to the state machine since `#state` was checked. */
   #isExposed = false;
-  /** The index of the last command that it has applied; null if a restore came after that. */
+  /** The index of the last command that was applied. Null if a snapshot has been restored since then. */
   #index: number | null = null;
   #hasHadBatch = false;
   #hasRestored = false;
@@ -45,7 +50,7 @@ export class MemberMachine {
     this.#options = options;
   }
 
-  /** What `startReplica` is given in place of the user's state machine. */
+  /** Returns the object that is passed to `startReplica` in place of the user's state machine. */
   adapter(): AnyStateMachine {
     const { machine, realWork } = this.#options;
     const user = machine.user as JsonStateMachine;
@@ -72,7 +77,7 @@ export class MemberMachine {
     };
   }
 
-  /** The user's state machine, for a client that looks at it without `read`. */
+  /** Returns the user's state machine, for a client that accesses it directly instead of through `read`. */
   expose(): AnyStateMachine {
     const { machine } = this.#options;
     if (this.#isRestoring) return machine.user;

@@ -28,7 +28,9 @@ interface Step {
   readonly after: State;
 }
 
-/** What a batch of commands did to another state machine. A state that is null is not compared. */
+/**
+ * The effect of a batch of commands on a state machine other than the reference. A state that is null is not compared.
+ */
 export interface Applied {
   readonly machine: GuardedMachine;
   readonly commands: readonly Command[];
@@ -59,7 +61,7 @@ const BATCHED: Suspect = {
   who: 'A replica that gets several commands in one call of apply()',
   advice: BATCH_ADVICE,
 };
-/** The lengths of its batches, in turn. */
+/** The batch lengths that the batching state machine cycles through. */
 const BATCH_LENGTHS = [2, 3, 5];
 
 /** Once per this many commands, the snapshot is restored over an older state, as on a follower that fell behind. */
@@ -69,9 +71,12 @@ const COPY_THREW =
 const IGNORE_ADVICE = 'If that field is not replicated state, name it in ignoreFields.';
 
 /**
- * A state machine that applies each command of the log once, and never restarts. Members are compared with it. After
- * every command its snapshot is restored into a copy, which must look the same and apply the next command alike: that
- * shows what reflection cannot, such as a forgotten `#private` field, or an order of iteration that matters.
+ * The reference state machine, which the members are compared with. It applies each command of the log once, and never
+ * restarts.
+ *
+ * After every command, its snapshot is restored into a copy. The copy must have the same state, and must apply the next
+ * command with the same effect. This reveals bugs that reflection cannot see, such as a `#private` field that the
+ * snapshot omits, or a dependence on iteration order.
  */
 export class Reference {
   readonly machine: GuardedMachine;
@@ -81,7 +86,7 @@ export class Reference {
   #last: Command | null = null;
   #copy: { readonly machine: GuardedMachine; readonly state: State } | null = null;
   #older: GuardedMachine | null = null;
-  /** A binary state machine that never restarts either, but gets its commands in batches. */
+  /** For binary state machines: a second instance that also never restarts, but receives its commands in batches. */
   readonly #batched: {
     readonly machine: GuardedMachine;
     readonly waiting: Command[];
@@ -114,11 +119,12 @@ export class Reference {
     this.#restoreCopy();
   }
 
-  /** Applies `command`, unless a member has applied it before. */
+  /** Applies `command` to the reference, unless it was already applied for another member. */
   follow(command: Command): void {
     if (this.#steps.has(command.index)) return;
     const before = this.#state;
-    // All parts but the first are read only after the next command, as a replica may do.
+    // Only the first part of the snapshot is read now. The rest is read after the next command, as may happen in a
+    // replica.
     const read =
       before.snapshot === null
         ? this.#options.realWork.beginReading(this.machine.snapshot() as AsyncIterable<Uint8Array>)
@@ -159,9 +165,10 @@ export class Reference {
   }
 
   /**
-   * Reports if `query` gives another value on the reference than it gave on the suspect, or than it gives on the copy.
-   * A query can reveal a part of the state that neither reflection nor a result shows. Does nothing if the suspect,
-   * whose last command has `index`, is behind.
+   * Runs `query` on the reference, and reports a violation if the value differs from the one that the suspect returned,
+   * or from the one that the restored copy returns. A query can reveal state that neither reflection nor a command's
+   * result shows. `index` is the index of the suspect's last command. Nothing is compared if the suspect is behind the
+   * reference.
    */
   compareRead(
     suspect: Suspect,
@@ -181,7 +188,7 @@ export class Reference {
     violate(property, `${describeDifference(who, found.difference, this.#where())} ${cause}`);
   }
 
-  /** Compares a member that has applied the whole log. */
+  /** Compares the state of a member that has applied the whole log with the reference. */
   compareFinal(who: string, state: State): void {
     const found = compareStates(this.#state, state);
     if (found !== null) this.#options.violate('divergence', describeDifference(who, found, 'at the end'));
@@ -201,7 +208,8 @@ export class Reference {
   }
 
   /**
-   * Without this check, an invariant that sorts the state in place would be blamed on whatever reads the state next.
+   * Runs the invariants on the reference, and checks that they do not change its state. Otherwise, if an invariant
+   * sorted the state in place, the change would be blamed on whatever code reads the state next.
    */
   #checkOwnInvariants(): void {
     const { invariants, violate } = this.#options;
@@ -331,7 +339,10 @@ function describeDifference(who: string, { path, one, other }: Difference, when:
   return `${who} differs from one that applied every command without a restart: ${when}, ${path} is ${other} instead of ${one}.`;
 }
 
-/** Uses two parts, because a state machine must not depend on how its snapshot is split into chunks. */
+/**
+ * Splits a snapshot into two parts, to test that the state machine does not depend on how its snapshot is split into
+ * chunks.
+ */
 function halvesOf(bytes: Uint8Array): Uint8Array[] {
   const half = bytes.length >> 1;
   return half > 0 ? [bytes.slice(0, half), bytes.slice(half)] : [bytes.slice()];

@@ -5,11 +5,11 @@ export type ValueTree = Branch | string | number | bigint | boolean | null | und
 
 interface Branch {
   readonly kind: 'object' | 'array' | 'Map' | 'Set' | 'bytes' | 'Date' | 'cycle';
-  /** In the order of iteration, by the text of their keys. */
+  /** The children in iteration order, keyed by the text of their keys. */
   readonly children: Map<string, ValueTree>;
 }
 
-/** Where two values differ, and what each has there. */
+/** The path at which two values differ, and what each of them holds at that path. */
 export interface Difference {
   readonly path: string;
   readonly one: string;
@@ -19,7 +19,10 @@ export interface Difference {
 const NOTHING: ReadonlySet<string> = new Set();
 const SHOWN_CHILDREN = 6;
 
-/** Copies what reflection can see: no `#private` field, function or getter. Undefined fields count as absent. */
+/**
+ * Copies everything that reflection can see. That excludes `#private` fields, functions and getters. Undefined fields
+ * count as absent.
+ */
 export function toTree(value: unknown, ignored = NOTHING, above: object[] = []): ValueTree {
   if (typeof value === 'function' || typeof value === 'symbol') return undefined;
   if (typeof value !== 'object' || value === null) return value as ValueTree;
@@ -58,7 +61,7 @@ export function toTree(value: unknown, ignored = NOTHING, above: object[] = []):
   return { kind, children };
 }
 
-/** Empties all bytes in `tree`, and returns it. */
+/** Empties every byte array in `tree`, and returns the tree. */
 export function withoutBytes(tree: ValueTree): ValueTree {
   if (!isBranch(tree)) return tree;
   if (tree.kind === 'bytes') tree.children.clear();
@@ -66,7 +69,7 @@ export function withoutBytes(tree: ValueTree): ValueTree {
   return tree;
 }
 
-/** The first difference, whatever the order of keys. */
+/** Finds the first difference between two trees, ignoring the order of keys. */
 export function findDifference(one: ValueTree, other: ValueTree, root: string): Difference | null {
   const found = differ(one, other);
   return found === null ? null : { ...found, path: root + found.path };
@@ -85,7 +88,10 @@ function differ(one: ValueTree, other: ValueTree): Difference | null {
   return null;
 }
 
-/** The first collection that two equal values iterate in different orders. Maps and sets come before objects. */
+/**
+ * Given two equal values, finds the first collection whose iteration order differs between them. Maps and sets are
+ * reported in preference to plain objects.
+ */
 export function findReordering(one: ValueTree, other: ValueTree, path: string): Difference | null {
   if (!isBranch(one) || !isBranch(other)) return null;
   const [keys, otherKeys] = [[...one.children.keys()], [...other.children.keys()]];

@@ -35,11 +35,14 @@ const EXPECTED: ReadonlySet<string | undefined> = new Set([
   'level_not_reached',
   'snapshot_failed',
 ]);
-/** After this many calls in one round, answers come at the pace of rounds: a workload may have a loop of its own. */
+/**
+ * After this many calls in one round, answers are slowed to the pace of rounds. That is needed because a workload may
+ * run its own loop instead of returning.
+ */
 const QUICK_CALLS = 6;
 /** This many uses of the simulation without virtual time passing count as an endless loop. */
 const MAX_TOUCHES = 100_000;
-/** The real time for which the first round may keep the thread before its first `await`. */
+/** How long, in real time, the first round may block the thread before its first `await`. */
 const MAX_BLOCKED_MS = 10_000;
 const CALLED = Symbol.for('seaworthy.simulate.round');
 
@@ -55,7 +58,10 @@ export class Client {
   /** The workload has its own random source, so that it draws the same numbers when shrinking removes a fault. */
   readonly #random: SeededRandom;
   readonly #chance: SeededRandom;
-  /** The operations of `record` that are open, and whether a proposal of theirs may have run. */
+  /**
+   * The operations started by `record` that are still open, each with whether one of its proposals may have been
+   * executed.
+   */
   readonly #records = new Set<{ mayHaveRun: boolean }>();
   /** The commands of this round whose outcome is unknown, with their ids. */
   readonly #inDoubt = new Map<string, string>();
@@ -66,9 +72,9 @@ export class Client {
   #touches = { atMs: 0, count: 0 };
   /** Whether a round is under way. */
   isBusy = false;
-  /** The calls and sleeps that it waits for. */
+  /** The number of calls and sleeps that the client is waiting for. */
   waits = 0;
-  /** When its longest sleep ends. */
+  /** When the client's longest sleep ends. */
   wakesAtMs = 0;
 
   constructor(options: ClientOptions) {
@@ -138,7 +144,7 @@ export class Client {
       );
   }
 
-  /** Makes a call, and hands its answer over a moment later, after all earlier answers. */
+  /** Makes a call, and delivers its answer a moment later, after all earlier answers. */
   wait<Value>(text: string, call: () => Promise<Value>): Promise<Value> {
     const { id, world, seen } = this.#options;
     const { scheduler } = world;
@@ -170,7 +176,7 @@ export class Client {
     );
   }
 
-  /** Records a proposal for the model. All tries under one id are one operation. */
+  /** Records a proposal for the model. All attempts with the same id count as one operation. */
   recordProposal(
     command: unknown,
     options: ProposeOptions | undefined,
@@ -182,7 +188,8 @@ export class Client {
     const name = options?.session === undefined ? null : `${options.session}:${options.sequence}`;
     const text = show(toTree(command), Infinity);
     this.#noteRetry(text, name);
-    // More calls than open operations: this one may not belong to any of them.
+    // The client has more calls in flight than open operations, so this proposal may not belong to any of those
+    // operations.
     if (settings.model !== undefined && records.length > 0 && this.waits >= records.length)
       seen.hints.set(
         'overlap',
@@ -233,7 +240,7 @@ export class Client {
     this.#records.add(record);
     try {
       const returned = call();
-      // There is no await here, because the answer may refer to the state, which could change in the meantime.
+      // Await only a real promise. A synchronous answer may refer to the state, which could change during an `await`.
       const output = returned instanceof Promise ? await returned : returned;
       operation.complete(output);
       return output;
@@ -252,7 +259,7 @@ export class Client {
       throw new TypeError(`sleep() takes milliseconds, got ${showValue(ms)}`);
     this.waits++;
     this.wakesAtMs = Math.max(this.wakesAtMs, scheduler.nowMs + ms);
-    // At least a millisecond, as Node's timers: a loop around sleep(0) must let time pass.
+    // Sleep for at least a millisecond, as Node's timers do, so that a loop around sleep(0) still lets time pass.
     return new Promise((resolve) =>
       scheduler.schedule(Math.max(1, ms), () => {
         this.waits--;
@@ -317,7 +324,8 @@ export class Client {
       record: (input, call) => handled(this.#record(input, call)),
     };
     if (this.#round > 1) return settings.workload(client);
-    // Node.js can put a time limit only on a script. The limit costs a thread, so later rounds run without it.
+    // Node.js can enforce a time limit only on a script, so the first round runs inside one. The limit costs an extra
+    // thread, so later rounds run without it.
     Reflect.set(globalThis, CALLED, () => settings.workload(client));
     try {
       return runInThisContext(`globalThis[Symbol.for('${CALLED.description}')]()`, {
@@ -331,7 +339,7 @@ export class Client {
   }
 }
 
-/** Whether faults explain the error, which service code may have wrapped in its own. */
+/** Whether faults can explain the error. Service code may have wrapped the original error in its own error. */
 function isExpected(thrown: unknown, depth = 0): boolean {
   if (!(thrown instanceof Error) || depth > 8) return false;
   if (codeOf(thrown) !== undefined) return EXPECTED.has(codeOf(thrown));
@@ -339,7 +347,10 @@ function isExpected(thrown: unknown, depth = 0): boolean {
   return isExpected(thrown.cause, depth + 1);
 }
 
-/** A call that the workload does not await must not end the test's process when a fault rejects it. */
+/**
+ * Marks a promise as handled. If the workload does not await a call and a fault rejects it, that must not end the
+ * test's process.
+ */
 function handled<Value>(promise: Promise<Value>): Promise<Value> {
   promise.catch(() => undefined);
   return promise;

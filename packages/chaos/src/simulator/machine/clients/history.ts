@@ -8,16 +8,22 @@ export interface OpenOperation {
   drop(): void;
 }
 
-/** The checker's budget, in readings of its clock: effort, not time, so that a seed always has the same verdict. */
+/**
+ * The checker's budget, counted in readings of its clock. It measures effort instead of time, so that a seed always
+ * gets the same verdict.
+ */
 const CHECKER_EFFORT = 300;
 const CHECKER_BYTES = 256 * 1024 * 1024;
 
 /** The operations of one run, for the model. An operation that is neither completed nor dropped has an unknown outcome. */
 export class History {
   readonly #operations = new Map<number, Operation<unknown, unknown>>();
-  /** The proposals that have an id, by that id. Null: it is part of a recorded operation. */
+  /**
+   * The proposals that have an id, keyed by that id. The value is null if the proposal is part of an operation that was
+   * started by `record`.
+   */
   readonly named = new Map<string, OpenOperation | null>();
-  /** The virtual time of each point. */
+  /** The virtual time of each point on the checker's timeline. */
   readonly #times: number[] = [];
   readonly #nowMs: () => number;
 
@@ -38,7 +44,10 @@ export class History {
     };
   }
 
-  /** Why the history is not linearizable, and since when; null if it is, undefined if the checker cannot tell. */
+  /**
+   * Returns why the history is not linearizable, and from which time on. Returns null if it is linearizable, and
+   * undefined if the checker cannot tell.
+   */
   judge(model: Model<unknown, unknown, unknown>): { why: string; atMs: number } | null | undefined {
     let readings = 0;
     const result = check([...this.#operations.values()], model, {
@@ -55,7 +64,8 @@ export class History {
       times.push(atMs);
       return (atMs / 1_000).toFixed(3);
     };
-    // The checker's sentence names processes and history indexes, but the user knows clients and times.
+    // Reword the checker's message. It refers to processes and history indexes, but the user knows only clients and
+    // times.
     const why = (sentence ?? 'no order of the operations fits the model')
       .replaceAll(/\bprocess (?=\d)/g, 'client ')
       .replaceAll(
@@ -65,13 +75,13 @@ export class History {
     return { why, atMs: times.length === 0 ? this.#nowMs() : Math.max(...times) };
   }
 
-  /** The next point on the checker's line of time, on which no two events coincide. */
+  /** Allocates the next point on the checker's timeline, on which no two events coincide. */
   #point(): number {
     return this.#times.push(this.#nowMs()) - 1;
   }
 }
 
-/** An answer may refer to the state, which keeps changing. */
+/** Copies a value, because an answer may refer to the state machine's state, which keeps changing. */
 function copyOf(value: unknown): unknown {
   try {
     return typeof value === 'object' ? structuredClone(value) : value;

@@ -6,8 +6,8 @@ import type { SimulatedNode } from '../../engine/world/simulated-node.ts';
 import type { ReplicaProcess } from '../machine-world.ts';
 
 /**
- * Makes a call in the process that runs on `node`. If that ends first, the call is interrupted, so that the replica
- * itself says whether a command may have run, and under which id.
+ * Makes a call in the process that runs on `node`. If the process ends first, the call is aborted. The replica then
+ * reports for itself whether the command may have been executed, and under which id.
  */
 export function callMember<Value>(
   { node, scheduler }: { readonly node: SimulatedNode<ReplicaProcess>; readonly scheduler: Scheduler },
@@ -18,7 +18,7 @@ export function callMember<Value>(
   if (process === null) return Promise.reject(notRunning(node.host));
   const controller = new AbortController();
   const own = options?.signal;
-  // Anything but a signal is left for the replica to refuse.
+  // If the caller passed something other than a signal, pass it on so that the replica rejects it.
   const signal =
     own instanceof AbortSignal ? AbortSignal.any([own, controller.signal]) : (own ?? controller.signal);
   return new Promise<Value>((resolve, reject) => {

@@ -1,6 +1,6 @@
 import { History } from './history.ts';
 
-/** A call of a client, for the report of a failure. */
+/** A note about one client call, kept for the failure report. */
 export interface CallNote {
   readonly atMs: number;
   text: string;
@@ -14,11 +14,11 @@ export class Observations {
   readonly hints = new Map<'retry' | 'peek' | 'overlap', string>();
   reads = 0;
   unknownOutcomes = 0;
-  /** The most rounds that a client has begun. */
+  /** The highest number of rounds that any client has begun. */
   rounds = 0;
-  /** The last error of a replica that ended a round. */
+  /** The most recent replica error that ended a client's round. */
   lastError: string | null = null;
-  /** When the history ceased to be linearizable, which is found out only at the end. */
+  /** The time at which the history stopped being linearizable. This is known only at the end of the run. */
   brokenAtMs: number | null = null;
 
   constructor(nowMs: () => number) {

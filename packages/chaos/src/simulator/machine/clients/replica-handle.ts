@@ -21,7 +21,7 @@ import { whileLeader } from './while-leader.ts';
  * whole run.
  */
 const PATIENCE_MS = 700;
-/** Long enough for a proposal to leave, and too short for its answer. */
+/** A delay that is long enough for a proposal to be sent, but too short for its answer to arrive. */
 const LOSS_MS = 1;
 
 /** A member as one client sees it, across the restarts of its process. */
@@ -53,7 +53,8 @@ export class ReplicaHandle implements Replica<AnyStateMachine> {
     const text = `propose(${show(toTree(command))}${options?.session === undefined ? '' : `, session ${options.session} sequence ${options.sequence}`})`;
     return client.recordProposal(command, options, () =>
       this.#call(text, options, isLost ? LOSS_MS : PATIENCE_MS, ({ replica, oldLevel }, bounded) =>
-        // The workload is of the new release; the previous one would not make this call.
+        // The workload belongs to the new release. Refuse this call on a member that runs the previous release, whose
+        // code would never make it.
         oldLevel !== null && (options?.level ?? 1) > oldLevel
           ? Promise.reject(
               new ReplicaError('level_not_reached', `${this.#node.host} runs the previous release`),

@@ -11,7 +11,7 @@ type Term = Leadership<AnyStateMachine>;
 /** How soon the client notices that the member has restarted, or that the faults are over. */
 const POLL_MS = 100;
 
-/** Gives `work` to each process that runs on `node`, until the faults are over or the work fails. */
+/** Passes `work` to each successive process on `node`, until the faults are over or the work fails. */
 export function whileLeader(
   node: SimulatedNode<ReplicaProcess>,
   client: Client,
@@ -43,7 +43,10 @@ export function whileLeader(
   }).finally(() => over.abort(new ReplicaError('aborted', 'the simulation has ended this work')));
 }
 
-/** A leader's `propose` as a call of the client, so that the model and the report of a failure have it. */
+/**
+ * Wraps a leader's `propose` as a call of the client, so that the proposal appears in the model's history and in the
+ * failure report.
+ */
 function recorded(node: SimulatedNode<ReplicaProcess>, client: Client, leadership: Term): Term['propose'] {
   return (command, options) => {
     const copy = copyOfCommand(command);
@@ -55,7 +58,7 @@ function recorded(node: SimulatedNode<ReplicaProcess>, client: Client, leadershi
           leadership.propose(copy, options),
         );
       } catch (cause) {
-        // A process that was killed has not said whether the command was on its way.
+        // If the process was killed, it is unknown whether the command had already been sent.
         if (codeOf(cause) !== 'stopped') throw cause;
         throw new ReplicaError('outcome_unknown', `${node.host} ended before it answered`, { cause });
       }

@@ -7,7 +7,7 @@ import { toggleWatchdog } from './watchdog.ts';
 type Callable = (...args: unknown[]) => unknown;
 
 export interface GuardsOptions {
-  /** If false, nothing is replaced. */
+  /** If false, no platform function is replaced. */
   readonly isEnabled: boolean;
   readonly nowMs: () => number;
   readonly violate: (property: string, message: string) => void;
@@ -30,30 +30,36 @@ const IN_WORKLOAD: Readonly<Partial<Record<SourceKind, string>>> = {
 };
 
 /**
- * Replaces the platform's clocks, randomness, timers, time zone and locale while a simulation has the thread to itself.
- * A state machine that uses one is reported. A workload reads virtual time, and is reported only if it uses randomness
- * or timers.
+ * Replaces the platform's clocks, randomness, timers, time zone and locale while only the simulation is running on the
+ * thread. A state machine that uses any of these is reported. A workload may read the clocks and gets virtual time, but
+ * is reported if it uses randomness or timers.
  */
 export class Guards {
-  /** Set while an asynchronous `snapshot()` or `restore()` runs, which may use timers, and random names for its files. */
+  /**
+   * Set while an asynchronous `snapshot()` or `restore()` is running. These methods may use timers, and may choose
+   * random file names.
+   */
   isExempt = false;
   readonly #options: GuardsOptions;
-  /** The method of the state machine that is running. */
+  /** The name of the state machine method that is currently running, or null. */
   #method: string | null = null;
   #removals: (() => void)[] | null = null;
-  /** What a mock had put into a module of Node; it must not reach the module's named exports. */
+  /**
+   * Functions that put back the mocks which a test had installed in Node's modules. The mocks are taken out in the
+   * meantime, so that they do not leak into the modules' named exports.
+   */
   #mocks: (() => void)[] = [];
 
   constructor(options: GuardsOptions) {
     this.#options = options;
   }
 
-  /** False while other code than the simulation may run. */
+  /** False while code outside the simulation may run. */
   get isInstalled(): boolean {
     return this.#removals !== null;
   }
 
-  /** Attributes what `run` does to a method of the state machine. */
+  /** Calls `run`, and blames any use of a guarded function during that call on the named state machine method. */
   inMachine<Value>(method: string, run: () => Value): Value {
     const outer = this.#method;
     this.#method = method;
@@ -139,7 +145,9 @@ export class Guards {
     });
   }
 
-  /** Reports a use that is a mistake. Returns whether the caller is to read virtual time. */
+  /**
+   * Reports the use of a guarded function if that use is a mistake. Returns whether the caller should get virtual time.
+   */
   #isVirtual(
     { name, kind, applies }: Pick<Source, 'name' | 'kind' | 'applies'>,
     args: readonly unknown[],

@@ -8,14 +8,14 @@ export type SourceKind = 'clock' | 'chance' | 'timer' | 'zone' | 'locale';
 export interface Source {
   readonly owner: object;
   readonly key: string;
-  /** As it is written in a program. */
+  /** The function's name, as a program would write it. */
   readonly name: string;
   readonly kind: SourceKind;
-  /** The ES module that exports it by name too. */
+  /** The ES module that also exposes the function as a named export. */
   readonly exports?: object;
   /** Whether a call with these arguments depends on the computer. Default: every call does. */
   readonly applies?: (args: readonly unknown[]) => boolean;
-  /** What a clock shows at a virtual time. */
+  /** For a clock: the value that it returns at a given virtual time. */
   readonly at?: (nowMs: number, args: readonly unknown[]) => unknown;
 }
 
@@ -29,7 +29,7 @@ const LOCAL_TIME = [
 ];
 const ISO_DATE = /^(\d{4}|[+-]\d{6})(-\d\d){0,2}$/;
 const HAS_ZONE = /\d:\d\d.*[+-]\d\d|(?<![a-z])(Z|GMT|UTC?|[ECMP][SD]T)(?![a-z])/i;
-/** Taken before the guards replace it. */
+/** The original `Date.parse`, saved before the guards replace it. */
 const parseDate = Date.parse;
 const TIMERS = ['setTimeout', 'setInterval', 'setImmediate'];
 const RANDOM = ['randomBytes', 'randomUUID', 'randomInt', 'randomFill', 'randomFillSync'];
@@ -57,7 +57,10 @@ function hrtimeAt(nowMs: number, [since]: readonly unknown[]): [number, number] 
   return [Math.floor(passed / 1e9), passed % 1e9];
 }
 
-/** Looked up again for each use, as fake timers replace some of the owners. `Date` itself is not among them. */
+/**
+ * Lists the functions to guard. The list is built afresh each time, because fake timers replace some of the objects
+ * that own these functions. `Date` itself is not in the list.
+ */
 export function listSources(): readonly Source[] {
   return [
     ...group(performance, 'performance.', ['now'], { kind: 'clock', at: (nowMs) => nowMs }),

@@ -11,7 +11,10 @@ function pathOf(place: string): string {
   return (place.startsWith('file:') ? fileURLToPath(place) : place).replaceAll('\\', '/');
 }
 
-/** Whether a frame is of Node, of a test runner, or of Seaworthy's own packages, except for their tests. */
+/**
+ * Whether a stack frame belongs to Node, to a test runner, or to one of Seaworthy's own packages. Seaworthy's test
+ * files count as user code.
+ */
 function isPlatform(place: string): boolean {
   return FOREIGN.test(place) || (place.startsWith(PACKAGES) && OWN.test(place.slice(PACKAGES.length)));
 }
@@ -30,13 +33,16 @@ function choose(places: readonly string[]): string | null {
   return short.startsWith('..') ? place : short;
 }
 
-/** The file and line of the user's code that threw, as ` at file:line`; empty if its stack does not tell. */
+/** The file and line of the user's code that threw, as ` at file:line`. Empty if the stack trace does not show them. */
 export function whereThrown(thrown: unknown): string {
   const line = thrown instanceof Error ? choose(placesOf(thrown.stack)) : null;
   return line === null ? '' : ` at ${line}`;
 }
 
-/** The file and line of the user's code that called a guard; null if Node, the test runner or Seaworthy did. */
+/**
+ * The file and line of the user's code that called a guarded function. Null if the caller was Node, the test runner or
+ * Seaworthy.
+ */
 export function callingLine(): string | null {
   const places = placesOf(new Error().stack).filter((place) => !GUARD.test(place));
   return isPlatform(places[0] ?? 'node:') ? null : choose(places);

@@ -3,7 +3,10 @@ import { Worker } from 'node:worker_threads';
 const STALLED_MS = 15_000;
 const MESSAGE = `simulate() has been blocked for ${STALLED_MS / 1_000} s. The workload or the state machine is probably in an endless loop; every loop of a workload must await sleep() or a call of a replica.\n`;
 
-/** Sleeps while the count is even. Writes to the descriptor, as a worker's `stderr` goes through the blocked thread. */
+/**
+ * The watchdog thread's program. It sleeps while the count is even. It writes directly to the file descriptor, because
+ * a worker's `stderr` passes through the main thread, which is blocked.
+ */
 const PROGRAM = `
   const { count, stalledMs, message } = require('node:worker_threads').workerData;
   for (;;) {
@@ -15,12 +18,12 @@ const PROGRAM = `
   }
 `;
 
-/** Odd while a simulation has the thread. */
+/** A shared counter, which is odd while a simulation is using the main thread. */
 let count: Int32Array | null = null;
 
 /**
- * Tells the watchdog that a simulation takes the thread, or gives it back. A loop that never yields stops the timeout of
- * the test too, so only another thread can say why the test hangs.
+ * Tells the watchdog that a simulation has started or stopped using the main thread. A loop that never yields also
+ * keeps the test's timeout from firing, so only another thread can explain why the test hangs.
  */
 export function toggleWatchdog(): void {
   count ??= start();
@@ -28,7 +31,10 @@ export function toggleWatchdog(): void {
   Atomics.notify(count, 0);
 }
 
-/** Tells the watchdog that the simulation advances, however slowly. The watchdog is not woken; it compares the count at its deadline. */
+/**
+ * Tells the watchdog that the simulation is making progress, however slowly. This does not wake the watchdog, which
+ * checks the count when its deadline passes.
+ */
 export function noteProgress(): void {
   if (count !== null) Atomics.add(count, 0, 2);
 }
