@@ -1,8 +1,10 @@
-/** Identifies a proposal, so that it takes effect at most once, however often and on whichever member it is tried. */
+/**
+ * Identifies a proposal, so that it takes effect at most once, no matter how often it is retried or on which members.
+ */
 export interface ProposalId {
-  /** From `openSession`. */
+  /** A session id that `openSession` returned. */
   readonly session: number;
-  /** A whole number from 1 that grows with each command of the session. */
+  /** An integer that starts at 1 and increases with each command of the session. */
   readonly sequence: number;
 }
 
@@ -55,9 +57,15 @@ const RETRYABLE: ReadonlySet<ReplicaErrorCode> = new Set<ReplicaErrorCode>([
 export class ReplicaError extends Error {
   override readonly name = 'ReplicaError';
   readonly code: ReplicaErrorCode;
-  /** Whether the same call can succeed later, and cannot take effect twice. False for `outcome_unknown`, which needs `retry`. */
+  /**
+   * Whether it is safe to repeat the same call, and the call may then succeed. False for `outcome_unknown`, because
+   * repeating that call without `retry` could run the command twice.
+   */
   readonly retryable: boolean;
-  /** With `outcome_unknown`: the options with which `propose`, on any member, runs the command at most once and gives its result. */
+  /**
+   * Set for `outcome_unknown`. Pass it as the options of `propose`, on any member, to get the command's result without
+   * running the command twice.
+   */
   readonly retry: ProposalId | undefined;
 
   constructor(

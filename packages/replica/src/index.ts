@@ -1,5 +1,5 @@
 /**
- * Replicates a state machine of your own: Raft on real disk and network, in one call.
+ * Replicates your own state machine. A single call starts Raft on a real disk and network.
  *
  * @packageDocumentation
  */

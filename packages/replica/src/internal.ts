@@ -1,6 +1,6 @@
 /**
- * What `@seaworthy/kv-server` and the simulator share with this package. Not for other programs: it may change in any
- * release.
+ * The internals that this package shares with `@seaworthy/kv-server` and the simulator. Other programs should not use
+ * them, because they may change in any release.
  *
  * @internal
  * @packageDocumentation

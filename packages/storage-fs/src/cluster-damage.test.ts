@@ -17,7 +17,7 @@ import type { Storage } from './storage.ts';
 import { joined, load, openOn } from './testing/opened.test.support.ts';
 import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
-/** How many clusters to damage; the target `cluster-damage` asks for more. */
+/** How many clusters to damage. The target `cluster-damage` sets a higher number. */
 const CLUSTERS = Number(process.env['SEAWORTHY_DAMAGED_CLUSTERS'] ?? 40);
 
 /** Remembers every command, in order. */
@@ -81,14 +81,17 @@ class Cluster {
     }
   }
 
-  /** Resolves with the leader, or with null where no node leads within a minute. */
+  /** Resolves with the leader, or with null if no node becomes leader within a minute. */
   async leader(): Promise<Member | null> {
     const find = (): Member | undefined => this.members.find(({ node }) => node.status().role === 'leader');
     await this.#clock.advanceUntil(() => find() !== undefined, 60_000, 20).catch(() => undefined);
     return find() ?? null;
   }
 
-  /** Has commands carried out, while nodes come and go and logs become different; remembers those that were acknowledged. */
+  /**
+   * Runs commands while stopping and restarting nodes, so that their logs come to differ. Records the commands that
+   * were acknowledged.
+   */
   async work(): Promise<void> {
     for (let round = 0; round < 8; round++) {
       if (this.#random.chance(0.4)) await this.stop([this.#random.pick([...this.#members.keys()])]);
@@ -142,7 +145,10 @@ class Cluster {
   }
 }
 
-/** What every node finds when it opens what is on its disk, which stays as it is; null where one finds nothing. */
+/**
+ * Returns the log that each node would load from its disk, without changing the disks. Returns null if any node cannot
+ * load its log.
+ */
 async function found({ disks }: Cluster): Promise<readonly StoredLog[] | null> {
   const logs: StoredLog[] = [];
   for (const [id, disk] of disks) {
@@ -161,14 +167,14 @@ async function found({ disks }: Cluster): Promise<readonly StoredLog[] | null> {
   return logs;
 }
 
-/** Whether each of these nodes can tell what it lacks, and some node has each of those entries. */
+/** Whether every node can tell which entries it lacks, and each missing entry exists on some node. */
 function isRecoverable(logs: readonly StoredLog[]): boolean {
   const name = ({ index, term }: LogPosition): string => `${term}/${index}`;
   const held = new Set(logs.flatMap(({ entries, salvaged = [] }) => [...entries, ...salvaged]).map(name));
   return logs.every((log) => log.lost === undefined || gapsOf(log)?.every((gap) => held.has(name(gap))));
 }
 
-/** What a log lacks; null where it cannot tell. */
+/** Returns the entries that a log lacks, or null if they cannot be determined. */
 function gapsOf(log: StoredLog): readonly LogPosition[] | null {
   if (log.salvaged === undefined) return null;
   const gaps: LogPosition[] = [];
@@ -184,7 +190,7 @@ interface Outcome {
   readonly nobodyWhole: boolean;
 }
 
-/** Damages every disk of a cluster at rest, and starts it again. */
+/** Stops a cluster, damages every disk, and starts the cluster again. */
 async function damage(seed: number): Promise<Outcome> {
   const random = new SeededRandom(seed);
   const cluster = new Cluster(random.pick([3, 3, 5]), random);
@@ -205,7 +211,7 @@ async function damage(seed: number): Promise<Outcome> {
   return { recoverable, nobodyWhole };
 }
 
-/** Fails unless all that was acknowledged comes to be applied, in its order, wherever it is. */
+/** Fails unless every member eventually applies all acknowledged commands, in order. */
 async function expectEverything(cluster: Cluster, { node }: Member): Promise<void> {
   await cluster.until(() => {
     const { last } = node.status();

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest';
 
 import { exploreCrashes } from './testing/crash-points.test.support.ts';
 
-/** How many states to try at least; the target `crash-points` asks for more. */
+/** The minimum number of states to try. The target `crash-points` sets a higher number. */
 const STATES = Number(process.env['SEAWORTHY_CRASH_STATES'] ?? share(5_000));
-/** If a point has at most this many subsets, all of them are tried. */
+/** If the unsynced data at a crash point have at most this many subsets, every subset is tried. */
 const SUBSETS = STATES > 5_000 ? 64 : 8;
 /** A state takes about 5 ms. */
 const TIMEOUT_MS = 120_000 + STATES * 30;

@@ -6,14 +6,15 @@ import { expectNote, expectReads, expectSnapshots, Life } from './testing/life.t
 import { describeLog, EMPTY, lastOf } from './testing/log-model.test.support.ts';
 import { load, openOn } from './testing/opened.test.support.ts';
 
-/** A node's life across crashes that come at any time. */
+/** Simulates a node that can crash at any time. */
 class HardLife extends Life {
-  /** Crashes in which more than one log was possible. */
+  /** The number of crashes after which more than one log would have been correct. */
   ambiguous = 0;
 
   async cycle(): Promise<void> {
     this.fileSystem.cutPowerAfter(1 + this.random.below(this.random.chance(0.3) ? 30 : 250));
-    // A process that fails on a bad sector and is started again finds a kernel that calls the lost pages clean.
+    // If a process fails on a bad sector and is restarted, the kernel treats the pages that were never written as
+    // clean.
     if (this.random.chance(0.2))
       this.fileSystem.fail({ operation: 'datasync', code: 'EIO', skip: this.random.below(12) });
     let storage: Storage | undefined;
@@ -30,7 +31,10 @@ class HardLife extends Life {
     this.crash();
   }
 
-  /** The power goes, or only the process: then what was written stays, synced or not. */
+  /**
+   * Simulates a power failure, or a crash of only the process. If only the process crashes, all written data survive,
+   * whether synced or not.
+   */
   crash(): void {
     if (this.random.chance(0.2)) this.fileSystem.restart();
     else this.fileSystem.crash({ random: this.random, chance: this.random.pick([0, 0.2, 0.5, 0.8, 1]) });
@@ -54,7 +58,7 @@ async function live(seed: number): Promise<HardLife> {
   await expectReads(opened);
   await expectSnapshots(life, opened);
   await expectNote(life, opened);
-  // It goes on as if nothing had been.
+  // After the crashes, the storage must work normally.
   await life.work(opened);
   await opened.close();
   const reopened = await load(life.fileSystem);
@@ -77,7 +81,7 @@ describe('storage under crashes', () => {
         ambiguous += life.ambiguous;
         furthest = Math.max(furthest, lastOf(life.possible.at(-1) ?? EMPTY).index);
       }
-      // The crashes came amid work, and there was work to lose.
+      // Make sure that the crashes interrupted writes, and that there were enough entries to lose.
       expect(ambiguous).toBeGreaterThan(20);
       expect(furthest).toBeGreaterThan(50);
     },

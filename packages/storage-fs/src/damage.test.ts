@@ -15,7 +15,7 @@ function dataOf(index: number): Uint8Array {
   return Buffer.alloc(50 + ((index * 37) % 400), `entry ${index}.`);
 }
 
-/** Appends, stores a snapshot, and appends on, while the disk does what `harm` tells it at some moment. */
+/** Appends entries, stores a snapshot, and appends more entries. At some point, `harm` makes the disk misbehave. */
 async function life(
   random: SeededRandom,
   harm: (fileSystem: SimulatedFileSystem, random: SeededRandom) => void,
@@ -34,7 +34,10 @@ async function life(
   return fileSystem;
 }
 
-/** What came of it: the name of what was noticed, or how the log is as it should be. Fails where it is anything else. */
+/**
+ * Returns the code of the error that was detected, or `whole` or `shorter` if the log loads with correct contents. Any
+ * other outcome fails the test.
+ */
 async function outcome(fileSystem: SimulatedFileSystem): Promise<string> {
   try {
     const { log, snapshotStore, close } = await load(fileSystem);
@@ -77,7 +80,10 @@ const NOTICED: ReadonlySet<string> = new Set([
   'wrong_cluster',
 ]);
 
-/** Each with the number of runs, of 300, in which the log must at least be found corrupt. */
+/**
+ * The faults to inject. With each fault, the log must be found corrupt in more than the given number of runs, out of
+ * 300.
+ */
 const HARMS: readonly [string, (fileSystem: SimulatedFileSystem, random: SeededRandom) => void, number][] = [
   ['tears a write', (fileSystem, random) => fileSystem.tearNext({ random, path: '.wal' }), 200],
   [
@@ -94,18 +100,19 @@ describe('a disk that reports success for faulty writes', () => {
     expect(damaged).toBe(share(300));
     for (const found of counts.keys()) expect(NOTICED).toContain(found);
     expect(counts.get('corrupt_log')).toBeGreaterThan(share(least));
-    // What nothing was written behind cannot be told from a torn tail: at most the very last write is lost in silence.
+    // Damage to a write that no later write follows looks like a torn tail. So at most the very last write can be lost
+    // unnoticed.
     expect(counts.get('shorter') ?? 0).toBeLessThan(20);
   });
 
-  it.each(HARMS)('never causes a repaired log to understate its old end when it %s', async (_, harm) => {
+  it.each(HARMS)('never makes a repaired log underestimate how far it used to reach when the disk %s', async (_, harm) => {
     const ends = new Set<number | undefined>();
     for (let seed = 1; seed <= share(100); seed++) {
       const random = new SeededRandom(seed);
       const fileSystem = new SimulatedFileSystem();
-      // Mostly empty, so that a misdirected write is likely to land behind the end of the log.
+      // The segment is mostly empty, so that a misdirected write is likely to land beyond the end of the log.
       const { logStore } = await load(fileSystem, { segmentBytes: 16_384 });
-      // Never the last write: a disk can lose that one without a trace.
+      // Never harm the last write, because a disk can lose that write without a trace.
       const moment = 1 + random.below(9);
       for (let index = 1; index <= 10; index++) {
         if (index === moment) harm(fileSystem, random);
@@ -118,7 +125,7 @@ describe('a disk that reports success for faulty writes', () => {
     expect([...ends].filter((end) => end !== undefined)).toEqual([10]);
   });
 
-  it('does not make an older segment under the name of the newest pass for the end of the log', async () => {
+  it("cannot pass off an older segment, stored under the newest segment's name, as the end of the log", async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     for (let index = 1; index <= 8; index++)

@@ -14,7 +14,7 @@ import { createSegment } from './wal/segment-writer.ts';
 import { createWatermark, WATERMARK_NAME } from './wal/watermark.ts';
 import type { WarningListener } from './warnings.ts';
 
-/** How a data directory is to be opened. */
+/** The options for opening a data directory. */
 export interface DataDirectoryOptions {
   readonly path: string;
   readonly fileSystem: FileSystem;
@@ -43,7 +43,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   '.cache',
 ]);
 
-/** The folders in which a node keeps its earlier data when it joins again without them. */
+/** The prefix of the folders in which a node keeps its old data after it has rejoined without them. */
 const RETIRED = 'retired-';
 
 /** The errors from a parent directory that this process may traverse but not read. */
@@ -108,7 +108,7 @@ export class DataDirectory {
     try {
       await this.#options.fileSystem.makeDirectory(path);
     } catch (error) {
-      // Another process was quicker; the lock will decide between us.
+      // Another process created the directory first. The lock will decide which process may use it.
       if (errno(error) === 'EEXIST') return this.#ensure(path);
       // The parent exists, yet nothing can be created in it, as in a virtual file system such as /proc.
       if (errno(error) === 'ENOENT')
@@ -132,7 +132,10 @@ export class DataDirectory {
     }
   }
 
-  /** Whether the directory has our identity. False if it has none and may be initialised. Changes nothing. */
+  /**
+   * Whether the directory has our identity. Returns false if it has no identity and may be initialised. Changes
+   * nothing.
+   */
   async #isOurs(): Promise<boolean> {
     const { fileSystem, identity } = this.#options;
     const path = `${this.path}/${IDENTITY}`;
@@ -204,8 +207,8 @@ export class DataDirectory {
   }
 
   /**
-   * An earlier process may have created the parent directories, and died before their names were durable. Parents that
-   * we may not read were created by another user.
+   * Syncs the parent directories. An earlier process may have created them, and died before their names were durable. A
+   * parent that this process may not read was created by another user, and is skipped.
    */
   async #syncAncestors(): Promise<void> {
     for (let path = this.path; path !== dirname(path);) {
@@ -224,8 +227,8 @@ export class DataDirectory {
   }
 
   /**
-   * An earlier start may have been interrupted before it wrote the identity. But data that a node wrote after that step
-   * must have one.
+   * Refuses a directory that has data but no identity. A missing identity is normal if an earlier start was interrupted
+   * before writing it. But a node writes data only after that step, so a directory with data must have an identity.
    */
   async #refuseWithoutIdentity(): Promise<void> {
     const hasNote = (await this.#kind(this.note)) !== null;

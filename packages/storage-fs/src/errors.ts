@@ -88,7 +88,7 @@ export function ioError(action: string, path: string, cause: unknown): StorageEr
   return new StorageError('io_failed', message, { path, cause, retryable: isOutOfDescriptors(cause) });
 }
 
-/** Makes a lack of space retryable. Use it only for files that nothing depends on before they are finished. */
+/** Makes a `disk_full` error retryable. Use it only for files on which nothing depends until they are complete. */
 export function retryableIfFull(error: unknown): unknown {
   if (!(error instanceof StorageError) || error.code !== 'disk_full') return error;
   const { code, message, path, cause } = error;

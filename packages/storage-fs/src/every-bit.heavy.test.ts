@@ -6,7 +6,10 @@ import { smallDirectory, Tally } from './testing/harmed-directory.test.support.t
 import { SECTOR_BYTES } from './testing/simulated-file.ts';
 import type { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
-/** Whether every bit is flipped and every length tried, or one bit of most bytes and some of the lengths. */
+/**
+ * Whether to flip every bit and try every length. Otherwise, the test flips one bit in a sample of the bytes, and tries
+ * a sample of the lengths.
+ */
 const ALL = process.env['SEAWORTHY_EVERY_BIT'] === '1';
 const TIMEOUT_MS = ALL ? 3_600_000 : 180_000;
 
@@ -26,7 +29,7 @@ function sectorAt(fileSystem: SimulatedFileSystem, path: string, at: number): Ui
   return fileSystem.contents(path).slice(at, at + SECTOR_BYTES);
 }
 
-/** Puts `sector` there, as far as the file reaches. */
+/** Overwrites a file with `sector` at the offset `at`, without extending the file. */
 function overwrite(fileSystem: SimulatedFileSystem, path: string, at: number, sector: Uint8Array): void {
   const bytes = fileSystem.contents(path);
   bytes.set(sector.subarray(0, bytes.byteLength - at), at);
@@ -53,7 +56,8 @@ describe.each(['stopped', 'killed'] as const)('a directory whose process was %s'
       expect(tally.count('corrupt_snapshot')).toBeGreaterThan(share(500));
       expect(tally.count('corrupt_identity')).toBeGreaterThan(share(30));
       expect(tally.count('unknown_format')).toBeGreaterThan(share(2));
-      // The unused ends of the segments, one of the two halves of the watermark, and the last mark.
+      // A flip is harmless in the unused ends of the segments, in one of the two halves of the watermark, and in the
+      // last mark.
       expect(tally.count('harmless')).toBeGreaterThan(share(100));
     },
     TIMEOUT_MS,

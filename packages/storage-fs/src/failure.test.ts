@@ -10,7 +10,7 @@ import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
 const META = { ...position(9, 2), id: 's', configuration: configuration([]) };
 
-/** Lets everything happen that waits for nothing but its turn. */
+/** Lets all pending tasks run that are not waiting for a timer. */
 async function atRest(): Promise<void> {
   for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
@@ -22,7 +22,7 @@ describe('a disk that fails', () => {
     ['write', 'EIO', 'io_failed'],
     ['write', 'EROFS', 'not_writable'],
   ] as const)(
-    'stops the log for good: %s with %s is %s, and is never retried',
+    'stops the log permanently if %s fails with %s, reports %s, and is never retried',
     async (operation, code, expected) => {
       const fileSystem = new SimulatedFileSystem();
       const { logStore, close } = await load(fileSystem);
@@ -53,7 +53,7 @@ describe('a disk that fails', () => {
   );
 
   it('does not make the log rely on a mark whose sync failed in an earlier process', async () => {
-    // A start makes sure of what it read, then marks that: each of its syncs fails in turn.
+    // A start syncs the data that it has read, and then writes a mark for them. Make each of these syncs fail in turn.
     for (let failing = 0; failing < 8; failing++) {
       const fileSystem = new SimulatedFileSystem();
       const first = await load(fileSystem);
@@ -72,24 +72,24 @@ describe('a disk that fails', () => {
     }
   });
 
-  it('fails calls that were waiting behind the one that failed', async () => {
+  it('also fails the calls that were queued behind the failed call', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore } = await load(fileSystem);
     fileSystem.fail({ operation: 'datasync', code: 'EIO' });
     const first = failureOf(logStore.append(write(entry(1, 1))));
-    // The first batch has been taken by now.
+    // By now, the log has started to write the first batch.
     await Promise.resolve();
     await Promise.resolve();
     const second = failureOf(logStore.append(write(entry(2, 1))));
     expect(await second).toBe(await first);
   });
 
-  it('makes the log distrust every sync after a failed one', async () => {
+  it('makes the log distrust every later sync once a sync has failed', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore } = await load(fileSystem);
     fileSystem.fail({ operation: 'datasync', code: 'EIO' });
     expect((await failureOf(logStore.append(write(entry(1, 1))))).code).toBe('sync_failed');
-    // The process starts again; the kernel still shows the bytes that never reached the disk, and calls them clean.
+    // The process restarts. The kernel still returns the bytes that never reached the disk, and treats them as clean.
     fileSystem.restart();
     const again = await load(fileSystem);
     const seen = lastOf(again.log).index;
@@ -126,7 +126,7 @@ describe('a disk that fails', () => {
     while (!isSpaceLow()) await appendOne();
     expect(acknowledged).toBeGreaterThan(10);
     expect(warnings.map(({ code }) => code)).toEqual(['space_low']);
-    // There is room for votes, and for what is on its way.
+    // There is still enough space for votes, and for entries that are already in flight.
     await logStore.append({ hardState: hardState(2, 'n2'), entries: [] });
     await appendOne();
     const before = acknowledged;
@@ -151,7 +151,7 @@ describe('a disk that fails', () => {
     }
   });
 
-  it('asks for space as soon as segments were removed', async () => {
+  it('makes the log check for space again as soon as segments have been removed', async () => {
     const fileSystem = new SimulatedFileSystem({ capacityBytes: 20_000 });
     const { logStore, isSpaceLow } = await load(fileSystem, { clock: new VirtualClock() });
     let last = 0;
@@ -164,7 +164,7 @@ describe('a disk that fails', () => {
     for (let more = 0; more < 8; more++) await logStore.append(write(entry(++last, 1, new Uint8Array(300))));
   });
 
-  it('closes the files of the log although a spare file cannot be removed', async () => {
+  it('does not keep the log from closing its files if a spare file cannot be removed', async () => {
     const closed: string[] = [];
     const fileSystem = new SimulatedFileSystem({
       before: (operation, path) => Promise.resolve(void (operation === 'close' && closed.push(path))),
@@ -178,7 +178,7 @@ describe('a disk that fails', () => {
     expect(closed.filter((path) => /watermark$|\.wal$/.test(path))).toHaveLength(2);
   });
 
-  it('can be closed while it waits for space, and refuses what waited', async () => {
+  it('lets the log be closed while it waits for space, which rejects the waiting calls', async () => {
     const fileSystem = new SimulatedFileSystem({ capacityBytes: 14_000 });
     const { logStore, close, isSpaceLow } = await load(fileSystem, { clock: new VirtualClock() });
     const calls = Array.from({ length: 60 }, (_, at) =>
@@ -206,7 +206,7 @@ describe('a disk that fails', () => {
       );
       if (outcome === undefined) break;
       expect(outcome).toBe('disk_full');
-      // What is left behind is empty, or a log that no identity names yet.
+      // The files that are left behind are either empty, or a log that has no identity file yet.
       expect(fileSystem.files()).not.toContain(`${DIRECTORY}/identity`);
       if (capacityBytes < 4096) expect(fileSystem.files()).toEqual([`${DIRECTORY}/lock`]);
       fileSystem.capacityBytes = Infinity;
@@ -235,14 +235,14 @@ describe('a disk that fails', () => {
       expect(failure).toMatchObject({ code: expected, retryable });
       expect(await snapshotStore.latest()).toBe(null);
       expect(fileSystem.files().filter((path) => path.includes('/snapshots/'))).toEqual([]);
-      // Neither the log nor a later snapshot suffers.
+      // The failure affects neither the log nor a later snapshot.
       await logStore.append(write(entry(1, 1)));
       await snapshotStore.write(META, chunksOf(Buffer.from('state')));
       expect((await joined(snapshotStore.read(META))).toString()).toBe('state');
     },
   );
 
-  it('says which file could not be read', async () => {
+  it('causes an error that names the file that could not be read', async () => {
     const fileSystem = new SimulatedFileSystem();
     await (await load(fileSystem)).close();
     fileSystem.fail({ operation: 'read', code: 'EIO', path: '.wal' });

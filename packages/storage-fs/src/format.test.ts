@@ -9,8 +9,8 @@ import { chunksOf, DIRECTORY, load } from './testing/opened.test.support.ts';
 import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
 /*
- * Reads the bytes as docs/internals/storage-format.md says, with none of the code that writes them. When this fails, the format has changed:
- * then its number must, too.
+ * These tests read the bytes as docs/internals/storage-format.md describes them, without using any of the code that
+ * writes them. If a test fails, the format has changed, and the format's version number must change too.
  */
 
 async function written(): Promise<SimulatedFileSystem> {
@@ -37,7 +37,7 @@ function position16(bytes: Buffer, at: number): readonly [bigint, bigint] {
 }
 
 describe('format 1', () => {
-  it('has this identity, which the manual shows', async () => {
+  it('writes the identity file that the manual shows', async () => {
     const text = bytesOf(await written(), 'identity').toString();
     const document = await readFile(
       new URL('../../../docs/internals/storage-format.md', import.meta.url),
@@ -48,7 +48,7 @@ describe('format 1', () => {
     expect(text).toBe(`${body}crc32 ${crc32(body).toString(16).padStart(8, '0')}\n`);
   });
 
-  it('has this segment header', async () => {
+  it('writes the documented segment header', async () => {
     const header = bytesOf(await written(), 'wal/0000000000000001.wal').subarray(0, 512);
     expect(header.toString('latin1', 0, 8)).toBe('SEAWLOG\n');
     expect(header.readUInt32LE(8)).toBe(1);
@@ -64,7 +64,7 @@ describe('format 1', () => {
     expect(header.readUInt32LE(508)).toBe(crc32(header.subarray(0, 508)));
   });
 
-  it('has these records', async () => {
+  it('writes the documented records', async () => {
     const segment = bytesOf(await written(), 'wal/0000000000000001.wal');
     const salt = segment.readUInt32LE(12);
     const found: unknown[] = [];
@@ -98,7 +98,7 @@ describe('format 1', () => {
     expect(segment.subarray(at).every((byte) => byte === 0)).toBe(true);
   });
 
-  it('has this watermark', async () => {
+  it('writes the documented watermark', async () => {
     const bytes = bytesOf(await written(), 'wal/watermark');
     expect(bytes.byteLength).toBe(4608);
     for (const at of [0, 4096]) {
@@ -115,7 +115,7 @@ describe('format 1', () => {
     }
   });
 
-  it('has this snapshot', async () => {
+  it('writes the documented snapshot file', async () => {
     const bytes = bytesOf(await written(), 'snapshots/0000000000000009-0000000000000007.snap');
     expect(bytes.toString('latin1', 0, 8)).toBe('SEAWSNP\n');
     expect(bytes.readUInt32LE(8)).toBe(2);

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { startReplica } from '../replica/start-replica.ts';
 import type { Replica, ReplicaEvent } from '../replica/types.ts';
 
-/** A counter without `digest()`, which is wrong unless its factor is 1. */
+/** A counter without a `digest()` method. With a factor other than 1, it counts incorrectly. */
 class Counter {
   count = 0;
   readonly #factor: number;
@@ -30,7 +30,7 @@ class Counter {
   }
 }
 
-it('with the default options, replicas that answer 4, 4 and 8 learn which of them differs', async () => {
+it('with the default options, three replicas whose results are 4, 4 and 8 identify the replica that differs', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-diverged-'));
   const replicas = new Map<string, Replica<Counter>>();
   onTestFinished(async () => {
@@ -63,7 +63,10 @@ it('with the default options, replicas that answer 4, 4 and 8 learn which of the
   expect(await replicas.get('c')?.read(({ count }) => count, { timeoutMs: 60_000 })).toBe(4);
 });
 
-/** Jobs whose `owner` is first `undefined`, so that a member that restored them has their keys in another order. */
+/**
+ * A list of jobs whose `owner` starts as `undefined`. A snapshot drops that key, so a member that restored the jobs
+ * ends up with their keys in a different order.
+ */
 class Jobs {
   jobs: { owner?: string | undefined; id: number }[] = [];
 
@@ -116,7 +119,8 @@ it('replicas compare a large, changing state by its values, and still find the m
 
   Object.assign(c.stateMachine.jobs[9_999] ?? {}, { id: -1 });
   await until('the alarm', async () => (await takeSome(), alarms.length > 0));
-  // A busy member skips a checkpoint. The other two then have no majority, and both are named until the next one.
+  // A busy member may skip a checkpoint. If the other two members disagree, neither has a majority, so the alarm names
+  // both of them until the next checkpoint.
   for (const { members, digests } of alarms) {
     const compared = Object.keys(digests).sort();
     expect(compared).toContain('c');

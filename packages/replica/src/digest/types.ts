@@ -3,9 +3,9 @@ export interface DivergedEvent {
   readonly type: 'diverged';
   /** Where in the log the difference was first seen. */
   readonly index: number;
-  /** The last index at which they were seen to agree; 0 if there is none. */
+  /** The last index at which the members were seen to agree, or 0 if there is none. */
   readonly agreedAt: number;
-  /** The members that differ from the majority; all of them if there is none. */
+  /** The members that differ from the majority. If there is no majority, all compared members are listed. */
   readonly members: readonly string[];
   /** The digests at `index`, by member. */
   readonly digests: Readonly<Record<string, string>>;
@@ -22,9 +22,11 @@ export interface ConvergedEvent {
 
 /** The digest of a state at one moment. */
 export interface CapturedDigest {
-  /** Digests are compared only with those of the same version. */
+  /** Only digests with the same version are compared. */
   readonly version: string;
-  /** The digest, or work that yields between its pieces and is not affected by later commands. */
+  /**
+   * The digest, or a generator that computes it in pieces. The generator's result is not affected by later commands.
+   */
   readonly value: string | Generator<void, string, undefined>;
 }
 

@@ -16,15 +16,15 @@ export interface LevelMonitorOptions {
   readonly clock: Clock;
   /** The newest level that this release knows. */
   readonly newestLevel: number;
-  /** The level of the cluster, as far as the log is applied. */
+  /** The level of the cluster, according to the entries that this member has applied. */
   readonly level: () => number;
   /** The level that all members know. */
   readonly memberLevel: () => number;
   /** The entry that raises the level. */
   readonly levelEntry: (level: number) => Uint8Array;
   /**
-   * The entry that puts this leader's settings in force, which is proposed before the level is raised; null if they are
-   * already in force.
+   * Creates the entry that puts this leader's settings into effect. It is proposed before the level is raised. Returns
+   * null if the settings are already in effect.
    */
   readonly settingsEntry?: () => Uint8Array | null;
   /** Interval for checking the settings once the newest level is reached. Default: they are not checked again. */

@@ -8,7 +8,7 @@ import type { UserSnapshots } from './snapshot.ts';
 import { whyNotJson } from './strict-json.ts';
 import type { ApplyContext, BinaryStateMachine, JsonStateMachine } from './types.ts';
 
-/** A command that has passed deduplication, with the time and the level that the log gives it. */
+/** A command that has passed deduplication, together with the log's time and level at that command. */
 export interface UserCommand extends Omit<ApplyContext, 'index'> {
   readonly entry: Entry;
   readonly payload: Uint8Array;
@@ -16,7 +16,7 @@ export interface UserCommand extends Omit<ApplyContext, 'index'> {
 
 /** Presents a user's state machine, JSON or binary, as one that takes bytes. */
 export interface Adapter extends UserSnapshots {
-  /** Encodes the command into new bytes. Throws `invalid_argument` if it cannot be encoded. */
+  /** Encodes the command into a newly allocated buffer. Throws `invalid_argument` if it cannot be encoded. */
   encode(command: unknown): Uint8Array;
   /** The command as `apply` will get it. */
   decode(payload: Uint8Array): unknown;
@@ -56,8 +56,8 @@ export function jsonAdapter(machine: JsonStateMachine): Adapter {
 }
 
 /**
- * Copies into memory of its own. `Buffer.from` would use a slab of Node's buffer pool, and a state that keeps the copy
- * would keep the whole slab alive.
+ * Copies the bytes into a separate allocation. `Buffer.from` would use a slab of Node's buffer pool, and a state that
+ * keeps the copy would then keep the whole slab alive.
  */
 function copyOf(bytes: Uint8Array): Buffer {
   const copy = Buffer.allocUnsafeSlow(bytes.length);

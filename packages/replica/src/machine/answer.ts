@@ -23,7 +23,7 @@ export const ANSWER_FORMAT: AnswerFormat<Answer, Answer> = {
   bytesIn: ({ text }) => text.length,
 };
 
-/** Encodes a result at once, before a later command can change what it refers to. */
+/** Encodes a result immediately, because a later command could change the objects that the result refers to. */
 export function answerOf(result: unknown, command: number): Answer {
   if (result === undefined) return { type: 'undefined', text: '', command };
   try {

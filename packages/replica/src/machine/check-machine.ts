@@ -87,7 +87,7 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === 'function';
 }
 
-/** Whether `value` is a `Uint8Array` or an async iterable, which is taken to yield bytes. */
+/** Whether `value` is a `Uint8Array` or an async iterable. An async iterable is assumed to yield bytes. */
 export function isBytes(value: unknown): value is Uint8Array | AsyncIterable<Uint8Array> {
   return (
     value instanceof Uint8Array ||

@@ -6,7 +6,10 @@ import { encodeEntry, type ReplicaEntry } from './entries.ts';
 import { ReplicatedMachine, type Outcome } from './replicated-machine.ts';
 import type { ApplyContext } from './types.ts';
 
-/** Answers each command with as many kilobytes as its first byte says, and then overwrites that byte. */
+/**
+ * Answers each command with padding, whose size in kilobytes is given by the command's first byte. It then overwrites
+ * that byte.
+ */
 class Padder {
   readonly takesBatches = true;
   readonly batches: ApplyContext[][] = [];
@@ -51,7 +54,9 @@ function command(
   return { type: 'command', stamp, session, sequence, floor, after, payload: Uint8Array.of(kilobytes) };
 }
 
-/** Moves the machine to format 2, and opens session 2, which is a replica's own, and session 3. */
+/**
+ * Raises the machine to format 2, and opens two sessions: the replica's internal session 2, and the client session 3.
+ */
 const START: readonly ReplicaEntry[] = [
   { type: 'format', format: 2 },
   { type: 'open-session', isInternal: true, time: 0 },
@@ -74,7 +79,7 @@ describe('a binary state machine', () => {
     expect(outcomes.slice(3)).toMatchObject(['"1"', '"2"', '"3"', '"2"'].map((text) => ({ text })));
   });
 
-  it('may return its live state as a result, unless it has asked for batches', () => {
+  it('may return its live state as a result, unless it has set takesBatches', () => {
     const invoice = { number: 0 };
     const machine = new ReplicatedMachine({
       apply: (entries: readonly Entry[]) =>
@@ -86,7 +91,7 @@ describe('a binary state machine', () => {
     expect(outcomes.slice(3)).toMatchObject([{ text: '{"number":1}' }, { text: '{"number":2}' }]);
   });
 
-  it('gets at most 32 commands before the node checks the time again, however fast the previous commands were', () => {
+  it('gets at most 32 commands in a batch, however fast the previous commands were', () => {
     const log = logOf(Array.from({ length: 128 }, (_, at) => command(2, at + 1, 5, 0)));
     expect(new ReplicatedMachine(new Padder()).gate(log)).toBe(32);
   });
@@ -98,7 +103,7 @@ describe('a binary state machine', () => {
     expect(log).toEqual(logOf(entries));
   });
 
-  it('has the same outcomes wherever batches end and snapshots are restored, even at the memory limit for answers', async () => {
+  it('produces the same outcomes regardless of batch boundaries and snapshot restores, even at the memory limit for answers', async () => {
     const random = new SeededRandom(1);
     const next = [0, 0, 1, 1];
     const entries = [...START];

@@ -26,9 +26,9 @@ interface Admitted extends UserCommand {
 }
 
 /**
- * Deduplicates commands, and collects the new ones for one call of the user's `apply`. Batches end at different entries
- * on different members, yet all members must decide alike. So the collected commands are run before any decision that
- * depends on their results.
+ * Deduplicates commands, and collects the new commands for one call of the user's `apply`. Batches end at different
+ * entries on different members, yet all members must make the same decisions. The collected commands are therefore run
+ * before any decision that depends on their results.
  */
 export class CommandBatch {
   /** One outcome for each entry so far. The outcome of an admitted command is null until {@link run} is called. */
@@ -73,7 +73,8 @@ export class CommandBatch {
       const { entry, session, sequence, checksum, position } = admitted[at] as Admitted;
       const answer = answerOf(results[at], checksum);
       state.results.add(entry.index, results[at], answer);
-      // A later command of the batch may have acknowledged this one.
+      // A later command of the batch may already have acknowledged this command, in which case its answer is not
+      // stored.
       if (sequence >= session.floor) state.sessions.remember(session, sequence, answer);
       this.outcomes[position] = answer;
     }

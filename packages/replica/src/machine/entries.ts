@@ -34,7 +34,7 @@ const TYPES = {
   format: 6,
   'close-session': 7,
 } as const;
-/** The length of each type without its payload. */
+/** The length in bytes of each type of entry, without its payload. */
 const LENGTHS = {
   command: 37,
   'open-session': 5,

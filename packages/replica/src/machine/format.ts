@@ -5,8 +5,8 @@ export type MachineKind = 'json' | 'binary';
 
 const MAGIC = 0xd3;
 /**
- * The newest format that this library knows. A cluster begins with format 1. Its leader raises the format only once all
- * members know the newer one, because all members must treat sessions and clocks alike.
+ * The newest format that this library knows. A cluster begins with format 1. The leader raises the format only once all
+ * members support the new format, because all members must handle sessions and clocks in the same way.
  */
 export const NEWEST_FORMAT = 2;
 const KINDS = { json: 1, binary: 2 } as const;

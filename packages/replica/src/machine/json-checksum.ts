@@ -8,7 +8,7 @@ const float = new DataView(new ArrayBuffer(8));
 
 /**
  * A 32-bit checksum that is the same for equal JSON values. It ignores the order of an object's keys, properties that
- * are `undefined`, and the sign of 0, since these may differ between a member that restored a snapshot and one that did
+ * are `undefined`, and the sign of 0. These may differ between a member that restored a snapshot and a member that did
  * not.
  */
 export function jsonChecksum(value: unknown): number {
@@ -75,7 +75,8 @@ function* inPieces(
 
 function checksumOfObject(parent: object): number {
   if (Array.isArray(parent)) return withChildren(SEEDS.array, parent, null, 0, parent.length);
-  // A snapshot cannot hold dates or bytes, but a difference in them is worth finding before a snapshot is due.
+  // A snapshot cannot hold dates or bytes. They are hashed anyway, so that a difference in them is found even before a
+  // snapshot is taken.
   // eslint-disable-next-line no-restricted-globals -- no clock is read
   if (parent instanceof Date) return jsonChecksum(parent.getTime());
   if (ArrayBuffer.isView(parent))

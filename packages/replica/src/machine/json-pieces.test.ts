@@ -88,7 +88,7 @@ describe('writing and reading JSON in pieces', () => {
     expect(() => finish(writeJson(['海'.repeat(400)], 100, 1_000))).toThrow('more than 1000 bytes');
   });
 
-  it('reports an invalid value in the same words as the check of the whole state', () => {
+  it('reports an invalid value with the same message as whyNotJson gives for the whole state', () => {
     const cycle = { list: [1, {}] };
     cycle.list.push(cycle);
     const instance = new (class Jobs {
@@ -101,7 +101,7 @@ describe('writing and reading JSON in pieces', () => {
       }
   });
 
-  it('reads back the deepest state that it writes', async () => {
+  it('can read back the most deeply nested state that it is able to write', async () => {
     const written = Buffer.concat(finish(writeJson(nested(256), 10)).value);
     expect(await readJson(chunksOf(written, 7), 10)).toEqual(nested(256));
   });

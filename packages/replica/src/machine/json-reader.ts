@@ -11,7 +11,7 @@ const OPEN_OBJECT = 0x7b;
 const CLOSE_OBJECT = 0x7d;
 const SPACE = 0x20;
 const LETTER_U = 0x75;
-/** The smallest piece, which is long enough for any number or escape sequence. */
+/** The minimum size of a piece. It is long enough for any number or escape sequence. */
 const LEAST_PIECE_BYTES = 32;
 
 /**
@@ -140,8 +140,8 @@ class JsonReader {
 }
 
 /**
- * Where the last complete child ends in a piece that begins with a child; 0 if the first child is longer than the
- * piece.
+ * Returns the offset at which the last complete child ends, in a piece that begins with a child. Returns 0 if the first
+ * child is longer than the piece.
  */
 function endOfChildren(piece: Uint8Array): number {
   let end = 0;
@@ -158,7 +158,10 @@ function endOfChildren(piece: Uint8Array): number {
   return end;
 }
 
-/** Where a piece within a string can be cut: at the closing quote, or else before its last character or escape. */
+/**
+ * Returns the offset at which a piece of a string can be cut. This is the closing quote if the piece has one, and
+ * otherwise the start of the piece's last character or escape sequence.
+ */
 function endOfCharacters(piece: Uint8Array): number {
   let end = 0;
   for (let at = 0; at < piece.length; at++) {

@@ -27,7 +27,7 @@ export class JsonSplitter {
     this.pieceSize = pieceSize;
   }
 
-  /** Whether `value` fits into one piece. A value that does not is a string, an array or an object. */
+  /** Whether `value` fits into one piece. Only a string, an array or an object can be too large. */
   isSmall(value: unknown): boolean {
     if (typeof value === 'string') return value.length <= this.pieceSize;
     return !isContainer(value) || this.#roomAfter(value, this.pieceSize, 0) >= 0;
@@ -49,8 +49,8 @@ export class JsonSplitter {
   }
 
   /**
-   * The part of `room` that `value` leaves free. Returns a negative number as soon as it is clear that `value` does not
-   * fit.
+   * Returns how much of `room` is left after `value`. Returns a negative number as soon as it is clear that `value`
+   * does not fit.
    */
   #roomAfter(value: unknown, room: number, depth: number): number {
     let left = room - VALUE_SIZE;

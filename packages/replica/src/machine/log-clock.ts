@@ -23,7 +23,8 @@ export interface LogClockState {
 
 /**
  * The time of the log, which commands see as `context.time`. It never goes back, so a single clock that is years ahead
- * would spoil it for ever. A stamp therefore counts only as far as another member's latest stamp confirms it.
+ * could make it wrong permanently. A stamp therefore advances the time only as far as another member's latest stamp
+ * confirms it.
  */
 export class LogClock {
   #time: number;
@@ -42,14 +43,14 @@ export class LogClock {
     return { time: this.#time, stamps: [...this.#stamps] };
   }
 
-  /** The stamp counts in full if it is at most `maxLeadMs` ahead of another member's. */
+  /** Advances the time to the stamp, provided that the stamp is at most `maxLeadMs` ahead of another member's stamp. */
   advance({ time, member, isAlone }: Stamp, maxLeadMs = MAX_LEAD_MS): void {
     let highest = -Infinity;
     for (const [other, stamp] of this.#stamps) if (other !== member && stamp > highest) highest = stamp;
     // If the other members' stamps are too old to confirm this one, the time advances only to the newest of them.
     this.#time = Math.max(this.#time, isAlone || time <= highest + maxLeadMs ? time : highest);
-    // A stamp that is far ahead may confirm only the next stamp, and is then reset. Otherwise the stamp of a removed
-    // member would stay, and confirm the next wrong clock.
+    // A stored stamp that is far ahead can confirm only the next stamp, and is then reset to the log's time. Otherwise
+    // such a stamp from a removed member would remain, and would confirm the next clock that is wrong.
     for (const [other, stamp] of this.#stamps)
       if (stamp > this.#time + MAX_LEAD_MS) this.#stamps.set(other, this.#time);
     this.#stamps.set(member, time);

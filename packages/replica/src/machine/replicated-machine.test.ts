@@ -58,7 +58,7 @@ class Driver {
 }
 
 describe('a replicated machine', () => {
-  it("gives a binary state machine data that keeps no slab of Node's buffer pool alive", () => {
+  it("gives a binary state machine copies of the data that do not keep a slab of Node's buffer pool alive", () => {
     const kept: Uint8Array[] = [];
     const apply = (entries: readonly Entry[]): number[] => entries.map(({ data }) => kept.push(data));
     new Driver({ ...binary, apply }).send(new Uint8Array(100).fill(7));
@@ -87,7 +87,7 @@ describe('a replicated machine', () => {
     ],
     ['part of the state, rename it', { ...json, level: 0 }],
     ['level of the state machine must be', { ...json, level: 1.5 }],
-  ])('refuses an invalid state machine at the start with: %s', (words, user) => {
+  ])('refuses an invalid state machine at the start, with the message: %s', (words, user) => {
     expect(() => new Driver(user)).toThrow(words);
   });
 
@@ -98,7 +98,7 @@ describe('a replicated machine', () => {
     expect(() => new Driver(binary).send({})).toThrow('must be a Uint8Array');
   });
 
-  it('names the command on which apply throws, and says what apply must return', () => {
+  it('reports which command made apply throw, and what apply must return', () => {
     const throwing = new Driver({ ...json, apply: (): unknown => JSON.parse('{') });
     expect(() => throwing.send({ add: 1 })).toThrow(/index 2, on the command \{"add":1\}.*return a refusal/);
     expect(() => new Driver({ ...json, apply: () => asynchronous() }).send(1)).toThrow('must be synchronous');
@@ -118,7 +118,7 @@ describe('a replicated machine', () => {
     expect(state).toHaveLength(3);
   });
 
-  it('refuses to snapshot a later state that JSON would change', () => {
+  it('refuses to take a snapshot once the state contains a value that JSON would change', () => {
     const state = { mean: 0 };
     const driver = new Driver({ ...json, apply: () => void (state.mean /= 0), snapshot: () => state });
     expect(driver.result(1)).toBeUndefined();
@@ -137,7 +137,7 @@ describe('a replicated machine', () => {
     expect(runs).toBe(3);
   });
 
-  it('restores bytes, answers, level and checksum', async () => {
+  it("restores the user's bytes, the answers, the level and the checksum from a snapshot", async () => {
     const restored: number[] = [];
     const user = {
       level: 2,
@@ -161,7 +161,7 @@ describe('a replicated machine', () => {
     await expect(new Driver(json).copy(from)).rejects.toThrow('cannot switch between JSON and bytes');
   });
 
-  it('lets an async generator copy the state before later commands are applied', async () => {
+  it('lets an async generator snapshot() copy the state before later commands are applied', async () => {
     let total = 0;
     const user = {
       apply: () => [++total],
@@ -197,7 +197,7 @@ describe('a replicated machine', () => {
     expect(new Driver({ ...json, level: 2 }).machine.resultsChecksum).toBeNull();
   });
 
-  it('ignores the order of keys in its checksum of results, and still keeps the checksum that earlier releases use', () => {
+  it('ignores the order of keys in its checksum of results, and also maintains the checksum that earlier releases use', () => {
     const [one, other] = [
       { a: 1, b: 2, c: undefined },
       { b: 2, a: 1 },
@@ -220,7 +220,7 @@ describe('a replicated machine', () => {
     expect(sinces).toEqual([3, 3, 7]);
   });
 
-  it('keeps a large state unchanged until it is encoded, but does not wait for the store', async () => {
+  it('keeps a large state unchanged until its snapshot is encoded, but does not wait for the snapshot to be stored', async () => {
     let now = 0;
     const hold = new StateHold({ ...systemClock, monotonicNow: () => now++ });
     const items = Array.from({ length: 100_000 }, (_, at) => at);
@@ -259,7 +259,7 @@ describe('a replicated machine', () => {
     ['format 3 is unknown', [0xd3, 1, 1, 6, 3]],
     ['type 9 with 4 bytes is unknown', [0xd3, 1, 1, 9]],
     ['cannot switch between JSON and bytes', [0xd3, 1, 2, 5]],
-  ])('stops at an entry that it cannot read with: %s', (words, bytes) => {
+  ])('stops at an entry that it cannot read, with the message: %s', (words, bytes) => {
     expect(() => new Driver(json).apply(Uint8Array.from(bytes))).toThrow(words);
   });
 

@@ -22,8 +22,8 @@ export type { Outcome };
 const RESTART = 1;
 
 /**
- * The maximum size of a batch. The node sizes each batch by how long the previous one took, which misleads it when slow
- * commands follow fast ones. Only a binary machine benefits from longer batches.
+ * The maximum size of a batch. The node sizes each batch by how long the previous batch took, and that estimate is
+ * wrong when slow commands follow fast commands. Only a binary machine benefits from longer batches.
  */
 const MOST_PER_BATCH = { json: 8, binary: 32 } as const;
 
@@ -40,15 +40,18 @@ export class ReplicatedMachine<
   readonly user: Machine;
   readonly kind: MachineKind;
   /**
-   * Whether the user's `snapshot()` returns a stream. Nothing here reads this field, but it is part of the released
-   * names.
+   * Whether the user's `snapshot()` returns a stream. This package does not read the field, but keeps it because it has
+   * been part of a release.
    */
   readonly isStreamed: boolean;
   /** The newest level that this release knows. */
   readonly newestLevel: number;
-  /** Called when the level has risen, by an entry or by a snapshot. */
+  /** Called when an entry or a snapshot has raised the level. */
   onLevel: ((level: number) => void) | null = null;
-  /** Called while an entry from {@link digestEntry} is applied, when the state is that at `index`. */
+  /**
+   * Called while an entry from {@link digestEntry} is being applied. At that moment, the state reflects the log up to
+   * `index`.
+   */
   onDigest: ((index: number) => void) | null = null;
   /** Called while an entry with a reading of a member's clock is applied. */
   onClock: ((index: number, stamp: Stamp, isRequest: boolean) => void) | null = null;
@@ -76,19 +79,19 @@ export class ReplicatedMachine<
       this.kind === 'json' ? jsonAdapter(this.user) : binaryAdapter(this.user as BinaryStateMachine);
   }
 
-  /** The format of the cluster, as far as the log is applied. */
+  /** The format of the cluster, according to the entries that have been applied. */
   get format(): number {
     return this.#state.format;
   }
 
-  /** The level of the cluster, as far as the log is applied. */
+  /** The level of the cluster, according to the entries that have been applied. */
   get level(): number {
     return this.#state.level;
   }
 
   /**
-   * A checksum of all results since the level last rose. Null while this release is ahead of the cluster's level: during an
-   * upgrade, releases may word their results differently.
+   * A checksum of all results since the level was last raised. It is null while this release is ahead of the cluster's
+   * level, because during an upgrade, different releases may word their results differently.
    */
   get resultsChecksum(): ResultsChecksum | null {
     return this.newestLevel === this.#state.level ? this.#state.results : null;
@@ -130,13 +133,16 @@ export class ReplicatedMachine<
     return encodeEntry(this.kind, { type: 'digest', payload });
   }
 
-  /** The entry that opens a session at the wall-clock time `now`. Its outcome is the id, or `busy` if there is no room. */
+  /**
+   * Creates the entry that opens a session at the wall-clock time `now`. The entry's outcome is the session id, or
+   * `busy` if the session limit has been reached.
+   */
   openSessionEntry(isInternal: boolean, now: number): Uint8Array {
     const time = this.format > 1 ? Math.floor(now) : undefined;
     return encodeEntry(this.kind, { type: 'open-session', isInternal, time });
   }
 
-  /** Validates a command before it enters the log, and encodes it into new bytes. */
+  /** Validates a command before it enters the log, and encodes it into a newly allocated buffer. */
   encodeCommand(command: unknown): Uint8Array {
     const payload = this.#adapter.encode(command);
     if (payload.length > MAX_COMMAND_BYTES)
@@ -159,7 +165,10 @@ export class ReplicatedMachine<
     return payload;
   }
 
-  /** The node's `applyGate`. A batch ends at a digest entry, since the digest may go on reading the state after it. */
+  /**
+   * The node's `applyGate`. A batch ends at a digest entry, because the digest may still be reading the state after
+   * that entry has been applied.
+   */
   gate(entries: readonly Entry[]): number | Promise<void> {
     const most = Math.min(entries.length, MOST_PER_BATCH[this.kind]);
     return this.#hold?.released ?? (entries.slice(0, most).findIndex(isDigestEntry) + 1 || most);
@@ -181,7 +190,10 @@ export class ReplicatedMachine<
     return batch.outcomes;
   }
 
-  /** Ends the sessions of these entries' commands. Only for a recovery, where this member is the whole cluster. */
+  /**
+   * Ends the sessions to which the commands in these entries belong. Use it only in a recovery, where this member is
+   * the whole cluster.
+   */
   endSessionsOf(entries: readonly Entry[]): void {
     for (const entry of entries) {
       const decoded = decodeEntry(this.kind, entry);
@@ -224,8 +236,9 @@ export class ReplicatedMachine<
         if (sessions.get(entry.session)?.owner !== INTERNAL) sessions.close(entry.session);
         return null;
       case 'clock':
-        // From format 2 on, this reading may not lead the other clocks at all. Unlike the stamp of a command, its
-        // member has not compared it with them.
+        // From format 2 on, this clock reading may not advance the time beyond the other members' clocks at all. A
+        // member compares the stamp of a command with the other clocks before sending it, but has not compared this
+        // reading.
         clock.advance(entry.stamp, format === 1 ? MAX_LEAD_MS : 0);
         this.onClock?.(index, entry.stamp, entry.isRequest);
         return null;

@@ -28,7 +28,7 @@ export class ResultsChecksum {
   }
 
   /**
-   * The index of the first result that the checksum covers; 0 if there is none. Only checksums with the same first
+   * The index of the first result that the checksum covers, or 0 if there is none. Only checksums with the same first
    * index can be compared.
    */
   get since(): number {

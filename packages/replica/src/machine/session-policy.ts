@@ -1,5 +1,5 @@
-// What a replica does when its sessions reach their limits, from format 2 on. It evicts idle sessions or their answers.
-// If none is idle, new sessions and commands wait.
+// The policy for when a replica's sessions reach their limits, from format 2 on. The replica evicts idle sessions or
+// their answers. If no session is idle, new sessions and commands wait.
 
 import type { Session } from '../sessions/session.ts';
 import { floorAt, SHORT_LIMIT } from '../util/floor.ts';
@@ -18,12 +18,12 @@ import type { ReplicaState } from './snapshot.ts';
 export const INTERNAL = 'replica';
 
 /**
- * A base below this is not used, because a log could reach it entry by entry. In a log that began at index 1, only a
- * wrong clock produces such a base.
+ * A session base below this value is ignored, because the index of an ordinary log could grow that high. In a log that
+ * began at index 1, only a wrong clock produces such a small base.
  */
 const MIN_SESSION_BASE = 1e12;
 
-/** Whether there is room for another session at the time `now`, if necessary by evicting an idle session. */
+/** Whether another session can be opened at the time `now`, if necessary by evicting an idle session. */
 export function admitSession({ sessions }: ReplicaState, now: number): boolean {
   if (sessions.size < MAX_SESSIONS) return true;
   const [oldest] = sessions.values();
@@ -31,19 +31,19 @@ export function admitSession({ sessions }: ReplicaState, now: number): boolean {
 }
 
 /**
- * The id of the session that the entry at `index` opens. Ids grow with the index, so no two clients get the same id.
- * They begin at a number derived from the first `time` that the cluster saw (`floorAt`). A client of another cluster,
- * such as a lost cluster at the same addresses, therefore holds no id that is valid here.
+ * Returns the id of the session that the entry at `index` opens. Ids grow with the index, so no two clients get the
+ * same id. They start at a number that `floorAt` derives from the first `time` that the cluster saw. A session id from
+ * another cluster, such as a lost cluster at the same addresses, is therefore not valid in this cluster.
  */
 export function sessionIdAt(state: ReplicaState, index: number, time: number | undefined): number {
   if (time !== undefined) state.sessionBase ??= Math.min(floorAt(time, 0), SHORT_LIMIT) - index;
   const base = state.sessionBase ?? 0;
-  // A restore or recovery moves the index itself to a number derived from a later time, so the base is no longer
-  // needed.
+  // After a restore or recovery, the index itself has jumped to a number derived from a later time. The index is then
+  // above the base, and the base is no longer needed.
   return base < MIN_SESSION_BASE || index > base ? index : base + index;
 }
 
-/** Whether a command may proceed to deduplication. If not, it must wait until the sessions have room for its answer. */
+/** Whether a command may proceed to deduplication. If not, it must wait until there is enough memory for its answer. */
 export function admitCommand(state: ReplicaState, command: CommandEntry): boolean {
   if (state.allowance > 0) {
     state.allowance--;
@@ -51,7 +51,7 @@ export function admitCommand(state: ReplicaState, command: CommandEntry): boolea
   }
   const { sessions } = state;
   const session = sessions.get(command.session);
-  // A retry and a refusal need no room.
+  // A command that is a retry, or that will be refused, stores no new answer and so needs no memory.
   if (session === undefined || command.sequence < session.floor) return true;
   if (session.answerTo(command.sequence) !== undefined) return true;
   sessions.raiseFloor(session, command.floor);
@@ -62,8 +62,8 @@ export function admitCommand(state: ReplicaState, command: CommandEntry): boolea
   }
   const usedBytes = sessions.answerMemoryBytes;
   if (usedBytes > MAX_ANSWER_BYTES)
-    // A client with few stored answers did not cause the shortage, and need not wait for a client that acknowledges
-    // nothing.
+    // A client with few stored answers did not cause the shortage. It should not have to wait because another client
+    // acknowledges nothing.
     return session.memoryBytes < SMALL_SESSION_BYTES && usedBytes <= 2 * MAX_ANSWER_BYTES;
   state.allowance = COMMANDS_PER_CHECK - 1;
   return true;

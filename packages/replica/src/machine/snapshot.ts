@@ -24,7 +24,7 @@ export interface ReplicaState {
   format: number;
   level: number;
   results: ResultsChecksum;
-  /** How many more commands run before the memory of answers is checked again. */
+  /** How many more commands may run before the memory limit for answers is checked again. */
   allowance: number;
   /**
    * The number that is added to an entry's index to get the id of the session that it opens. Null before the first
@@ -136,8 +136,8 @@ async function readAtLeast(
 }
 
 /**
- * Requests the first chunk at once. An `async *snapshot()` copies its state only at that request, and commands continue
- * to be applied while the header is written.
+ * Requests the first chunk immediately. An `async *snapshot()` does not copy its state until that request, and waiting
+ * would let further commands be applied while the header is written.
  */
 function begun(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();

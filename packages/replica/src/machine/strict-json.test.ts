@@ -19,11 +19,11 @@ it.each<[string, unknown]>([
   ['x is an object with a symbol', { [Symbol('s')]: 1 }],
   ['x.a.b[0] closes a cycle', cycle],
   ['nested more than 256 deep', JSON.parse('['.repeat(300) + ']'.repeat(300))],
-])('the check of JSON reports that %s', (words, value) => {
+])('the JSON check reports that %s', (words, value) => {
   expect(whyNotJson(value, 'x')).toContain(words);
 });
 
-it('the check of JSON accepts values that read the same after a round trip', () => {
+it('the JSON check accepts values that are equivalent after a round trip', () => {
   const shared = { a: null };
   const odd: unknown[] = [Object.create(null), JSON.parse('{"__proto__":1}'), '\ud800'];
   expect(whyNotJson({ gone: undefined, zero: -0, twice: [shared, shared], odd }, 'x')).toBeNull();

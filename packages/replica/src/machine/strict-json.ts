@@ -19,9 +19,9 @@ export interface Flaw {
 }
 
 /**
- * Says where JSON would change or drop a part of `value`, and how to fix that; null if JSON preserves the value. The
- * reported path begins with `name`. Two changes are allowed, since the value reads the same afterwards: a property that
- * is `undefined` is left out, and -0 becomes 0.
+ * Describes where JSON would change or drop a part of `value`, and how to fix that. Returns null if JSON preserves the
+ * value. The reported path begins with `name`. Two harmless changes are allowed: a property that is `undefined` is left
+ * out, and -0 becomes 0.
  */
 export function whyNotJson(value: unknown, name: string): string | null {
   const flaw = flawIn(value, 0);
@@ -82,7 +82,7 @@ export function flawOfContainer(parent: object, depth: number): Flaw | null {
   if (depth === MAX_DEPTH) return { what: `is nested more than ${MAX_DEPTH} deep; flatten it`, steps: [] };
   if (Array.isArray(parent)) return null;
   // The prototype is not compared with `Object.prototype`, because test runners load code into realms that have their
-  // own.
+  // own `Object.prototype`.
   const prototype = Object.getPrototypeOf(parent) as { constructor?: { name: string } } | null;
   if (prototype !== null && Object.getPrototypeOf(prototype) !== null) {
     const name = prototype.constructor?.name ?? '';

@@ -5,8 +5,8 @@ export interface ApplyContext {
   /** The command's index in the log. It only grows, so it can serve as an id or a fencing token. */
   readonly index: number;
   /**
-   * Milliseconds since 1970, by the clock of the member that proposed the command, as far as another member's clock
-   * confirms it. It never goes back.
+   * The time in milliseconds since 1970. It comes from the clock of the member that proposed the command, but advances
+   * only as far as another member's clock confirms. It never goes back.
    */
   readonly time: number;
   /** The level of the cluster. */
@@ -40,7 +40,10 @@ export interface JsonStateMachine<
   restore(snapshot: Snapshot): void;
 }
 
-/** The state machine of `@seaworthy/core`: batches of bytes. It is recognised by a `snapshot()` that returns bytes. */
+/**
+ * A state machine with the interface of `@seaworthy/core`, whose commands are bytes and arrive in batches. It is
+ * recognised by a `snapshot()` that returns bytes.
+ */
 export interface BinaryStateMachine<Result = unknown>
   extends StateMachine<Result>, MachineExtras<Uint8Array> {
   /**

@@ -15,9 +15,10 @@ export function acknowledgedBy(peer: NodeId, node: NodeInspection | undefined): 
 }
 
 /**
- * Whether a starting node has lost entries that it acknowledged. The log's length alone does not show that:
- * an old copy may end with entries that were replaced since, and the leader's next heartbeat would commit
- * those. In a later term, another leader may have truncated the log legitimately.
+ * Whether a starting node has lost entries that it acknowledged. The length of its log is not enough to decide this. An
+ * old copy may be long enough but end with entries that have since been replaced, and the leader's next heartbeat would
+ * commit those entries. Conversely, if the node is in a later term, another leader may have truncated its log
+ * legitimately.
  */
 export function lacks(own: LogState | undefined, acknowledged: LogState | undefined): boolean {
   if (own === undefined || acknowledged === undefined) return false;

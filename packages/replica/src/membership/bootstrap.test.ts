@@ -16,7 +16,7 @@ import { peerTimeoutsFor } from './peer-timeouts.ts';
 
 const idOf = (name: string): string => Buffer.from(name.padEnd(16, '.')).toString('hex');
 
-/** Nodes by their addresses, which are their names with a port. */
+/** A network of nodes. The address of each node is its name followed by a port. */
 class FakeNetwork {
   readonly clock = new VirtualClock();
   readonly random = new SeededRandom(1);
@@ -120,7 +120,7 @@ describe('nodes without data', () => {
     expect(identities[0]?.founders).toEqual({ a: idOf('a'), b: idOf('b'), c: idOf('c') });
   });
 
-  it('adopt the new cluster from any founder if the founder that decided is gone', async () => {
+  it('adopt the new cluster from any other founder if the founder that formed it is down', async () => {
     const here = new FakeNetwork();
     for (const name of ['a', 'b']) here.begin(name, list('a', 'b', 'c'));
     here.begin('c', list('a', 'b', 'c'));
@@ -133,7 +133,7 @@ describe('nodes without data', () => {
     expect(here.identities.get('c')?.identity).toBe(here.identities.get('b')?.identity);
   });
 
-  it('form no cluster if their lists of members differ, and name the lists', async () => {
+  it('form no cluster if their lists of members differ, and report both lists', async () => {
     const here = new FakeNetwork();
     here.begin('a', list('a', 'b'));
     here.begin('b', list('a', 'b', 'c'));
@@ -258,7 +258,7 @@ describe('nodes without data that find each other through one DNS name', () => {
     expect(here.said).toEqual(['a waits because the DNS lookup of the other nodes failed: EAI_AGAIN']);
   });
 
-  it('form no cluster if they expect different numbers of nodes, and name the numbers', async () => {
+  it('form no cluster if they expect different numbers of nodes, and report both numbers', async () => {
     const here = new FakeNetwork();
     here.begin(
       'a',
@@ -303,7 +303,7 @@ describe('a node without data that finds a cluster', () => {
         }
       : admission;
 
-  it('becomes a founder if the cluster was formed with its directory', async () => {
+  it('becomes a founder if its data directory is one of those that the cluster was formed with', async () => {
     const here = new FakeNetwork();
     here.others.set('a', member(idOf('c'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
@@ -319,7 +319,7 @@ describe('a node without data that finds a cluster', () => {
     expect(here.identities.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
   });
 
-  it('does not conclude that it is no member from a joining node that knows no members yet', async () => {
+  it('keeps waiting, rather than refusing to start, if the only node that answers is joining and knows no members yet', async () => {
     const here = new FakeNetwork();
     const place = { id: 'a..12345678', identity: idOf('cluster'), founders: {}, removed: false };
     here.others.set('a', () => ({ ...(member('', [])({ ask: 'who' }) as object), place, members: null }));

@@ -19,8 +19,7 @@ export type BootstrapMode =
   /** A static list of all founders by name, including this node. */
   | { readonly kind: 'listed'; readonly members: ReadonlyMap<string, string> }
   /**
-   * Discovery: all nodes found, at addresses that may change, form the cluster once there are at least
-   * `count`.
+   * Discovery, at addresses that may change. Once at least `count` nodes have been found, all of them form the cluster.
    */
   | {
       readonly kind: 'expected';
@@ -47,18 +46,19 @@ export interface BootstrapOptions {
   /** Where peers reach this node. */
   readonly address: () => string;
   readonly mode: BootstrapMode;
-  /** Whether a listed node that a running cluster does not know joins it, instead of refusing to start. */
+  /** Whether a listed node joins a running cluster that does not know it. If false, the node refuses to start. */
   readonly listAddsMembers: boolean;
   readonly remedies: Remedies;
   readonly send: (address: string, request: PeerRequest, timeoutMs?: number) => Promise<unknown>;
   readonly timeouts: { readonly changeMs: number };
   readonly clock: Clock;
   readonly random: Random;
-  /** Called with the reason whenever the node begins to wait for something else. */
+  /** Called whenever the reason for the node's wait changes. */
   readonly onWaiting: (what: string) => void;
   /**
-   * If set, the bootstrap calls this and ends where it would form a new cluster, and the program restores a backup
-   * instead. The restored cluster has one member, so the other listed nodes join it.
+   * If this is set, the bootstrap does not form a new cluster. At the point where it would, it calls this function and
+   * ends, and the program restores a backup instead. The restored cluster has one member, so the other listed nodes
+   * join it.
    */
   readonly onNewCluster?: (() => void) | undefined;
 }
@@ -156,8 +156,8 @@ export class Bootstrap {
     const settled = this.#settledAmong(others);
     this.#metMember = settled[0] ?? this.#metMember;
     const doubt = this.#whyDataMayExist(others, silent);
-    // DNS may give the deciding node other addresses than this one. So a node that suspects existing data reports that
-    // it sees no peers, which keeps the deciding node from forming a cluster with it.
+    // The founder that decides may get different addresses from DNS than this node does. A node that suspects existing
+    // data therefore reports that it sees no peers, which keeps the deciding founder from forming a cluster with it.
     this.#sees = directoryIdsOf(this.#options, doubt === null ? others : []);
     this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
     if (settled.length > 0) return await this.#enter(settled, others);
@@ -189,7 +189,8 @@ export class Bootstrap {
   }
 
   /**
-   * Why a cluster may already exist, so that this node must not form one, with the remedy; otherwise null.
+   * If a cluster may already exist, this node must not form a new one. Returns the reason and the remedy in that case,
+   * and otherwise null.
    */
   #whyDataMayExist(others: readonly Responder[], silent: readonly Unreachable[]): string | null {
     const { kind } = this.#mode;

@@ -5,7 +5,10 @@ import { advance, isBefore, markOf, NO_MARKS, parseMarks, replacedAt } from './c
 
 const at = (term: number, index: number): LogPosition => ({ term, index }) as LogPosition;
 
-/** Node a of a, b and c, whose entries have these terms; those up to `base` are compacted. */
+/**
+ * Inspects node a in a cluster of a, b and c. Its entries have the given terms, and the entries up to `base` are
+ * compacted.
+ */
 function node(terms: readonly number[], view: object, base = 0): NodeInspection {
   const voters = configuration(['a', 'b', 'c'].map(nodeId));
   const last = terms.length;
@@ -45,7 +48,7 @@ describe('the commit marks of a member', () => {
     });
   });
 
-  it('record the start of each term that is still in the log once, and keep only the newest terms', () => {
+  it('record the start of each term in the log exactly once, and keep only the newest terms', () => {
     const first = advance(NO_MARKS, node([1, 1, 1, 3], {}, 2));
     expect(first.terms).toEqual([at(1, 2), at(3, 4)]);
     expect(advance(first, node([1, 1, 1, 3, 3, 4, 7], {})).terms).toEqual([

@@ -5,14 +5,17 @@ import { committedOn } from './acknowledged.ts';
 
 /**
  * What a member remembers about committed entries. Raft forgets its commit index at every restart, and the progress of
- * followers at every election. It needs neither as long as disks keep what they have synced. Members store both as
- * marks in order to notice a disk that was rolled back. A mark stays true for ever, so marks may be stored late and
- * exchanged in any order.
+ * followers at every election. Raft needs neither of them as long as disks keep what they have synced. Members store
+ * both as marks in order to notice a disk that was rolled back. A mark stays true for ever, so marks may be stored late
+ * and exchanged in any order.
  */
 export interface CommitMarks {
   /** The last committed entry in this member's own log. */
   readonly committed: LogPosition;
-  /** The first committed entry that this member has seen of each recent term, oldest first. */
+  /**
+   * For each recent term, the first committed entry of that term that this member has seen. The oldest term comes
+   * first.
+   */
   readonly terms: readonly LogPosition[];
   /** For each voter, the last committed entry that it is known to have stored. */
   readonly stored: Readonly<Record<string, LogPosition>>;
@@ -52,8 +55,9 @@ export function isBefore(last: LogPosition, mark: LogPosition): boolean {
 }
 
 /**
- * The position at which a later term has replaced entries up to `committed`, according to `terms`; undefined if no term
- * has. Terms never decrease along a log, so the test works even where both logs were compacted.
+ * Checks whether, according to `terms`, a later term has replaced entries at or before `committed`. Returns the
+ * position at which that term begins, or undefined if there is none. Terms never decrease along a log, so the check
+ * works even where both logs were compacted.
  */
 export function replacedAt(committed: LogPosition, terms: CommitMarks['terms']): LogPosition | undefined {
   return terms.find((start) => start.term > committed.term && start.index <= committed.index);
@@ -96,7 +100,10 @@ function positionAt(node: NodeInspection, index: number): LogPosition {
   return found === undefined ? NO_MARKS.committed : { term: found, index: logIndex(index) };
 }
 
-/** Where each term after `known` begins in the log up to `last`, as far as the log reaches back. */
+/**
+ * Returns the position at which each term after `known` begins. It searches the log up to `last`, except for the part
+ * that has been compacted.
+ */
 function termsAfter(known: number, last: LogPosition, node: NodeInspection): readonly LogPosition[] {
   const starts: LogPosition[] = [];
   let end = last;

@@ -1,8 +1,8 @@
 /**
- * A node's incarnations (starts), newest last; detects a rolled-back or cloned data directory. Each has a
- * random id that is durable before any peer learns it. A peer that saw one incarnation can therefore check
- * that the node's current data descend from it: a restored old copy lacks that incarnation, and two processes
- * on copies of one directory lack each other's.
+ * The history of a node's incarnations (starts), newest last. It is used to detect a rolled-back or cloned data
+ * directory. Each incarnation has a random id that is durable before any peer learns it. A peer that saw an incarnation
+ * can therefore check that the node's current data descend from it. A restored old copy lacks that incarnation, and two
+ * processes that run on copies of one directory lack each other's incarnations.
  */
 export interface IncarnationHistory {
   /** The total number of starts. */

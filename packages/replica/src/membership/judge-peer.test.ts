@@ -9,7 +9,7 @@ import { MemberRecordStore } from './member-record-store.ts';
 import { memoryNote } from './memory-note.test.support.ts';
 import type { PeerRejection } from './peers.ts';
 
-it('a leader rejects a restarted peer whose log is longer than the one it acknowledged, but ends in an earlier term', async () => {
+it('a leader rejects a restarted peer whose log is longer than the peer acknowledged, but ends in an earlier term', async () => {
   const peer = nodeId('n2');
   const record = await MemberRecordStore.open(memoryNote(), new SeededRandom(1));
   record.recognises(peer, { count: 1, recent: ['00000001'] });

@@ -6,8 +6,8 @@ import { membersOf } from './member-reconciler.ts';
 import type { MemberIdentity } from './member-record.ts';
 
 /**
- * The identity for data of release 0.1.0, which took its members from flags. If the log has no configuration, the flags
- * decide one last time.
+ * Returns the identity for data of release 0.1.0, which took its members from flags. If the log has no configuration,
+ * the members are taken from the flags one last time.
  */
 export function identityOfLegacyData(
   name: string,
@@ -19,8 +19,8 @@ export function identityOfLegacyData(
   const members = configuration === null ? [...listed.keys()] : [name, ...others];
   return {
     id: name as NodeId,
-    // A single node has no peers of that release to stay compatible with, so it gets a random identity. If it did have
-    // peers after all, that identity keeps them from accepting it.
+    // A single node does not have to stay compatible with peers of that release, so it gets a random identity. If it
+    // turns out to have peers after all, the new identity keeps them from accepting it.
     identity: members.length > 1 ? '' : randomId(random),
     founders: Object.fromEntries(members.map((id) => [id, ''])),
     addresses: Object.fromEntries(listed),

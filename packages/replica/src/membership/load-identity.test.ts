@@ -19,7 +19,7 @@ function stateOf(log: StoredLog): Promise<StoredState> {
   return readStoredState(async () => log, new MemorySnapshotStore());
 }
 
-/** One start of n1, whose options list three members. */
+/** Simulates one start of n1, whose options list three members. */
 async function load(note: Note, stored: StoredState): Promise<MemberIdentity | null> {
   const random = new SeededRandom(1);
   const options = {
@@ -34,7 +34,7 @@ async function load(note: Note, stored: StoredState): Promise<MemberIdentity | n
 }
 
 describe('a log that is empty after its repair (isRepairedToNothing)', () => {
-  it('does not make a founder of a node that was still waiting to join', async () => {
+  it('does not turn a node that was still waiting to join into a founder', async () => {
     const note = memoryNote();
     expect(await load(note, await stateOf(EMPTY_LOG))).toBeNull();
     expect(await load(note, await stateOf(REPAIRED_LOG))).toBeNull();

@@ -34,8 +34,8 @@ export async function loadIdentity(
   const { record } = options;
   const { memberIdentity } = record;
   if (memberIdentity === null) {
-    // Repair gives even an empty log a term. If that log were mistaken for data of release 0.1.0, the node would vote
-    // under the id of its predecessor.
+    // A repair gives even an empty log a term, so the log no longer looks blank. If it were mistaken for data of
+    // release 0.1.0, the node would vote under the id of its predecessor.
     if (stored.isBlank || (stored.isRepairedToNothing && record.hasWaited)) return null;
     return await adoptLegacyData(options, stored);
   }

@@ -7,7 +7,7 @@ import { randomId } from './member-id.ts';
 import { leaderStatus } from './node-status.test.support.ts';
 import { peerTimeoutsFor } from './peer-timeouts.ts';
 
-it('promoting a voter whose disk was emptied does not remove its successor', async () => {
+it('promoting a voter whose disk was emptied does not remove the learner that is replacing it', async () => {
   const clock = new VirtualClock();
   const members = { ...configuration(['n1', 'n2', 'n3'].map(nodeId)), learners: [nodeId('n2..1id4rl21')] };
   const status = { ...leaderStatus(), configuration: members };
@@ -65,7 +65,7 @@ it('the leader does not admit a node if another node of that name was admitted m
   await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
 });
 
-it('the leader does not promote a learner if a namesake from another cluster answers at its address', async () => {
+it('the leader does not promote a learner if a node with the same name from another cluster answers at its address', async () => {
   const status = {
     ...leaderStatus(),
     configuration: configuration([nodeId('n1')], [nodeId('n2')]),

@@ -63,7 +63,7 @@ export class MemberChanges {
     if (role === 'leader') return await this.#lead(change);
     const address = leader === null ? null : addressOf(leader);
     if (relayed || leader === null || address === null) {
-      // Without a leader, the local list is better than none.
+      // If there is no leader to ask, return this node's own list.
       if (!relayed && change.type === 'list') return this.#list();
       throw new MembershipError('no_leader', `${node.id} knows no leader: ${this.#whyNone()}`);
     }
@@ -133,7 +133,8 @@ export class MemberChanges {
     const unstarted = this.#unstartedAt(address, wanted);
     const replaced = wanted === unstarted ? null : wanted;
     for (const id of predecessors) if (id !== replaced) await this.#assertGone(id, name, directoryId);
-    // A node of this name may have been a member before, so only founders use their plain name as their id.
+    // A node with this name may have been a member before, so the new member gets a suffixed id. Only founders use
+    // their plain name as their id.
     const id = unstarted === null ? laterId(name, directoryId) : startedId(name, unstarted);
     if (roleOfUnstarted(id) !== null)
       throw new MembershipError(
@@ -149,10 +150,10 @@ export class MemberChanges {
         (old) => old !== id && learners.includes(old) && staying.includes(old),
       );
       const isThere = learners.includes(id) && addresses[id] === address;
-      // The node sent two requests, and the other one has already replaced the unstarted member.
+      // The node sent two requests, and the other request has already replaced the unstarted member.
       if (unstarted !== null && !learners.includes(unstarted)) return [];
-      // Another node of this name was added meanwhile. It may be the successor of the joining node, which may have died
-      // while it waited. If the joining node is alive, it retries.
+      // Another node with this name was added meanwhile. The joining node may have died while it waited, and the other
+      // node may be its successor, so change nothing. If the joining node is alive, it will retry.
       if (namesakes().some((other) => other !== id && !predecessors.includes(other))) return [];
       if (unstarted !== null) useless.push(unstarted);
       return [
@@ -185,7 +186,7 @@ export class MemberChanges {
   }
 
   /**
-   * A delayed change must not add a member again that was removed meanwhile. That node has stopped, so the cluster
+   * A delayed change must not re-add a member that has been removed meanwhile. That node has stopped, so the cluster
    * would count on a vote that never comes.
    */
   #assertStays(id: NodeId): void {
@@ -193,7 +194,7 @@ export class MemberChanges {
       throw new MembershipError('member_not_found', `${id} was removed, or is about to be`);
   }
 
-  /** The member that was added for the node at `address` before it was started. */
+  /** Returns the unstarted member that was added in advance for the node at `address`, if there is one. */
   #unstartedAt(address: string, wanted: NodeId | null): NodeId | null {
     if (wanted !== null && roleOfUnstarted(wanted) !== null) return wanted;
     const { learners, addresses } = this.#configuration();
@@ -236,8 +237,8 @@ export class MemberChanges {
           : `${who.name} at ${address} has data of ${who.place.removed ? 'a cluster that removed it' : 'another cluster'}; ` +
               'start it with an empty directory',
       );
-    // No operator is waiting for the result when an unstarted member is invited. So its memory is checked only at
-    // admission, where the node itself receives the refusal.
+    // When an unstarted member is invited, no operator is waiting to see a refusal. Whether its node has enough memory
+    // is therefore checked only at admission, where the node itself receives the refusal.
     if (replaces === null || roleOfUnstarted(replaces) === null) this.#assertLargeEnough(who);
     const addresses = Object.values(this.#addresses());
     const answer = unlessRefused(
@@ -253,8 +254,8 @@ export class MemberChanges {
   }
 
   /**
-   * Adds a member whose node has not been started yet. Whatever its intended role, it is a learner until then, so that
-   * no quorum depends on it.
+   * Adds a member whose node has not been started yet. Whatever its intended role, it is a learner until its node
+   * starts, so that no quorum depends on it.
    */
   async #expect(address: string, role: 'voter' | 'learner'): Promise<unknown> {
     const id = unstartedId(role, this.#options.random);
@@ -273,8 +274,8 @@ export class MemberChanges {
   }
 
   /**
-   * Changes a member's address in the log. Does nothing for a running member, whose own report takes
-   * precedence.
+   * Changes a member's address in the log. Does nothing for a running member, because the address that the member
+   * itself reports takes precedence.
    */
   async #move(id: NodeId, address: string): Promise<MemberList> {
     await this.#apply(() => {
@@ -288,13 +289,13 @@ export class MemberChanges {
   }
 
   /**
-   * Promotes a learner to voter, and removes its predecessors and the member that it replaces in the same
-   * change.
+   * Promotes a learner to voter. The same change removes the learner's predecessors, and the member that it replaces.
    */
   async #promote({ id: wanted, replaces }: Extract<Change, { type: 'promote' }>): Promise<MemberList> {
     const id = this.#find(wanted);
     const answers = await this.#answers(id);
-    // An unresponsive voter must not replace the members of the same name, because they are its successors.
+    // If an unresponsive member is already a voter, change nothing. Other members with the same name are its
+    // successors, and must not be removed.
     if (!answers && this.#configuration().voters.includes(id)) return this.#list();
     if (!answers)
       throw new MembershipError(
@@ -321,8 +322,8 @@ export class MemberChanges {
     const answers = await Promise.all(others.map((voter) => this.#answers(voter)));
     const silent = others.filter((_, position) => answers[position] === false);
     await this.#apply(() => {
-      // Check against the current voters: another removal may have come first, and two removals that are harmless one
-      // by one can together cost the majority.
+      // Check against the current voters, because another removal may have come first. Two removals that are each
+      // harmless can together cost the majority.
       assertDispensable(id, this.#configuration().voters, silent);
       return this.#members().includes(id) ? [{ type: 'remove', id }] : [];
     });
@@ -365,7 +366,7 @@ export class MemberChanges {
   }
 
   /**
-   * Changes the configuration, waiting a while for a change in progress. `changes` is evaluated on each
+   * Changes the configuration. If another change is in progress, it retries for a while. `changes` is evaluated on each
    * attempt, because the earlier change may have been a duplicate of this one.
    */
   async #apply(changes: () => readonly MembershipChange[]): Promise<void> {
@@ -407,7 +408,10 @@ export class MemberChanges {
     return this.#options.node.status().peers.some((peer) => peer.id === id && peer.recentlyActive);
   }
 
-  /** The transport tries several addresses for an unresponsive member, so report the one in the log. */
+  /**
+   * Returns a member's address. For an unresponsive member, this is the address in the log, because the transport is
+   * trying several addresses.
+   */
   #whereIs(id: NodeId): string | null {
     const { node, addressOf } = this.#options;
     const { addresses } = this.#configuration();
@@ -432,7 +436,10 @@ export class MemberChanges {
     }
   }
 
-  /** A node of another cluster may have the member's id, and have taken over its address. */
+  /**
+   * Compares the cluster identity too, because a node of another cluster may have the same id and may have taken over
+   * the member's address.
+   */
   #isMember({ place }: PeerInfo, id: NodeId): boolean {
     return place?.id === id && place.identity === this.#options.memberIdentity().identity;
   }

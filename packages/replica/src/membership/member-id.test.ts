@@ -16,7 +16,7 @@ import {
 describe('the id of a member', () => {
   const random = new SeededRandom(1);
 
-  it('contains the name of its node, also for a node that joined later under the same name', () => {
+  it('contains the name of its node, even for a node that joined later under the same name', () => {
     for (const name of ['n2', 'a', 'db.example-1', 'x'.repeat(63)]) {
       const id = laterId(name, randomId(random));
       expect(isNodeId(id), id).toBe(true);

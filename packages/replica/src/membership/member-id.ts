@@ -1,14 +1,14 @@
 import { nodeId, type NodeId, type Random } from '@seaworthy/core';
 
 /*
- * A node has a name, which the operator chooses, and a member id, which Raft uses. A founder's id is its name.
- * A node that joins later may have had a predecessor of the same name, such as itself before its disk was
- * wiped. It lacks that predecessor's votes and log, so Raft must see a different member. Its id is the name,
- * two dots (which no host name contains), and eight characters.
+ * A node has a name, which the operator chooses, and a member id, which Raft uses. A founder's id is its name. A node
+ * that joins later may have had a predecessor of the same name, such as itself before its disk was wiped. It lacks that
+ * predecessor's votes and log, so Raft must treat it as a different member. Its id therefore consists of the name, two
+ * dots (which no host name contains), and eight characters.
  */
 const LATER = /^(.+)\.\.[0-9a-z]{8}$/;
 const SUFFIX_CHARACTERS = 8;
-/** The longest name that fits into an id beside the suffix. */
+/** The maximum length of the name in an id that also has the suffix. */
 const MAX_STEM = 63 - SUFFIX_CHARACTERS - 2;
 
 /** The member id of a node that joins later, from its name and its directory id; see {@link randomId}. */
@@ -49,7 +49,7 @@ export function nameOf(id: string): string {
   return LATER.exec(id)?.[1] ?? id;
 }
 
-/** Whether `id` is a member of this name. */
+/** Whether the member `id` has this name. */
 export function isNamed(id: string, name: string): boolean {
   return id === name || (LATER.test(id) && nameOf(id) === nameOf(name).slice(0, MAX_STEM));
 }

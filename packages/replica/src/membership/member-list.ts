@@ -28,7 +28,7 @@ export interface MemberList {
   readonly members: readonly MemberStatus[];
 }
 
-/** The part of a node's status that the list is built from. */
+/** The part of a node's status from which the list of members is built. */
 export interface LeaderView {
   readonly id: NodeId;
   readonly last: number;

@@ -41,10 +41,12 @@ export interface MemberReconcilerOptions {
 const PERIOD_MS = 500;
 /** After this many periods without a leader, the node asks its peers whether it is still a member. */
 const LEADERLESS_PERIODS = 6;
-/** For about a second, the first founder polls whether a majority has connected. */
+/**
+ * For about a second after its start, the first founder polls at this interval to see whether a majority has connected.
+ */
 const EARLY_CAMPAIGN_MS = 25;
 const EARLY_CAMPAIGN_TRIES = 40;
-/** Periods between a new member's progress messages. */
+/** The number of periods between a new member's progress messages. */
 const PROGRESS = 4;
 
 /**
@@ -78,8 +80,8 @@ export class MemberReconciler {
 
   /**
    * Whether this node has applied everything that was committed when it started, and has become a voter if it is meant
-   * to be one. A rolling replacement waits for this, because as long as the replaced member still counts towards the
-   * quorum, stopping the next node could cost the majority.
+   * to be one. A rolling replacement waits for this. Until then, the replaced member still counts towards the quorum,
+   * so stopping the next node could cost the majority.
    */
   get isCaughtUp(): boolean {
     const { memberIdentity } = this.#options.record;
@@ -127,8 +129,8 @@ export class MemberReconciler {
   }
 
   /**
-   * Retries after a pause, or at once when a leader appears, so that a node which already answers reads does not report
-   * that it is not ready.
+   * Retries after a pause, or immediately when a leader appears. Otherwise a node that can already answer reads could
+   * still report that it is not ready.
    */
   #catchUpSoon(): void {
     const { node, clock } = this.#options;
@@ -144,8 +146,8 @@ export class MemberReconciler {
   }
 
   /**
-   * Whether polling must continue. On a leader it always must, because no event reports that a member has connected
-   * from a new address.
+   * Whether polling must continue. A leader always polls, because no event reports that a member has connected from a
+   * new address.
    */
   get #hasWork(): boolean {
     const { memberIdentity } = this.#options.record;
@@ -262,10 +264,10 @@ export class MemberReconciler {
   }
 
   /**
-   * Fetches the configuration from peers, for three cases in which Raft cannot deliver it. A node that was removed
-   * while it was down is rejected by the members, and would never learn why. A node that was down while all other
-   * members were replaced would reject the new members. A node that waits for a program to add it would reject a leader
-   * that its options do not name.
+   * Fetches the configuration from peers, for three cases in which Raft cannot deliver it:
+   * - A node that was removed while it was down is rejected by the members, and would never learn why.
+   * - A node that was down while all other members were replaced would reject the new members.
+   * - A node that waits for a program to add it would reject a leader that its options do not name.
    */
   async #requestMembers({ configurationIndex, configuration }: RaftView): Promise<void> {
     const { node, network, record, listed, address: own } = this.#options;
@@ -288,7 +290,8 @@ export class MemberReconciler {
     );
     const reported = ours.flatMap((who) => who?.members ?? []);
     const [newest] = reported.sort((a, b) => b.index - a.index);
-    // An equal index counts: the local configuration may be uncommitted, while the reported one is committed.
+    // A reported configuration with the same index is accepted too, because it is committed and the local configuration
+    // may not be.
     const known = Math.max(configurationIndex, memberIdentity?.since ?? 0);
     if (newest === undefined || newest.index < known || this.#stopped) return;
     // An address at which a member has just answered is more recent than the address that a peer reports for it.
@@ -336,7 +339,10 @@ export function membersOf({ voters, outgoing, learners }: Configuration): readon
   return [...new Set([...voters, ...outgoing, ...learners])];
 }
 
-/** Whether this node is the only voter. No other node can lead then, so it need not wait for an election timeout. */
+/**
+ * Whether this node is the only voter. In that case no other node can lead, so this node need not wait for an election
+ * timeout.
+ */
 function isSoleVoter(id: NodeId, { voters, outgoing }: Configuration): boolean {
   return voters.length === 1 && voters[0] === id && outgoing.length === 0;
 }

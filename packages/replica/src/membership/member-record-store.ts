@@ -27,13 +27,19 @@ export interface Note {
   read(): Promise<Uint8Array | null>;
   /** Resolves when the bytes would survive a crash. */
   write(bytes: Uint8Array): Promise<void>;
-  /** @internal A cheaper `write`, for contents that may safely revert to any version since the last `write`. */
+  /**
+   * @internal A cheaper `write`. After a crash, the contents may revert to any version since the last `write`, so use
+   * it only where that is safe.
+   */
   update?(bytes: Uint8Array): Promise<void>;
 }
 
 /** Keeps the {@link MemberRecord} of a data directory. */
 export class MemberRecordStore {
-  /** Called at each write for the digest that replaces the stored one. `isLast` is true once the node has stopped. */
+  /**
+   * Called at each write, to get the digest that replaces the stored digest. `isLast` is true once the node has
+   * stopped.
+   */
   captureDigest:
     ((stored: AppliedDigest | undefined, isLast: boolean) => AppliedDigest | undefined) | undefined;
   readonly #note: Note;
@@ -84,8 +90,8 @@ export class MemberRecordStore {
   }
 
   /**
-   * Stores the bound. Pass `revokes` if an earlier bound is still valid. That bound would be a false promise if it came
-   * back after a crash, so the record is then written in full.
+   * Stores the apply bound. Pass `revokes` if it replaces a bound that still looks valid. The old bound would be a
+   * false promise if it reappeared after a crash, so in that case the record is written in full.
    */
   async saveApplyBound(applyBound: ApplyBound | undefined, revokes = true): Promise<void> {
     await (revokes ? this.#save({ applyBound }) : this.#update({ applyBound }));
@@ -142,7 +148,10 @@ export class MemberRecordStore {
     return seen !== undefined && count > seen.count;
   }
 
-  /** Whether a peer's history descends from its last seen incarnation. If so, records its newest one. */
+  /**
+   * Whether a peer's history descends from the incarnation in which the peer was last seen. If so, the peer's newest
+   * incarnation is recorded.
+   */
   recognises(peer: NodeId, incarnations: IncarnationHistory): boolean {
     const seen = this.#record.seen[peer];
     if (seen !== undefined && !descends(incarnations, seen)) return false;
@@ -160,8 +169,8 @@ export class MemberRecordStore {
   }
 
   /**
-   * Stores changes after which the earlier values are still true, so that the cheaper write is safe. Changes that are
-   * made together share one write.
+   * Stores changes that do not make the earlier values false, so that the cheaper write is safe. Changes that are made
+   * together share one write.
    */
   async #update(changes: Partial<MemberRecord>): Promise<void> {
     this.#record = { ...this.#record, ...changes };

@@ -23,13 +23,16 @@ export interface MemberIdentity {
   readonly wants: 'voter' | 'learner';
   /** The member to remove when this node is promoted. */
   readonly replaces: NodeId | null;
-  /** The names that `--cluster` may list: those of current and former members, and those that it has listed before. */
+  /**
+   * The names that `--cluster` may list: the names of current and former members, and any name that the flag has listed
+   * before.
+   */
   readonly names: readonly string[];
   /** The cluster has removed this node. */
   readonly removed: boolean;
   /**
-   * Set on the node from which `recover` made a new cluster: the lost cluster's id, and the last entry kept from its
-   * log.
+   * Set on the node from which `recover` made a new cluster. It holds the id of the lost cluster, and the last entry
+   * that was kept from the old log.
    */
   readonly succeeds?:
     { readonly identity: string; readonly term: number; readonly index: number } | undefined;
@@ -40,9 +43,9 @@ export interface ApplyBound {
   readonly commit: LogPosition;
   readonly last: LogPosition;
   /**
-   * The promise also holds while at most this many entries follow `last`, if all of them are housekeeping entries.
-   * Releases that would not keep this part of the promise drop the field when they start. A release that counts other
-   * entries as housekeeping needs another field.
+   * The promise also holds while up to this many entries follow `last`, provided that all of them are housekeeping
+   * entries. A release that does not keep this part of the promise drops the field when it starts. If a future release
+   * changes which entries count as housekeeping, it must use a different field.
    */
   readonly housekeeping?: number | undefined;
 }
@@ -63,7 +66,7 @@ export interface MemberRecord {
   readonly place: MemberIdentity | null;
   /** Absent until the node has committed an entry, and in records of releases that stored no marks. */
   readonly marks?: CommitMarks | undefined;
-  /** Releases that would not keep this promise drop the field when they start. */
+  /** A release that does not keep this promise drops the field when it starts. */
   readonly applyBound?: ApplyBound | undefined;
   /** Present only on a replica that verifies its replay. */
   readonly digest?: AppliedDigest | undefined;
@@ -117,9 +120,9 @@ export function decodeRecord(bytes: Uint8Array): MemberRecord {
 
 /**
  * Whether a recovery or restore was interrupted. Both write the record first, and then the configuration at the index
- * `since`. After an interruption, the record therefore describes a new cluster that the log, which ends at `last`, does
- * not contain yet. A node that joined normally can be in a similar state, but its record has the addresses of its
- * peers.
+ * `since`. After an interruption, the record therefore describes a new cluster whose configuration is not in the log
+ * yet. `last` is the last index of that log. A node that joined normally can be in a similar state, but its record has
+ * the addresses of its peers.
  */
 export function isHalfRecovered(
   { id, since, replaces, addresses }: MemberIdentity,

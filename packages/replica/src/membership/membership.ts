@@ -119,7 +119,7 @@ export class Membership implements PeerHooks {
   #reconciler: MemberReconciler | null = null;
   #splitBrainGuard: SplitBrainGuard | null = null;
   #unstartedMembers: UnstartedMemberMonitor | null = null;
-  /** Whether the stored identity, or its absence, has been established. */
+  /** Whether the node has found out if it has a stored identity. */
   #isDecided = false;
   /** The log state at startup. */
   #logState: LogState | undefined;
@@ -127,11 +127,11 @@ export class Membership implements PeerHooks {
   /** Nodes that dialled this node as a member of their cluster, although this node is configured to run alone. */
   readonly #unknownPeers = new Set<string>();
   #explanation: string | null = null;
-  /** Whether the node was told to stop. Peers see this in its answer to `who`. */
+  /** Whether the node was told to stop. Peers see this in the node's answer to `who`. */
   isStopping = false;
   /**
-   * Whether the node serves clients, as far as its program knows. A peer that is about to stop relies on this node only
-   * if it does.
+   * Whether the node is serving clients, as far as its program knows. A peer that is about to stop relies on this node
+   * only if this returns true.
    */
   isServing = (): boolean => true;
 
@@ -293,8 +293,8 @@ export class Membership implements PeerHooks {
   }
 
   /**
-   * Fails if another cluster counts this node as a member. Members dial a missing peer at least once a
-   * second.
+   * Waits briefly, and fails if another cluster turns out to count this node as a member. Members dial a missing peer
+   * at least once a second, so such a cluster would call during the wait.
    */
   async #detectPeers(): Promise<void> {
     const { clock, peerDetectionMs, clusterId } = this.#options;
@@ -431,7 +431,8 @@ export class Membership implements PeerHooks {
   }
 
   /**
-   * Sends a request for one of the checks before a start. A timeout is reported, because that check is then skipped.
+   * Sends a request for one of the checks before a start. A timeout is reported to the operator, because it means that
+   * the check is skipped.
    */
   async #sendCheck(address: string, request: PeerRequest): Promise<unknown> {
     try {
@@ -443,7 +444,10 @@ export class Membership implements PeerHooks {
     }
   }
 
-  /** A node of another cluster may have taken over the address of the member that a request is meant for. */
+  /**
+   * Refuses a request from another cluster. This node may have taken over the address of the member that the request
+   * was meant for.
+   */
   #assertSameCluster({ identity }: { readonly identity?: string | undefined }): void {
     const own = this.#record.memberIdentity?.identity;
     if (identity !== undefined && own !== undefined && identity !== own)

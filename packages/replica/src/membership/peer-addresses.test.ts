@@ -36,7 +36,7 @@ describe('a node that a program adds', () => {
     expect([...peers]).toEqual(['n1', 'n2']);
   });
 
-  it('keeps a listed peer that is not a member, since that peer may lead later', async () => {
+  it('keeps accepting a listed peer that is not a member, since that peer may become the leader later', async () => {
     const { addresses, clock, peers } = await start();
     const withoutN2 = configuration(['n1', 'n3'].map(nodeId));
     addresses.follow(withoutN2, () => withoutN2);

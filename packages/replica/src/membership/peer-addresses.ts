@@ -10,7 +10,7 @@ export interface PeerAddressesOptions {
   readonly name: string;
   /** Where peers reach this node. */
   readonly address: () => string;
-  /** What `--cluster` lists, by names. */
+  /** The peer addresses that `--cluster` lists, by name. */
   readonly listed: ReadonlyMap<string, string>;
   readonly record: MemberRecordStore;
   readonly timeouts: MembershipOptions['timeouts'];
@@ -77,7 +77,10 @@ export class PeerAddresses {
     return this.#network?.addressOf(id) ?? known ?? this.#options.listed.get(nameOf(id)) ?? null;
   }
 
-  /** Stores the addresses in the record: the stale-data check of a copy of this directory needs them. */
+  /**
+   * Stores the addresses in the member record. If a copy of this directory is ever started, its stale-data check needs
+   * them.
+   */
   #note({ addresses }: Configuration): void {
     const { record } = this.#options;
     const known = record.memberIdentity?.addresses;
@@ -91,7 +94,7 @@ export class PeerAddresses {
     const memberIdentity = record.memberIdentity;
     for (const id of new Set(ids)) {
       const address = listed.get(nameOf(id)) ?? memberIdentity?.addresses[id];
-      // Skips this node, and a predecessor that had its address.
+      // Skip this node itself, and any predecessor that had the same address.
       if (address === undefined || address === own() || id === (memberIdentity?.id ?? name)) continue;
       this.#given.add(id as NodeId);
       if (this.#network !== null) setPeerAddress(this.#network, id as NodeId, address);
@@ -100,8 +103,8 @@ export class PeerAddresses {
 }
 
 /**
- * The `stored` peer addresses and those from the options, except the node's own. The log of an old copy may predate the
- * current members, but a flag or the record may still name them.
+ * Returns the `stored` peer addresses together with the addresses from the options, except the node's own address. The
+ * log of an old copy may predate the current members, but a flag or the record may still name them.
  */
 export function allPeerAddresses(
   { listed, mode, address }: Pick<MembershipOptions, 'listed' | 'mode' | 'address'>,

@@ -55,13 +55,13 @@ const peerRequest = z.discriminatedUnion('ask', [
    * If `relayed` is set, a follower has already forwarded the change, so a receiver that is not the leader refuses it.
    */
   z.object({ ask: z.literal('change'), relayed: z.boolean(), identity, change }),
-  /** A starting member requests the receiver's record of it, for the stale-data check. */
+  /** A starting member asks what the receiver remembers about it, for the stale-data check. */
   z.object({ ask: z.literal('remember'), id }),
   /** The leader `by` reports which committed entries the voters have stored. */
   z.object({ ask: z.literal('marks'), by: id, identity: z.string(), marks: marksSchema }),
   /**
-   * For the split-brain guard: the leader `by` tells the node at an unresponsive member's address that it should be the
-   * member `id`.
+   * For the split-brain guard. The leader `by` sends this to the address of the unresponsive member `id`, to tell
+   * whichever node is there that the cluster expects that member.
    */
   z.object({ ask: z.literal('claim'), id, by: id, identity: z.string() }),
   /** Requests a node report with the events after number `since`. */
@@ -103,18 +103,16 @@ const who = z.object({
    * added.
    */
   party: z.union([z.array(z.string()), z.int()]).nullable(),
-  /** The empty nodes that it has seen, including itself: directory ids by name. */
+  /** The directory ids, by name, of the empty nodes that this node has seen, including itself. */
   sees: z.record(z.string(), z.string()),
-  /**
-   * The newest committed members that it knows, with their addresses, and the index of their configuration.
-   */
+  /** The newest committed configuration that this node knows: its index, and the members with their addresses. */
   members: z.object({ index: z.int(), addresses: z.record(z.string(), z.string().nullable()) }).nullable(),
   leader: z.string().nullable(),
   /** The last entry of its log; absent if some of the log was lost to damage. */
   log: z.object({ term: z.int(), index: z.int() }).optional(),
   /** `ready`: it has caught up and knows a leader. A state that a later release adds counts as `waiting`. */
   state: z.enum(['waiting', 'ready', 'stopping']).optional().catch('waiting'),
-  /** Its memory for the replicated state, in bytes, if it knows. */
+  /** The node's memory for the replicated state in bytes, if known. */
   stateMemory: z.number().optional(),
 });
 
@@ -129,7 +127,7 @@ const peerRecord = z.object({
   /** The member that answers. */
   name: id,
   identity: z.string(),
-  /** The newest incarnation seen of the requester. */
+  /** The requester's newest incarnation that this member has seen. */
   seen: z.object({ count: z.int(), start: z.string() }).nullable(),
   /** The highest committed index that the requester is known to have stored. */
   committed: z.int(),

@@ -18,7 +18,8 @@ it.each([300, 600, 2000])(
   (tripMs) => {
     const { requestMs, invitationMs, changeMs, additionMs } = peerTimeoutsFor(2 * tripMs);
     expect(requestMs).toBeGreaterThan(7 * tripMs);
-    // The invited node probes the members and asks a follower, which asks the leader, which probes it and commits.
+    // The invited node probes the members and then asks a follower for admission. The follower asks the leader, and the
+    // leader probes the invited node and commits the change.
     expect(invitationMs).toBeGreaterThan((4 * 7 + 2) * tripMs);
     expect(changeMs).toBeGreaterThanOrEqual(requestMs + invitationMs);
     expect(additionMs).toBeGreaterThanOrEqual(2 * requestMs + changeMs);

@@ -14,7 +14,7 @@ export interface PeerTimeouts {
   readonly changeMs: number;
   /** The timeout of an addition that is forwarded to the leader, which probes the new node and then invites it. */
   readonly additionMs: number;
-  /** How long a node that is about to run alone waits for a call from a member that misses it. */
+  /** How long a node that is about to run alone waits for a call from a cluster that counts it as a member. */
   readonly detectionMs: number;
 }
 
@@ -33,8 +33,8 @@ const REQUEST_ROUND_TRIPS = 8;
 const SLACK_MS = 1_000;
 
 /**
- * Derives all timeouts between nodes from the election timeout, the one setting that operators adjust to their
- * network. An election takes two round trips, so a round trip is at most half of it.
+ * Derives all timeouts between nodes from the election timeout, which is the one setting that operators adjust to their
+ * network. An election takes two round trips, so a round trip takes at most half of the election timeout.
  */
 export function peerTimeoutsFor(electionTimeoutMs = 0): PeerTimeouts {
   const roundTripMs = Math.min(
@@ -49,8 +49,9 @@ export function peerTimeoutsFor(electionTimeoutMs = 0): PeerTimeouts {
     invitationMs: 4 * requestMs,
     changeMs: 5 * requestMs,
     additionMs: 7 * requestMs,
-    // Members redial within a second, and have sent their name after four round trips. Every new single node waits this
-    // long before it serves, so the default is only enough for a nearby peer.
+    // A member redials a missing peer within a second, and needs four more round trips to send its name. Every new
+    // single node waits this long before it serves clients, so the default is kept short, and is enough only for a
+    // nearby peer.
     detectionMs: 1_200 + 5 * (roundTripMs - MIN_ROUND_TRIP_MS),
   };
 }

@@ -15,15 +15,17 @@ export interface PeerHooks {
 }
 
 /**
- * A transport that also carries requests and responses between nodes, as that of `@seaworthy/transport-ws`
- * does.
+ * A transport that also carries requests and responses between nodes, like the transport of `@seaworthy/transport-ws`.
  */
 export interface PeerNetwork extends Transport {
   /** Listens and answers peer requests; Raft traffic begins later, with `start`. */
   open(): Promise<void>;
   /** Sends a request to the node at `address`. */
   ask(address: string, question: unknown, timeoutMs?: number): Promise<unknown>;
-  /** Sends a request that needs no answer on the link to a peer. False if the link cannot take it now. */
+  /**
+   * Sends a request that needs no answer over the existing link to a peer. Returns false if the link cannot accept it
+   * now.
+   */
   notify?(peer: NodeId, question: unknown): boolean;
   addressOf(peer: NodeId): string | null;
   /** Changes this node's id; only before `start`. */
@@ -33,7 +35,10 @@ export interface PeerNetwork extends Transport {
   links?(): readonly { readonly peer: NodeId; readonly state: string }[];
 }
 
-/** Ignores an invalid address from the log: one unreachable member must not stop all the others. */
+/**
+ * Sets a peer's address. An invalid address from the log is ignored, because one unreachable member must not stop all
+ * the others.
+ */
 export function setPeerAddress(network: PeerNetwork, peer: NodeId, address: string): void {
   try {
     network.setPeer?.(peer, address);

@@ -46,8 +46,8 @@ export function refusalFor(error: RaftError): MembershipError {
 }
 
 /**
- * The rejection for a peer whose release does not support the cluster's level. A replica looks for this text in
- * warnings, also in those that members of other releases cause.
+ * The rejection message for a peer whose release does not support the cluster's level. A replica searches warnings for
+ * this text, including warnings that are caused by members of other releases.
  */
 export function releaseTooOld(peer: string): string {
   return `the cluster uses what the release of ${peer} does not know; start ${peer} with a newer release`;

@@ -17,7 +17,10 @@ interface Restart {
   readonly isDamaged?: boolean;
 }
 
-/** A node that has restarted with the bound `commit`, which it stored when its log ended at 5. */
+/**
+ * Sets up a restarted node. Before the restart, it stored a bound with the index `commit` while its log ended at index
+ * 5.
+ */
 async function setUp(commit: number, restart: Restart = {}) {
   const { added = [], stored = { housekeeping: 4 }, isDurable = true, isDamaged = false } = restart;
   const lastIndex = 5 + added.length;
@@ -56,7 +59,7 @@ it.each([
   ['a write, which has made the old bound void', WRITE, false],
   ['housekeeping, which leaves the old bound valid', TIME, true],
 ])(
-  'the guard tells the record whether the next bound revokes the old one after %s',
+  'after %s, the guard tells the record whether the next bound revokes the old bound',
   async (_, command, revokes) => {
     const { guard, view, saves } = await setUp(5);
     Object.assign(view, { commit: 6, last: 6, durable: 6 });
@@ -98,7 +101,7 @@ it('the guard lets a housekeeping entry be applied only once the next bound is s
   expect(guard.gate([entry(6, TIME)])).toBe(1);
 });
 
-it('a restarted member trusts a bound that only housekeeping entries follow', async () => {
+it('a restarted member trusts a bound that is followed only by housekeeping entries', async () => {
   const { guard } = await setUp(5, { added: [TIME, TIME] });
   expect([guard.restored, guard.isCurrent]).toEqual([at(5), true]);
 });
@@ -112,7 +115,7 @@ it.each<Restart>([
   { added: [TIME], stored: {} },
   { isDurable: false },
   { isDamaged: true },
-])('a restarted member neither trusts nor renews a bound with %j', async (options) => {
+])('a restarted member neither trusts nor renews its bound in the case %j', async (options) => {
   const { guard, view, saves } = await setUp(5, options);
   view.commit = view.last;
   guard.update(true);

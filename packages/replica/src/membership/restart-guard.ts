@@ -25,20 +25,24 @@ export interface RestartGuardOptions extends Pick<MembershipOptions, 'housekeepi
 }
 
 /**
- * Tells when a restarted member has applied all that it had applied before. A linearizable read proves that, but needs a
- * majority. The log alone does not: its last entries may be uncommitted, and a member applies what a majority has synced
- * even before its own disk has it.
+ * Determines when a restarted member has applied everything that it had applied before the restart. A linearizable read
+ * proves this, but needs a majority. The log alone does not prove it. Its last entries may be uncommitted, and a member
+ * applies an entry that a majority has synced even before its own disk has the entry.
  *
- * So a member that is idle, has no leader or stops stores an {@link ApplyBound}, and {@link gate} keeps that true. The next
- * write needs no further sync for this: its own entry makes the bound void, once it is durable here.
+ * A member therefore stores an {@link ApplyBound} when it is idle, has no leader, or stops. {@link gate} holds back
+ * entries that would break the bound's promise. The next write needs no extra sync, because its own entry voids the
+ * bound as soon as that entry is durable on this member.
  *
- * A cluster without clients still writes housekeeping entries. Those leave the bound valid, and are applied only when the next
- * bound is stored, so the disk of an idle member has a valid bound at every moment.
+ * A cluster without clients still writes housekeeping entries. These leave the bound valid, and are applied only once
+ * the next bound is stored. The disk of an idle member thus has a valid bound at every moment.
  */
 export class RestartGuard {
   readonly #options: RestartGuardOptions;
   #node: GuardedNode | null = null;
-  /** The bounds that the disk may hold, until they are replaced there or void for ever. */
+  /**
+   * The bounds that may be on the disk. A bound stays in this list until it has been replaced on the disk or is
+   * permanently void.
+   */
   #inForce: ApplyBound[];
   #restored: LogPosition | undefined;
   #isCurrent = false;
@@ -52,7 +56,7 @@ export class RestartGuard {
     this.#inForce = applyBound === undefined ? [] : [applyBound];
   }
 
-  /** A committed entry beyond which nothing was applied before this start; undefined if none is known. */
+  /** A committed entry after which nothing was applied before this start, or undefined if no such entry is known. */
   get restored(): LogPosition | undefined {
     return this.#restored;
   }
@@ -69,7 +73,7 @@ export class RestartGuard {
     return this.isCurrent && this.#saving === null && !this.#hasSaveFailed;
   }
 
-  /** Takes the state of the log at the start, which is undefined if the log was damaged. */
+  /** Checks the stored bound against the state of the log at the start. `state` is undefined if the log was damaged. */
   async load(state: LogState | undefined, log?: Pick<LogStore, 'read'>): Promise<void> {
     const { record, isDurable } = this.#options;
     const bound = record.applyBound;
@@ -96,8 +100,8 @@ export class RestartGuard {
     const node = this.#node?.inspect();
     const { durable = 0, commit = 0 } = node?.view ?? {};
     const lastWrite = entries.findLast((entry) => entry.index <= durable && !this.#isHousekeeping(entry));
-    // Uncommitted entries may be truncated, so that the bound holds again. The log has therefore passed a bound for
-    // good only once the bound's end is committed.
+    // Uncommitted entries may be truncated, which would make the bound valid again. A log that has grown past the end
+    // of a bound therefore voids the bound permanently only once that end is committed.
     const isVoid = (bound: ApplyBound): boolean =>
       (durable > endOf(bound) && commit >= endOf(bound)) || (lastWrite?.index ?? 0) > bound.last.index;
     this.#inForce = this.#inForce.filter((bound) => !isVoid(bound));
@@ -105,8 +109,8 @@ export class RestartGuard {
     const limit = Math.min(...this.#inForce.map((bound) => bound.commit.index));
     const count = Math.min(entries.length, limit + 1 - first.index);
     if (count > 0) return count;
-    // The entry is durable but has not made the bound void, and no further entry may come. So replace or remove the
-    // bound.
+    // The entry is durable but has not voided the bound, and there may be no further entry to void it. The bound must
+    // therefore be replaced or removed.
     if (node !== undefined && first.index <= durable && this.#saving === null && !this.#hasSaveFailed) {
       const last = Math.min(commit, durable) as LogIndex;
       this.#save(this.#isHousekeeping(first) ? this.#boundOf(node, last) : undefined);
@@ -146,8 +150,8 @@ export class RestartGuard {
     kind === 'command' && this.#options.housekeeping?.includes(data) === true;
 
   /**
-   * The bound for the node's current state. Undefined while an earlier process may have applied more than this one
-   * knows to be committed.
+   * Returns the bound for the node's current state. Returns undefined as long as the process before the restart may
+   * have applied more entries than this process knows to be committed.
    */
   #boundOf(node: NodeInspection, last: LogIndex = node.view.last): ApplyBound | undefined {
     const commit = Math.min(node.view.commit, last) as LogIndex;
@@ -181,7 +185,8 @@ export class RestartGuard {
     if (!this.#inForce.some((each) => isDeepStrictEqual(each, bound))) this.#inForce.push(...next);
     const end = (isSaved: boolean): void => {
       if (isSaved) this.#inForce = next;
-      // A full disk may have room at the next update. A broken disk stops the node at the next write of its log.
+      // If the disk is full, it may have space again at the next update. If it is broken, the next write to the log
+      // stops the node.
       this.#hasSaveFailed = !isSaved;
       this.#saving = null;
       if (!isSaved && this.#resume !== null) this.#voidThroughLog();
@@ -194,7 +199,7 @@ export class RestartGuard {
   }
 }
 
-/** The index of the last entry of the longest log for which the bound can hold. */
+/** The highest index at which the log can end while the bound still holds. */
 function endOf({ last, housekeeping = 0 }: ApplyBound): number {
   return last.index + housekeeping;
 }

@@ -5,7 +5,7 @@ import { expect, it, vi } from 'vitest';
 import type { MemberIdentity } from './member-record.ts';
 import { RivalMonitor } from './rival-monitor.ts';
 
-/** The restored node b, whose list also has a and c. */
+/** Sets up the restored node b, whose list of members also names a and c. */
 function setUp(voters = ['b'], more: Partial<MemberIdentity> = {}) {
   const clock = new VirtualClock();
   const answers = new Map<string, unknown>();
@@ -63,7 +63,7 @@ it.each([
   ['stops', 'a'],
   ['warns', 'c'],
 ])(
-  'a restored node %s if the node %s was restored too and both await further members',
+  'a restored node %s if the node %s was restored too, and both are waiting for further members',
   async (expected, rival) => {
     const awaited = ['unstarted-voter..00000001', 'unstarted-voter..00000002'];
     const { monitor, appear, reaction } = setUp(['b', ...awaited]);

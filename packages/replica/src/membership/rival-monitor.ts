@@ -14,18 +14,19 @@ export interface RivalMonitorOptions
   readonly identity: MemberIdentity;
   /** Returns null while the log has no configuration, so that the founders are the members. */
   readonly configuration: () => Configuration | null;
-  /** Called when a rival appears for which this node does not stop. */
+  /** Called when a rival appears that does not make this node stop. */
   readonly onRival: (message: string) => void;
 }
 
 const PERIOD_MS = 2_000;
 
 /**
- * Keeps asking the listed nodes that are not members whether they run another cluster, a rival. That happens when one
- * backup was restored on each node, and clients that know all addresses would then write to both clusters.
+ * Keeps asking the listed nodes that are not members whether they run another cluster, which is called a rival. That
+ * happens when the same backup was restored on each node. Clients that know all addresses would then write to both
+ * clusters.
  *
- * If this node is the only member of a restored or recovered cluster, it stops when the rival has more members, or is a
- * single node whose name sorts first. Any other node only warns.
+ * If this node is the only member of a restored or recovered cluster, it stops when the rival has more members, or when
+ * the rival is a single node whose name sorts first. Any other node only warns.
  */
 export class RivalMonitor {
   readonly #options: RivalMonitorOptions;
@@ -44,8 +45,8 @@ export class RivalMonitor {
   }
 
   /**
-   * Rejects with a {@link MembershipError} if this node must not start. The check comes first because a supervisor may
-   * have restarted a node that stopped for a rival.
+   * Rejects with a {@link MembershipError} if this node must not start. The first check runs before the start, because
+   * a supervisor may have restarted a node that had stopped because of a rival.
    */
   async start(): Promise<void> {
     const { clock, onRefused } = this.#options;
@@ -125,8 +126,8 @@ export class RivalMonitor {
 }
 
 /**
- * Leaves out the placeholders that a restored server has for the nodes that it awaits. They hold no data and have no
- * vote.
+ * Leaves out the placeholders that a restored server keeps for the nodes that it is waiting for. Placeholders hold no
+ * data and have no vote.
  */
 function started(members: readonly string[]): readonly string[] {
   return members.filter((id) => roleOfUnstarted(id) === null);

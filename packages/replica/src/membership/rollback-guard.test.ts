@@ -9,7 +9,7 @@ import { decodeRecord } from './member-record.ts';
 import { memoryNote } from './memory-note.test.support.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 
-/** The idle leader a of a and b, which has stored and sent its marks. */
+/** Sets up the idle leader a of a cluster of a and b. It has already stored and sent its marks. */
 async function setUp() {
   const clock = new VirtualClock();
   const memory = memoryNote();
@@ -59,7 +59,7 @@ async function setUp() {
   return { guard, record, note, send, onPeriod, isSettled, view, pass, commit, stored };
 }
 
-it('the guard runs no timer while idle, and stores the marks in place and sends them within a second of a commit', async () => {
+it('the guard runs no timer while idle, and updates and sends the marks within a second of a commit', async () => {
   const { note, send, onPeriod, pass, commit, stored } = await setUp();
   await pass(5_000);
   expect(onPeriod).not.toHaveBeenCalled();
@@ -109,7 +109,7 @@ it('the guard keeps its timer running while other periodic work is left, until i
   expect(onPeriod).toHaveBeenCalledTimes(5);
 });
 
-it('the member record is written in full until the revocation of a bound is stored', async () => {
+it('the member record keeps using full writes until the revocation of a bound has been stored', async () => {
   const { record, note } = await setUp();
   note.write.mockRejectedValueOnce(new Error('full'));
   await expect(

@@ -19,9 +19,9 @@ export interface RollbackGuardOptions {
   readonly endOfLog: () => LogPosition | undefined;
   /** Sends the marks to a member. */
   readonly send: (member: NodeId, marks: CommitMarks) => Promise<unknown>;
-  /** Called in each period, so that other changes of the record can share the write of the marks. */
+  /** Called in each period, so that other changes to the record can be stored in the same write as the marks. */
   readonly onPeriod?: () => void;
-  /** False while `onPeriod` has work left, even if the node does not change. */
+  /** Returns false while `onPeriod` has work left. Periods then continue even if the node does not change. */
   readonly isSettled?: () => boolean;
 }
 
@@ -61,7 +61,10 @@ export class RollbackGuard {
     return this.#advance();
   }
 
-  /** The members that have committed entries which this node's log has replaced, each with the first such index. */
+  /**
+   * The members that have committed entries which were replaced in this node's log. Each member is mapped to the first
+   * such index.
+   */
   get conflicts(): ReadonlyMap<NodeId, number> {
     const { terms } = this.marks;
     const { voters = [], learners = [] } = this.#node?.inspect().view.configuration ?? {};
@@ -90,7 +93,7 @@ export class RollbackGuard {
     const { record, onPeriod, isSettled } = this.#options;
     this.#cancel = null;
     onPeriod?.();
-    // The digest follows what is applied, so it may change after the marks.
+    // The digest depends on the applied entries, so it may still change after the marks have stopped changing.
     if (!this.#isSaving) void Promise.all([this.save(), record.saveDigest(false)]);
     this.#distribute(node);
     // Keep polling, because no event reports that a write has finished or failed.
@@ -140,7 +143,8 @@ export class RollbackGuard {
       await this.#options.record.saveMarks(marks);
       this.#saved = marks;
     } catch {
-      // A full disk may have room in the next period. A broken disk stops the node at the next write of its log.
+      // If the disk is full, it may have space again in the next period. If it is broken, the next write to the log
+      // stops the node.
     } finally {
       this.#isSaving = false;
     }

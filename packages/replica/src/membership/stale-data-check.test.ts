@@ -63,7 +63,7 @@ describe('a member that is about to start', () => {
     await call({ 'remember a:1': memory({ seen: { count: 1, start: FIRST } }) });
   });
 
-  it('does not start when a peer has seen an incarnation or entries that it lacks', async () => {
+  it("does not start if a peer remembers an incarnation or entries that the member's data lack", async () => {
     const outdated = { code: 'outdated', message: expect.stringMatching(/^a has seen newer data/) as string };
     const starts = [
       { count: 3, start: OTHER },
@@ -82,14 +82,14 @@ describe('a member that is about to start', () => {
     await call({ 'remember a:1': memory({ identity: 'y', committed: 11 }) });
   });
 
-  it('does not start if its log is longer than the one it acknowledged, but ends in an earlier term', async () => {
+  it('does not start if its log is longer than it acknowledged, but ends in an earlier term', async () => {
     const acknowledged = { term: 2, lastIndex: 8, lastTerm: 2 };
     const answers = { 'remember a:1': memory({ committed: 8, acknowledged }) };
     await expect(call(answers)).rejects.toMatchObject({ code: 'outdated' });
     await call(answers, { logState: { term: 2, lastIndex: 10, lastTerm: 2 } });
   });
 
-  it('does not start if it is already running, at its old address or at one that its peers know', async () => {
+  it('does not start if it is already running, either at its old address or at an address that its peers know', async () => {
     const taken = (address: string) => ({
       code: 'contradiction',
       message: expect.stringContaining(`b is already running at ${address}`) as string,

@@ -34,16 +34,17 @@ export interface StaleDataCheckOptions {
   /** This member's previous addresses. */
   readonly own: readonly string[];
   readonly remedies: Remedies;
-  /** A peer that does not answer in time checks this node later, in the handshake. */
+  /** Sends a request to a peer. If the peer does not answer in time, it checks this node later, in the handshake. */
   readonly send: (address: string, request: PeerRequest) => Promise<unknown>;
 }
 
 /**
- * Detects a rolled-back or cloned directory before a member starts, by asking the peers what they have seen of the
- * member and whether it is already running. Rejects with a {@link MembershipError}.
+ * Detects a rolled-back or cloned directory before a member starts. It asks the peers what they have seen of the
+ * member, and whether the member is already running. Rejects with a {@link MembershipError}.
  *
- * The check in the handshake is not enough. Well-informed peers would reject a node on an old directory, but the other
- * peers would record it as the newest incarnation, and would later reject the right directory.
+ * The check in the handshake is not enough. Peers that have seen newer data would reject a node that runs on an old
+ * directory. The other peers, however, would record that node as the newest incarnation, and would later reject the
+ * correct directory.
  */
 export async function checkStaleData(options: StaleDataCheckOptions): Promise<void> {
   const { id, identity, starts, logState, endOfLog, others, own, remedies } = options;
@@ -90,9 +91,9 @@ export async function checkJoinTarget(
 }
 
 /**
- * Rejects with a {@link MembershipError} if the listed nodes belong to another cluster than the data directory. This is
- * for programs whose list may name nodes that have yet to join. An unknown name proves nothing there, so the nodes
- * themselves must be asked.
+ * Rejects with a {@link MembershipError} if the listed nodes belong to a different cluster than the data directory.
+ * This check is for programs whose list may name nodes that have not joined yet. In such a list, an unknown name proves
+ * nothing, so the nodes themselves must be asked.
  */
 export async function checkListedNodes(
   {
@@ -136,9 +137,9 @@ export async function checkRivals(
 }
 
 /**
- * Rejects with a {@link MembershipError} unless each newly listed node is running, and has no data or belongs to this
- * cluster. The check is for the only member of a cluster. Such a member accepts writes without any peer, so nodes that
- * each ran alone before would continue as separate clusters.
+ * Rejects with a {@link MembershipError} unless each newly listed node is running, and either has no data or belongs to
+ * this cluster. The check applies to a node that is the only member of its cluster. Such a member accepts writes
+ * without any peer, so without the check, nodes that each ran alone before would continue as separate clusters.
  */
 async function checkNewcomers(
   { id, identity, send }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send'>,

@@ -16,7 +16,7 @@ export interface StoredState {
   readonly hasSnapshot: boolean;
   /** Whether the log was repaired and is now empty, and there is no snapshot. */
   readonly isRepairedToNothing: boolean;
-  /** The newest configuration in log or snapshot; null where neither has one. */
+  /** The newest configuration in the log or the snapshot, or null if neither has one. */
   readonly configuration: Configuration | null;
   readonly votedFor: NodeId | null;
   /** Undefined if part of the log was lost to damage. The node knows of that loss, and fetches the entries again. */

@@ -13,7 +13,7 @@ export interface Housekeeping {
   readonly noOp: Uint8Array;
 }
 
-/** What differs between the programs that have members: the server and `startReplica`. */
+/** The traits that differ between the two programs that run members, which are the server and `startReplica`. */
 export interface ProgramTraits {
   readonly clientUrl: () => string;
   /** The feature level of the cluster. */
@@ -25,23 +25,26 @@ export interface ProgramTraits {
   /** Builds this node's report for the live page. */
   readonly report: (since: number) => unknown;
   readonly remedies: Remedies;
-  /** Whether a listed node that the cluster does not know joins it. Otherwise such a list is refused. */
+  /** Whether a listed node joins a cluster that does not know it. If false, such a list is refused. */
   readonly listAddsMembers: boolean;
-  /** Whether a log without a member record is taken for data of release 0.1.0. Otherwise it is refused. */
+  /** Whether a log without a member record is adopted as data of release 0.1.0. If false, such a log is refused. */
   readonly adoptsLegacyData: boolean;
   /**
-   * Whether the program answers reads without a leader. If so, it must know after a crash when its state is as recent
-   * as before.
+   * Whether the program answers reads without a leader. Such a program must be able to tell when, after a crash, its
+   * state is again as recent as it was before.
    */
   readonly servesLocalReads?: boolean;
   /** This node's memory for the replicated state, in bytes. Default: unknown. */
   readonly stateMemory?: number | undefined;
-  /** Why a node with this `stateMemory` cannot hold the data and is not admitted; null if it can. Default: any can. */
+  /**
+   * Returns the reason why a node with this `stateMemory` cannot hold the data and must not be admitted, or null if it
+   * can. By default, every node is admitted.
+   */
   readonly whyTooSmall?: (stateMemory: number) => string | null;
 }
 
 export interface MembershipOptions extends ProgramTraits {
-  /** Default: there is none. */
+  /** Default: the program writes no housekeeping commands. */
   readonly housekeeping?: Housekeeping | undefined;
   readonly name: string;
   readonly clusterId: string;
@@ -54,8 +57,8 @@ export interface MembershipOptions extends ProgramTraits {
   /** How the node finds or forms its cluster if it has no data. */
   readonly mode: BootstrapMode;
   /**
-   * How long a node waits, before it forms a cluster alone, for calls from peers that count it as their
-   * member.
+   * How long a node waits before it forms a cluster alone. During this time, it listens for calls from peers that count
+   * it as a member of their cluster.
    */
   readonly peerDetectionMs: number;
   /** Whether entries are synced before they are acknowledged. Otherwise a power failure looks like a rollback. */
@@ -68,7 +71,7 @@ export interface MembershipOptions extends ProgramTraits {
   /** Called when the node must stop. */
   readonly onRefused: (error: MembershipError) => void;
   readonly onRemoved: (() => void) | null;
-  /** Whether a removed node stays up, without Raft, until it may join again. Otherwise it is refused. */
+  /** Whether a removed node keeps running, without Raft, until it may join again. If false, it refuses to start. */
   readonly rejoins?: boolean;
   readonly onNewCluster?: BootstrapOptions['onNewCluster'];
 }

@@ -15,8 +15,8 @@ export interface UnstartedMemberMonitorOptions {
 const PERIOD_MS = 1000;
 
 /**
- * Runs on the leader: polls the address of each member that was added before its node started, and admits the
- * node.
+ * Runs on the leader. It polls the address of each member that was added before its node started, and admits the node
+ * once it is running.
  */
 export class UnstartedMemberMonitor {
   readonly #options: UnstartedMemberMonitorOptions;

@@ -20,7 +20,7 @@ export class Histogram {
   }
 }
 
-/** `count` bounds from `first` on, each twice the one before. */
+/** Returns `count` bounds that start at `first` and double each time. */
 export function doubling(first: number, count: number): readonly number[] {
   return Array.from({ length: count }, (_, step) => first * 2 ** step);
 }

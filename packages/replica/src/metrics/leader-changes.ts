@@ -1,6 +1,6 @@
 import type { NodeEvent } from '@seaworthy/core';
 
-/** Counts how often a member has learnt of a leader other than the last one. */
+/** Counts how often a member has learnt of a leader that differs from the previous leader. */
 export class LeaderChanges {
   count = 0;
   #leader: string | null = null;

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { add, addCounter, addGauge, MetricRegistry } from './metric-registry.ts';
 
-it('writes both text formats, with labels and help escaped', () => {
+it('the registry writes the Prometheus and OpenMetrics text formats, and escapes labels and help texts', () => {
   const registry = new MetricRegistry();
   addCounter(registry, 'puts', 'Puts\nso far', () => 3);
   addGauge(registry, 'unknown', 'Nothing yet', () => undefined);

@@ -31,7 +31,7 @@ export class MetricRegistry {
 }
 
 function formatFamily({ kind, name, help, read }: Metric, isOpenMetrics: boolean): string {
-  // In OpenMetrics the samples of a counter end in `_total`, and its family does not.
+  // In OpenMetrics, the names of a counter's samples end in `_total`, but the name of its family does not.
   const isRenamed = isOpenMetrics && kind === 'counter';
   const family = isRenamed ? name.replace(/_total$/, '') : name;
   const sample = isRenamed ? `${family}_total` : name;
@@ -58,7 +58,7 @@ function escape(text: string): string {
   return text.replaceAll('\\', '\\\\').replaceAll('\n', '\\n');
 }
 
-/** A metric with one value, left out while there is none. */
+/** Adds a gauge with a single value. It has no sample while `read` returns undefined. */
 export function addGauge(
   registry: MetricRegistry,
   name: string,

@@ -5,7 +5,7 @@ import { PreloadedLogStore } from '../node/preloaded-log-store.ts';
 /** Wraps a log store to measure its write latency and detect stalls. */
 export class TimedLogStore extends PreloadedLogStore {
   readonly #clock: Clock;
-  /** When the writes that are not durable yet were made, the oldest first; they become durable in order. */
+  /** The start times of the writes that are not durable yet, oldest first. Writes become durable in this order. */
   readonly #pending: number[] = [];
   #writes = 0;
   #waitedMs = 0;
@@ -20,12 +20,12 @@ export class TimedLogStore extends PreloadedLogStore {
     return this.#writes;
   }
 
-  /** The sum of their latencies, in milliseconds; concurrent writes each count in full. */
+  /** The total latency of the durable writes, in milliseconds. Concurrent writes each count in full. */
   get waitedMs(): number {
     return this.#waitedMs;
   }
 
-  /** For how long the oldest write has been waiting, in milliseconds; 0 if none does. */
+  /** How long the oldest pending write has been waiting, in milliseconds, or 0 if no write is pending. */
   get stalledMs(): number {
     const [oldest] = this.#pending;
     return oldest === undefined ? 0 : this.#clock.monotonicNow() - oldest;

@@ -8,7 +8,7 @@ import { DiskMonitor, withDiskReport, type Disk } from './disk-monitor.ts';
 const FINE: Disk = { isFull: false, syncMs: 2 };
 const FULL: Disk = { isFull: true, syncMs: 2 };
 
-/** A leader of three; `others` is what n2 and n3 answer when they are asked for their disks. */
+/** Sets up the leader of a cluster of three. `others` holds the disk reports with which n2 and n3 answer. */
 function lead(others: Readonly<Record<string, unknown>>) {
   const clock = new VirtualClock();
   const fake = { ...leaderStatus() };
@@ -74,7 +74,7 @@ describe('a leader', () => {
     expect(transferees).toEqual(['n3']);
   });
 
-  it('whose disk has been slow for a while hands over to one with a much faster disk', async () => {
+  it('whose disk has been slow for a while hands over to a node with a much faster disk', async () => {
     const { transferees, pass, has } = lead({
       n2: { isFull: false, syncMs: 200 },
       n3: { isFull: false, syncMs: 20 },
@@ -90,7 +90,7 @@ describe('a leader', () => {
     expect(transferees).toEqual(['n3']);
   });
 
-  it('keeps its leadership if all disks are slow, and a follower does nothing', async () => {
+  it('keeps its leadership if all disks are slow, and only a leader reacts to a bad disk', async () => {
     const slow = { isFull: false, syncMs: 300 };
     const all = lead({ n2: slow, n3: slow });
     all.has(slow);

@@ -7,7 +7,7 @@ import type { Warning } from '../util/warning.ts';
 
 /** A node's report on its disk. */
 const disk = z.object({
-  /** Whether there is no space, or no descriptor, for more of the log. */
+  /** Whether the log cannot grow, for lack of space or of file descriptors. */
   isFull: z.boolean(),
   /** Recent sync latency. */
   syncMs: z.number().min(0),
@@ -17,20 +17,23 @@ export type Disk = Readonly<z.infer<typeof disk>>;
 
 const DISK_REQUEST = 'disk';
 const CHECK_MS = 1_000;
-/** A disk counts as slow from this sync latency on. */
+/** A disk counts as slow if its sync latency is at least this high. */
 const SLOW_MS = 200;
 /** The disk of a transferee must be this many times faster. */
 const TIMES_SLOWER = 5;
 /** Consecutive checks that must find the disk slow: a single sync may take long for many reasons. */
 const SLOW_CHECKS = 5;
-/** Checks to skip before the next attempt, after a transfer and after finding no better node. */
+/**
+ * How many checks are skipped before the next attempt to transfer leadership. One number applies after a transfer, and
+ * the other after no better node was found.
+ */
 const PAUSE_CHECKS = { afterTransfer: 5, withoutTransferee: 30 };
 
 export function diskOf(storage: { readonly logStore: LogStore; syncMs?(): number }): Disk {
   return { isFull: storage.logStore.isSpaceLow?.() ?? false, syncMs: storage.syncMs?.() ?? 0 };
 }
 
-/** Adds the peer request for this node's disk report to the hooks. */
+/** Adds the handler for disk report requests to the peer hooks. */
 export function withDiskReport(
   { facts, judge, onObjection, answer }: PeerHooks,
   readDisk: () => Disk,
@@ -55,8 +58,8 @@ export interface DiskMonitorOptions {
 }
 
 /**
- * Transfers leadership to a node with a better disk when the leader's is full or slow, so that one bad disk
- * does not stall the cluster.
+ * Transfers leadership to a node with a better disk when the leader's disk is full or slow, so that one bad disk does
+ * not stall the cluster.
  */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
@@ -86,7 +89,7 @@ export class DiskMonitor {
       this.#pause = PAUSE_CHECKS.withoutTransferee;
       void this.#handOver(own);
     }
-    // No event tells a leader that its disk is full.
+    // A leader keeps polling, because no event reports that its disk has become full.
     return isLeader || this.#slowChecks > 0 || this.#pause > 0;
   }
 

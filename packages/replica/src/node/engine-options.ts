@@ -2,8 +2,8 @@ import type { NodeOptions } from '@seaworthy/core';
 import type { StorageOptions } from '@seaworthy/storage-fs';
 
 /**
- * Raft options that a server passes through unchanged. Listing a name here connects the flag of the same
- * name.
+ * The Raft options that a server passes through unchanged. Adding a name to this list connects the server's flag of the
+ * same name to the option.
  */
 export const RAFT_OPTIONS = [
   'heartbeatMs',
@@ -28,8 +28,8 @@ type RaftOptions = Pick<NodeOptions<unknown>, (typeof RAFT_OPTIONS)[number]>;
 type LogOptions = Pick<StorageOptions, (typeof LOG_OPTIONS)[number]>;
 
 /**
- * See `NodeOptions` of `@seaworthy/core` and `StorageOptions` of `@seaworthy/storage-fs`, where their
- * defaults are.
+ * These options and their defaults are documented in `NodeOptions` of `@seaworthy/core` and in `StorageOptions` of
+ * `@seaworthy/storage-fs`.
  */
 export interface EngineOptions extends RaftOptions, LogOptions {}
 

@@ -20,17 +20,20 @@ export interface OpenStorage {
    * rolled-back directory goes unnoticed.
    */
   readonly note?: Note;
-  /** Stores a replica's state before the first entry. Without it, a state machine must be in that state at each start. */
+  /**
+   * Stores the state that a replica had before the first entry. Without this note, the state machine must be in that
+   * state at each start.
+   */
   readonly initialState?: Note;
   /** Recent sync latency of the log, in milliseconds. Default: unknown. */
   syncMs?(): number;
-  /** Free and total disk space, in bytes. Default, and null: unknown. */
+  /** Returns the free and total disk space in bytes. If the method is missing or returns null, the space is unknown. */
   space?(): Promise<DiskSpace | null>;
   /** @internal A file or folder that was deleted while the storage is open; null if none was. */
   findMissing?(): Promise<string | null>;
   /** @internal Resolves once the compacted files of the log are gone, including those that were kept for reuse. */
   removeUnused?(): Promise<void>;
-  /** Reads everything again that is stored and yields what is wrong with it. */
+  /** Rereads all stored data, and yields an error for each problem that it finds. */
   scrub?(): AsyncIterable<Error>;
   close(): Promise<void>;
 }
@@ -49,8 +52,8 @@ export interface Orchestration {
 }
 
 /**
- * How long a node without data and without peers listens before it forms a cluster of its own. It waits because it may
- * be a wiped member of another cluster. A node on a random port cannot be one.
+ * How long a node without data and without peers listens for calls before it forms its own cluster. It waits because it
+ * may be a wiped member of another cluster. A node on a random port cannot be such a member, and does not wait.
  */
 export function peerDetectionMsAt(listenPeers: Address, electionTimeoutMs?: number): number {
   return listenPeers.port === 0 ? 0 : peerTimeoutsFor(electionTimeoutMs).detectionMs;

@@ -42,8 +42,8 @@ import type { Scrubber } from './scrubber.ts';
 import { startScrubber } from './start-scrubber.ts';
 
 /**
- * Enough for the longest request together with the short ones that may share its entry. Peers accept frames of up to 16
- * MiB.
+ * The maximum size of an entry. It is enough for the longest request, together with the short requests that may share
+ * its entry. Peers accept frames of up to 16 MiB.
  */
 const MAX_ENTRY_BYTES = 12 * 1_048_576;
 /** Time limits for the phases of a graceful stop, in milliseconds. */
@@ -51,7 +51,7 @@ const TRANSFER_MS = 2000;
 const BOOTSTRAP_END_MS = 2000;
 const SAVE_MARKS_MS = 2000;
 
-/** What a member knows once it has its place in a cluster, before Raft runs. */
+/** What a member knows once it belongs to a cluster, but before Raft runs. */
 export interface MemberStart {
   readonly storage: OpenStorage;
   readonly stored: StoredState;
@@ -67,7 +67,7 @@ export interface MemberProgram<Result> {
   readonly applyGate?: NodeOptions<Result>['applyGate'];
   readonly wrapSnapshot?: NodeOptions<Result>['wrapSnapshot'];
   readonly traits: ProgramTraits;
-  /** Gives the digest to store with the marks. */
+  /** Returns the digest to store together with the commit marks. */
   readonly captureDigest?: MemberRecordStore['captureDigest'];
   /** Called once the directory is open; returns the log store that the node is to use. */
   readonly openLog?: (storage: OpenStorage) => PreloadedLogStore;
@@ -141,7 +141,10 @@ export class Member<Result> {
     return this.#transport !== null && isPeerNetwork(this.#transport) ? this.#transport : null;
   }
 
-  /** Null if a custom storage or transport does not support it; the options alone then define the members. */
+  /**
+   * Null if a custom storage or transport does not support membership. In that case, the options alone define the
+   * members.
+   */
   get membership(): Membership | null {
     return this.#membership;
   }
@@ -181,7 +184,10 @@ export class Member<Result> {
     return commonLevel(this.#node, this.#transport, this.#program.traits.newestLevel);
   }
 
-  /** The highest feature level that no member has ruled out by its report. */
+  /**
+   * The highest feature level that the members may all support, assuming that members which have not reported a level
+   * support the newest level.
+   */
   get possibleLevel(): number {
     const { newestLevel } = this.#program.traits;
     return commonLevel(this.#node, this.#transport, newestLevel, newestLevel);
@@ -261,7 +267,10 @@ export class Member<Result> {
     }
   }
 
-  /** Loads the stored identity, or else bootstraps in the background: the other nodes may start much later. */
+  /**
+   * Loads the stored identity. If there is none, the bootstrap runs in the background, because the other nodes may
+   * start much later.
+   */
   async #findIdentity(ports: Ports, membership: Membership, network: PeerNetwork): Promise<void> {
     const { log, storage } = ports;
     membership.attachNetwork(network);
@@ -375,7 +384,7 @@ export class Member<Result> {
         if (event.type === 'configuration') this.#membership?.onConfiguration(event.configuration);
       },
     });
-    // `stopTasks` does not wait long for a slow start.
+    // `stopTasks` waits only briefly for a slow start, so the member may have been closed in the meantime.
     if (this.#isClosed) return await node.stop();
     this.#node = node;
     this.#membership?.attachNode(node);

@@ -6,7 +6,7 @@ import type { MembershipOptions, ProgramTraits } from '../membership/types.ts';
 import { formatAddress, isWildcard, type Address } from '../util/address.ts';
 import type { MemberOptions } from './member-options.ts';
 
-/** The members that the options name; without any, this node alone. */
+/** Returns the members that the options name. If the options name none, this node is the only member. */
 export function membersIn({ members, id, listenPeers }: MemberOptions): ReadonlyMap<NodeId, Address> {
   if (members === undefined) return new Map([[id, listenPeers]]);
   return new Map([...members].map(([name, address]) => [nodeId(name), address]));
@@ -18,7 +18,7 @@ export function isAlone({ members, discover, join }: MemberOptions): boolean {
 }
 
 /**
- * Derives the membership options from the member's. `listening` returns the actual address of the peer
+ * Derives the membership options from the member's options. `listening` returns the actual address of the peer
  * listener.
  */
 export function membershipOptions(

@@ -5,8 +5,8 @@ import { given, LOG_OPTIONS } from './engine-options.ts';
 import type { MemberOptions, OpenStorage } from './member-options.ts';
 
 /**
- * Opens the custom storage, or else the data directory. By default, damaged data are dropped only if there
- * are peers to restore them from, according to the options (`hasOthers`) or the member record.
+ * Opens the custom storage, or else the data directory. By default, damaged data are dropped only if there are peers
+ * from which they can be restored. Such peers may be known from the options (`hasOthers`) or from the member record.
  */
 export async function openDirectory(options: MemberOptions, hasOthers: boolean): Promise<OpenStorage> {
   const { openStorage: open, repair } = options;

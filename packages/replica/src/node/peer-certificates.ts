@@ -5,7 +5,7 @@ import type { Remedies } from '../util/remedies.ts';
 import type { MemberOptions } from './member-options.ts';
 import { isAlone } from './membership-options.ts';
 
-/** The certificates for other nodes; null without TLS. */
+/** Loads the certificates for connections to other nodes. Returns null if those connections do not use TLS. */
 export async function openPeerCertificates(
   options: MemberOptions,
   remedies: Remedies,

@@ -34,7 +34,8 @@ export function createPeerTransport(
     clock,
     random,
     onWarning: ({ code, message, peer }) => {
-      // Not worth a warning: members dial a missing peer before it has started, and this node does the same.
+      // This is not worth a warning. Members routinely dial a missing peer before it has started, and this node does
+      // the same.
       if (code === 'busy' && peer !== null) return membership?.onUnknownPeer(peer);
       const advice =
         code === 'timeout' ? `; if round trips to it are that slow, raise ${remedies.electionTimeout}` : '';

@@ -32,7 +32,7 @@ export class PreloadedLogStore implements LogStore {
     return this.#loaded;
   }
 
-  /** A custom store need not list the configurations among the entries that it omits. */
+  /** Adds the configurations among the omitted entries, since a custom store is not required to list them. */
   async #withConfigurations(log: StoredLog, snapshot: LogIndex): Promise<StoredLog> {
     const { base, omitted } = log;
     if (omitted === undefined || omitted.configurations !== undefined) return log;

@@ -20,7 +20,7 @@ class Disk {
     onFailure: (error) => this.log.push(`failed: ${(error as Error).message}`),
   });
 
-  /** Completed scrubs, failed scrubs, and findings of damage. */
+  /** The numbers of completed scrubs, of failed scrubs, and of damage findings. */
   get counts(): readonly number[] {
     const { finished, failed, damages } = this.scrubber;
     return [finished, failed, damages];
@@ -66,7 +66,7 @@ describe('Scrubber', () => {
     expect(disk.counts).toEqual([0, 2, 0]);
   });
 
-  it('scrubs no more once it is stopped', async () => {
+  it('stops scrubbing once it is stopped', async () => {
     const disk = new Disk();
     disk.scrubber.stop();
     expect(await disk.pass(5000)).toEqual([]);

@@ -5,7 +5,7 @@ export interface ScrubberOptions {
   readonly clock: Clock;
   /** Milliseconds from the end of one scrub to the start of the next. */
   readonly everyMs: number;
-  /** Reads everything that is stored and yields what is wrong with it. */
+  /** Reads all stored data, and yields an error for each problem that it finds. */
   readonly scrub: () => AsyncIterable<Error>;
   readonly onDamage: (error: Error) => void;
   /** Rewrites the data from memory; called after a scrub that found damage. */
@@ -41,7 +41,7 @@ export class Scrubber {
     return this.#failed;
   }
 
-  /** Findings of damage; the same damage counts once per scrub. */
+  /** The number of damage findings. Damage that persists is counted again in each scrub. */
   get damages(): number {
     return this.#damages;
   }

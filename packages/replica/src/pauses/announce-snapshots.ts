@@ -3,7 +3,7 @@ import type { Clock } from '@seaworthy/core';
 import type { StateHold } from '../machine/state-hold.ts';
 import type { PauseAnnouncer } from './pause-announcer.ts';
 
-/** A state that was captured within this time counts as small, and is assumed to stay small for a minute. */
+/** A state that was captured within this time counts as small. It is then assumed to stay small for a minute. */
 const QUICK_MS = 20;
 const STAYS_SMALL_MS = 60_000;
 

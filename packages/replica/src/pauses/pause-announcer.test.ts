@@ -6,7 +6,7 @@ import type { PeerHooks, PeerNetwork } from '../membership/peers.ts';
 import { announceSnapshots } from './announce-snapshots.ts';
 import { PauseAnnouncer } from './pause-announcer.ts';
 
-/** Member a, whose peer b answers, whose peer c is of an earlier release, and whose peer d is down. */
+/** Sets up member a with three peers: b answers, c runs an earlier release, and d is down. */
 function setUp(): { clock: VirtualClock; pauses: PauseAnnouncer; seen: string[] } {
   const clock = new VirtualClock();
   const seen: string[] = [];
@@ -28,7 +28,7 @@ function setUp(): { clock: VirtualClock; pauses: PauseAnnouncer; seen: string[] 
   return { clock, pauses, seen };
 }
 
-it('announces a pause before the work, renews it meanwhile, and ends it after the last work', async () => {
+it('a member announces a pause before its work, renews the announcement during the work, and ends it once all work is done', async () => {
   const { clock, pauses, seen } = setUp();
   const work = (ms: number): Promise<void> =>
     pauses.during(() => (seen.push('work'), new Promise((resolve) => clock.schedule(ms, resolve))));
@@ -48,7 +48,7 @@ it('a node tolerates an announced pause only from members, and only for a limite
   expect(seen).toEqual(['excuse b 5000']);
 });
 
-it('announces a snapshot unless the last one was quick and recent', async () => {
+it('a member announces a pause for a snapshot, unless its last snapshot was recent and quick', async () => {
   const { clock, pauses, seen } = setUp();
   const wrap = announceSnapshots(pauses, { released: null }, clock);
   const isAnnounced = async (afterMs: number, takesMs: number): Promise<boolean> => {

@@ -5,7 +5,10 @@ import { membersOf } from '../membership/member-reconciler.ts';
 import { isConnected, type PeerHooks, type PeerNetwork } from '../membership/peers.ts';
 import { every } from '../util/every.ts';
 
-/** How long an announcement is valid. If a member fails during its work, the others notice it up to this much later. */
+/**
+ * How long an announcement is valid. If a member fails during the announced work, the other members notice the failure
+ * up to this much later than usual.
+ */
 const PAUSE_MS = 5_000;
 const RENEW_MS = 1_000;
 /** The longest time allowed for restoring a connection that a peer closed during the pause. */
@@ -48,11 +51,14 @@ export class PauseAnnouncer {
     this.#cancelRenewal();
   }
 
-  /** Runs `work` once the connected members have answered, or have failed to. An earlier release refuses the request. */
+  /**
+   * Announces a pause, and runs `work` once the request to each connected member has succeeded or failed. A member of
+   * an earlier release refuses the request.
+   */
   async during(work: () => Promise<void>): Promise<void> {
     if (this.#works++ === 0 && this.#member !== null)
       this.#cancelRenewal = every(this.#clock, RENEW_MS, () => this.#renew());
-    // A peer may lack a connection only because of an earlier pause, so it is told too.
+    // Disconnected peers are told too, because a peer may have lost its connection merely because of an earlier pause.
     const told = this.#others().map((peer) => ({ peer, answered: this.#tell(peer, PAUSE_MS) }));
     await Promise.all(told.filter(({ peer }) => this.#isConnected(peer)).map(({ answered }) => answered));
     const start = this.#clock.monotonicNow();
@@ -63,7 +69,7 @@ export class PauseAnnouncer {
     }
   }
 
-  /** Adds the peer request for pauses to the hooks. */
+  /** Adds the handler for pause announcements to the peer hooks. */
   extend(hooks: PeerHooks): PeerHooks {
     return {
       ...hooks,

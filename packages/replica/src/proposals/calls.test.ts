@@ -9,7 +9,7 @@ const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) 
 const atLevel = (level: number): Journal => Object.assign(new Journal(), { level });
 
 describe('propose', () => {
-  it('runs thousands of calls of a follower in their order, across a change of leader', async () => {
+  it('runs thousands of calls on a follower in order, across a change of leader', async () => {
     const cluster = await TestCluster.start();
     const [leader, follower] = await cluster.byRole();
     const all = Promise.all(upTo(4_200).map((item) => follower.calls.propose(item)));
@@ -18,7 +18,7 @@ describe('propose', () => {
     expect(follower.node.status().leader).not.toBe(leader.id);
   });
 
-  it("keeps no slab of Node's buffer pool in the log for a fenced command", async () => {
+  it("does not let a fenced command keep a slab of Node's buffer pool alive in the log", async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const { calls, machine } = cluster.at(0);
     const apply = vi.spyOn(machine, 'apply');
@@ -28,7 +28,7 @@ describe('propose', () => {
     expect(data.buffer.byteLength).toBe(data.length);
   });
 
-  it('applies the command as it was at the call', async () => {
+  it('applies the command as it was at the time of the call, even if the caller changes it later', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const command = { list: [1] };
     const result = cluster.at(0).calls.propose(command);
@@ -37,7 +37,7 @@ describe('propose', () => {
     expect(await cluster.items()).toEqual([{ list: [1] }]);
   });
 
-  it('gives the first result to a retry on another member, also after many more commands', async () => {
+  it('returns the original result for a retry on another member, even after many more commands', async () => {
     const cluster = await TestCluster.start();
     const [leader, follower] = await cluster.byRole();
     await cluster.run(leader.calls.propose('first'));
@@ -66,11 +66,11 @@ describe('propose', () => {
     expect(await cluster.items()).toEqual([2]);
   });
 
-  it('opens no session before it needs one, and another when its own has expired', async () => {
+  it('opens a session only when it needs one, and opens a new session when the old one has expired', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const { calls, node } = cluster.at(0);
     expect(await cluster.items()).toEqual([]);
-    // The leader's first entry, and the format.
+    // The log holds only the leader's first entry and the entry that raises the format.
     expect(node.status().last).toBe(2);
     await cluster.run(calls.propose('a'));
     const session = await cluster.run(calls.openSession());
@@ -122,7 +122,7 @@ describe('the calls of a replica', () => {
     expect(await cluster.items()).toEqual([]);
   });
 
-  it('end before a drain does, and new ones are refused', async () => {
+  it('finish before a drain resolves if they are in flight, and are refused once the drain has begun', async () => {
     const cluster = await TestCluster.start();
     const { calls } = cluster.at(0);
     const inFlight = calls.propose(1);
@@ -151,8 +151,8 @@ describe('the calls of a replica', () => {
   });
 });
 
-describe('the level', () => {
-  it('is already reached for the first command of a new cluster', async () => {
+describe("the cluster's level", () => {
+  it('has already been raised when the first command of a new cluster runs', async () => {
     const cluster = await TestCluster.start({ levels: [2, 2, 2] });
     cluster.knowsLevels = false;
     await cluster.byRole();

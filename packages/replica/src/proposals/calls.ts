@@ -21,13 +21,16 @@ export interface CallsOptions<Machine extends AnyStateMachine> {
   readonly clock: Clock;
   /** The level that all members know. */
   readonly memberLevel: () => number;
-  /** The format that all members know. One that has not reported counts as `unreported`. */
+  /** The newest format that all members know. A member that has not reported its format counts as `unreported`. */
   readonly memberFormat: (unreported: number) => number;
-  /** What a member without a cluster waits for, beginning with a verb; null if that is unknown. */
+  /**
+   * Describes what a member without a cluster is waiting for, as a phrase that begins with a verb. Returns null if that
+   * is unknown.
+   */
   readonly waitsFor?: () => string | null;
 }
 
-/** One try of a call that may be repeated freely. It settles the call, or calls `again`. */
+/** One attempt at a call that is safe to repeat. It either settles the call, or calls `again` to be retried. */
 type Attempt = (node: CallNode, call: Call, again: () => void) => void;
 
 /**
@@ -147,7 +150,10 @@ export class Calls<Machine extends AnyStateMachine> {
     return this.#pending.drain(new ReplicaError('stopped', 'this replica is stopping'), limitMs);
   }
 
-  /** Ends all calls, with `outcome_unknown` where a command may still run. `cause` is the failure that ends the replica, if any. */
+  /**
+   * Ends all calls. A call whose command may still run fails with `outcome_unknown`. `cause` is the failure that ends
+   * the replica, if any.
+   */
   close(cause?: unknown): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -175,7 +181,7 @@ export class Calls<Machine extends AnyStateMachine> {
     return this.#gate?.isCurrent(-Infinity) !== true;
   }
 
-  /** Starts the leader's monitors on `node`, or stops them. */
+  /** Starts the leader's monitors on `node`, or stops them if `node` is null. */
   #lead(node: CallNode | null): void {
     for (const monitor of this.#monitors) {
       if (node === null) monitor.stop();

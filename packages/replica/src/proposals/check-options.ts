@@ -6,7 +6,10 @@ import type { CallOptions, Proposed, ProposeOptions } from './types.ts';
 const CALL_OPTIONS = ['timeoutMs', 'signal'];
 const PROPOSE_OPTIONS = [...CALL_OPTIONS, 'session', 'sequence', 'acknowledged', 'level'];
 
-/** Throws `invalid_argument` unless `options` are what `method` takes, as not every caller uses TypeScript. */
+/**
+ * Throws `invalid_argument` unless `options` are valid for `method`. The check is needed because not every caller uses
+ * TypeScript.
+ */
 export function checkCallOptions(method: string, options: unknown, known = CALL_OPTIONS): CallOptions {
   if (options === undefined) return {};
   if (typeof options === 'function')
@@ -53,7 +56,7 @@ export function checkProposeOptions(
   return { options, id: { session, sequence }, acknowledged, level };
 }
 
-/** Throws `invalid_argument` unless `closeSession` can take `session`. */
+/** Throws `invalid_argument` unless `session` is a valid argument for `closeSession`. */
 export function checkSession(session: unknown): void {
   if (!isSessionId(session))
     throw invalid(`closeSession() takes a number from openSession(); got ${describe(session)}`);

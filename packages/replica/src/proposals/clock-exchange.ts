@@ -6,13 +6,16 @@ import { MAX_LEAD_MS, type Stamp } from '../machine/log-clock.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';
 import type { CallNode } from './types.ts';
 
-/** A member that proposes asks for the others' clocks this often, without waiting for them. */
+/**
+ * While a member is proposing commands, it asks for the other members' clocks at this interval. Its commands do not
+ * wait for the answers.
+ */
 const REFRESH_MS = MAX_LEAD_MS / 2;
-/** Commands wait for the others' clocks if the last reading is older than this. */
+/** If the last reading of the other members' clocks is older than this, commands wait for a new reading. */
 const VALID_MS = MAX_LEAD_MS * 0.75;
 /**
- * A wall clock that differs from the other members' clocks by more than this is not used. A clock that was ahead by
- * less can stall the log's time for up to this long.
+ * A member does not use its wall clock if that clock differs from the other members' clocks by more than this. A clock
+ * that is ahead by less than this is used, and can make the log's time stand still for up to this long afterwards.
  */
 const TOLERANCE_MS = 1_000;
 /**
@@ -23,8 +26,8 @@ const REPEAT_MS = 250;
 const MAX_REQUESTS = 8;
 
 /**
- * Stamps this member's commands, and has another member confirm the time through the log, as `LogClock` requires. A cluster
- * without commands exchanges nothing.
+ * Provides the time stamps for this member's commands, and gets another member to confirm the time through the log, as
+ * `LogClock` requires. While there are no commands, nothing is exchanged.
  */
 export class ClockExchange {
   readonly #node: CallNode;
@@ -32,9 +35,12 @@ export class ClockExchange {
   readonly #clock: Clock;
   readonly #member: number;
   readonly #onConfirmed: () => void;
-  /** Requests up to here are replayed, and need no answer. */
+  /** The last index of the log at the start. Requests up to this index are being replayed, and need no answer. */
   readonly #lastAtStart: number;
-  /** The highest clock of the others minus the local monotonic time; Infinity if none is known. */
+  /**
+   * The highest clock among the other members, minus the local monotonic time. It is Infinity if no other clock is
+   * known.
+   */
   #offset = Infinity;
   /**
    * The offset of each member that has answered. It is computed from the time at which the answer was applied, so that
@@ -68,7 +74,7 @@ export class ClockExchange {
     machine.onClock = (index, stamp, isRequest) => this.#applied(index, stamp, isRequest);
   }
 
-  /** The stamp for commands that are sent now; null while they must wait. */
+  /** Returns the stamp for commands that are sent now, or null if they must wait. */
   stamp(): Stamp | null {
     const { voters, id } = this.#node.status();
     this.#isAlone = voters.length === 1 && voters[0] === id;
@@ -79,7 +85,8 @@ export class ClockExchange {
     const wall = this.#clock.wallNow();
     const others = now + this.#offset;
     if (wall <= others + TOLERANCE_MS) return this.#stampOf(this.#atLeastOthers(wall, now));
-    // Either clock may be the wrong one, so a third gets a moment to answer.
+    // This clock is ahead of the other member's clock, and either of them may be wrong. Wait briefly for a third member
+    // to answer.
     return now < this.#nextRequestAt && this.#leastOffsets.size < 2 ? null : this.#stampOf(others);
   }
 
@@ -114,7 +121,8 @@ export class ClockExchange {
       this.#leastOffsets.set(member, time - now);
       this.#onConfirmed();
     } else {
-      // A later answer corrects a first one from a clock that is behind. It may answer another member's request.
+      // If the first answer came from a clock that is behind, a later answer corrects it. The later answer may be a
+      // reply to another member's request.
       this.#offset = Math.max(this.#offset, time - now);
       this.#leastOffsets.set(member, time - now);
     }

@@ -15,7 +15,7 @@ import { Calls } from './calls.ts';
 
 export const EPOCH = Date.UTC(2030, 0, 1);
 
-/** Lists its commands, and answers with their number and the context. */
+/** Records its commands, and answers each with the number of commands so far and the apply context. */
 export class Journal {
   level = 1;
   items: unknown[] = [];
@@ -43,14 +43,14 @@ export interface TestMember {
   readonly events: NodeEvent[];
 }
 
-/** Nodes with their calls, over memory and virtual time. */
+/** A cluster of nodes, each with its `Calls`, on an in-memory network and in virtual time. */
 export class TestCluster {
   readonly clock = new VirtualClock();
   readonly hub = new MemoryHub(this.clock);
   readonly members: TestMember[] = [];
-  /** What is added to the wall clock of each member. */
+  /** The offset that is added to each member's wall clock. */
   readonly skews = [0, 0, 0];
-  /** Whether the leader has heard the levels of the others. */
+  /** Whether the leader has learnt the levels of the other members. */
   knowsLevels = true;
   /** The format that all members know. */
   format = NEWEST_FORMAT;
@@ -118,7 +118,7 @@ export class TestCluster {
     this.members[at] = { id, calls, machine, node, log, snapshots, events };
   }
 
-  /** Moves time until `promise` has settled. */
+  /** Advances the time until `promise` has settled. */
   async run<Value>(promise: Promise<Value>): Promise<Value> {
     let isSettled = false;
     const settled = (): void => void (isSettled = true);
@@ -137,7 +137,7 @@ export class TestCluster {
     await this.run(new Promise<void>((resolve) => this.clock.schedule(ms, resolve)));
   }
 
-  /** The members once there is a leader, which comes first. */
+  /** Waits for a leader, and returns the members with the leader first. */
   async byRole(): Promise<[TestMember, TestMember, TestMember]> {
     await this.run(Promise.all(this.members.map(({ calls }) => calls.ready())));
     const rank = ({ node }: TestMember): number => Number(node.status().role !== 'leader');

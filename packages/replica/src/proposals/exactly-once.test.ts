@@ -6,15 +6,15 @@ import { ReplicaError, type ProposalId } from '../errors.ts';
 import { TestCluster } from './cluster.test.support.ts';
 
 interface Proposed {
-  /** Its place among all commands, if it was acknowledged. */
+  /** The command's position among all commands, if it was acknowledged. */
   count?: number;
   retry?: ProposalId | undefined;
-  /** The process that got it, if that acknowledged it at the first call. */
+  /** The member to which the command was proposed, if the first call succeeded. */
   through?: object;
 }
 
 it.each(Array.from({ length: share(10) }, (_, at) => at + 1))(
-  'runs each command once and in order under leader changes, restarts and snapshots, seed %i',
+  'the cluster runs each command once and in order despite leader changes, restarts and snapshots (seed %i)',
   async (seed) => {
     const random = new SeededRandom(seed);
     const cluster = await TestCluster.start({ seed });

@@ -2,12 +2,12 @@ import type { Clock } from '@seaworthy/core';
 
 import type { CallNode } from './types.ts';
 
-/** A leader gets this long to raise the level before a command is refused for it. */
+/** The time that a leader gets to raise the level before commands that need the higher level are refused. */
 const GRACE_MS = 2_000;
 
 /**
- * Decides when to refuse a command that needs a higher level than this member has applied. A lagging member or a new
- * leader must not be mistaken for a member on an old release.
+ * Decides when to refuse a command that needs a higher level than this member has applied. The level may be low merely
+ * because this member lags or the leader is new, and that must not be mistaken for a member that runs an old release.
  */
 export class LevelGate {
   readonly #node: CallNode;

@@ -9,7 +9,7 @@ const DEFAULT_TIMEOUT_MS = 10_000;
 const MAX_CALLS = 100_000;
 const MAX_BYTES = 64 * 1024 * 1024;
 
-/** A call whose caller waits. Only the first `resolve` or `reject` counts. */
+/** A call whose caller is waiting. Only the first `resolve` or `reject` has an effect. */
 export interface Call {
   isDone: boolean;
   resolve(value: unknown): void;
@@ -23,13 +23,13 @@ export class PendingCalls {
   readonly #clock: Clock;
   readonly #whyWaiting: () => string;
   readonly #calls = new Set<Call>();
-  /** One listener for each signal: Node warns of more than ten. */
+  /** All calls with the same signal share one listener, because Node warns if a signal has more than ten listeners. */
   readonly #signals = new Map<AbortSignal, { readonly calls: Set<Call>; readonly listener: () => void }>();
   #bytes = 0;
   #refusal: ReplicaError | null = null;
   #onIdle: (() => void)[] = [];
 
-  /** `whyWaiting` completes the message of a timeout. */
+  /** `whyWaiting` supplies the reason that is added to the message of a timeout. */
   constructor(clock: Clock, whyWaiting: () => string) {
     this.#clock = clock;
     this.#whyWaiting = whyWaiting;
@@ -56,7 +56,7 @@ export class PendingCalls {
         reject: (error) => end(reject, error),
         onInterrupt: null,
       };
-      // A wait that is longer than any timer has no deadline.
+      // If the timeout is longer than a timer can wait, the call gets no deadline.
       const cancel = timeoutMs > MAX_TIMER_MS ? null : this.#deadline(call, timeoutMs);
       if (signal !== undefined) this.#watch(signal, call);
       this.#calls.add(call);
@@ -65,7 +65,7 @@ export class PendingCalls {
     });
   }
 
-  /** Refuses new calls with `refusal`, and resolves once none waits, or after `limitMs`. */
+  /** Refuses new calls with `refusal`. Resolves once no call is waiting, or after `limitMs`. */
   drain(refusal: ReplicaError, limitMs: number): Promise<void> {
     this.#refusal ??= refusal;
     if (this.#calls.size === 0) return Promise.resolve();

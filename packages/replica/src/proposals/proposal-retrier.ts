@@ -11,7 +11,7 @@ import { LevelGate } from './level-gate.ts';
 import type { Call } from './pending-calls.ts';
 import { MAX_BACKOFF_MS, RETRY_MS, type CallNode, type Proposed } from './types.ts';
 
-/** The limits on the proposals in flight: their number, and roughly their bytes. The others wait. */
+/** The limits on the number and the approximate total size of the proposals in flight. Further proposals wait. */
 const MAX_ACTIVE = 4_096;
 const MAX_ACTIVE_BYTES = 8 * 1024 * 1024;
 
@@ -31,28 +31,28 @@ interface Proposal {
   readonly calledAt: number;
   /** Runs right before the node accepts an attempt, and can keep the attempt out of the log by throwing. */
   readonly fence: (() => void) | undefined;
-  /** Whether the caller gave the id. */
+  /** Whether the caller supplied the id. */
   readonly isNamed: boolean;
   id: ProposalId | null;
-  /** Whether the node has an attempt that it has not answered. */
+  /** Whether an attempt has been passed to the node and has no outcome yet. */
   isSent: boolean;
   /** Whether an earlier attempt may have run, or may still run. */
   isInDoubt: boolean;
-  /** Whether an attempt reached the log before its predecessor. */
+  /** Whether an attempt reached the log before the proposal that must precede it. */
   hasOvertaken: boolean;
   /**
-   * The backoff after the last attempt for which the sessions had no room, and the time at which it ends; 0 if there
-   * was no such attempt.
+   * The backoff after the last attempt that was refused because the sessions were at their limit, and the time at which
+   * the backoff ends. Both are 0 if there was no such attempt.
    */
   backoffMs: number;
   notBefore: number;
 }
 
-/** The session that a replica uses for proposals to which the caller gave no id. */
+/** The session that a replica uses for proposals whose caller supplied no id. */
 interface OwnSession {
   readonly id: number;
   next: number;
-  /** The lowest sequence number that a caller got as `retry`. Its answer must stay. */
+  /** The lowest sequence number that was handed to a caller as `retry`. The cluster must keep the answer for it. */
   kept: number;
   /** Whether the cluster has forgotten the session. */
   isExpired: boolean;
@@ -61,7 +61,7 @@ interface OwnSession {
 /**
  * Retries each proposal until it is answered, and uses sessions to run it exactly once (thesis §6.3). Proposals without
  * an id from the caller run in the order of the calls. Each of them names its predecessor, and is sent again if it
- * reached the log first.
+ * reached the log before that predecessor.
  */
 export class ProposalRetrier {
   readonly #options: ProposalRetrierOptions;
@@ -75,16 +75,19 @@ export class ProposalRetrier {
   #isOpening = false;
   #isDue = false;
   #throttledAt = -Infinity;
-  /** Set while nothing is sent, after a refusal. */
+  /** Set while sending is paused after a refusal. */
   #cancelPause: Cancel | null = null;
-  /** Set while proposals wait for the time, for the level, or for room in the sessions. */
+  /**
+   * Set while proposals are waiting for a confirmed time, for the level, or for the sessions to drop below their
+   * limits.
+   */
   #cancelPoll: Cancel | null = null;
 
   constructor(options: ProposalRetrierOptions) {
     this.#options = options;
   }
 
-  /** Whether a proposal waits for room in the sessions, or did so a moment ago. */
+  /** Whether a proposal is waiting because the sessions are at their limits, or was waiting a moment ago. */
   get isThrottled(): boolean {
     return this.#options.clock.monotonicNow() - this.#throttledAt < 2 * MAX_BACKOFF_MS;
   }
@@ -105,7 +108,8 @@ export class ProposalRetrier {
   add(call: Call, payload: Uint8Array, { id, level, acknowledged }: Proposed, fence?: () => void): void {
     const calledAt = this.#options.clock.monotonicNow();
     const isNamed = id !== null;
-    // The caller's id may have been tried before, on any member.
+    // A proposal with an id from the caller starts out in doubt, because that id may have been tried before, on any
+    // member.
     const proposal = {
       call,
       payload,
@@ -174,8 +178,8 @@ export class ProposalRetrier {
       if (session !== null) proposal.id ??= { session: session.id, sequence: session.next++ };
       if (proposal.id === null) continue;
       floor = Math.min(floor, proposal.id.sequence);
-      // The attempt of an earlier proposal may be lost. Until the node reports that, this proposal would only overtake
-      // it again.
+      // The attempt of an earlier proposal may have been lost. Until the node reports the loss, resending this proposal
+      // would only overtake the earlier proposal again.
       if (proposal.hasOvertaken && isEarlierSent && !proposal.isSent) return;
       if (proposal.isSent) isEarlierSent = true;
       else this.#attempt(link.node, proposal, { stamp, floor, after });
@@ -198,8 +202,8 @@ export class ProposalRetrier {
   }
 
   /**
-   * Catches up with the log first. A state machine of the wrong kind (JSON or binary) must fail on the existing entries
-   * before it adds its own, which would stop all other members.
+   * Catches up with the log before the first proposal. A state machine of the wrong kind (JSON or binary) must fail on
+   * the existing entries before it adds entries of its own, which would stop all other members.
    */
   #catchUp(node: CallNode): void {
     if (this.#log === 'reading') return;
@@ -227,9 +231,9 @@ export class ProposalRetrier {
   }
 
   /**
-   * The session for proposals that have no id yet. A session that keeps an answer for a `retry` keeps all later answers
-   * too, so it is replaced after a while. The next session is opened only once the proposals of the old one have ended,
-   * which preserves their order.
+   * Returns the session for proposals that have no id yet. A session that keeps an answer for a `retry` also keeps all
+   * later answers, so such a session is replaced after a while. The next session is opened only once the proposals of
+   * the old session have ended, which preserves the order of the proposals.
    */
   #usableSession(node: CallNode): OwnSession | null {
     const session = this.#session;
@@ -259,7 +263,8 @@ export class ProposalRetrier {
     proposal.isSent = true;
     const entry = encodeEntry(kind, { type: 'command', stamp, session, sequence, floor, after, payload });
     node.propose(
-      // The node does not copy a fenced entry, which would then keep a slab of the buffer pool alive in the log.
+      // The node does not copy a fenced entry. Copy it here, or it would keep a slab of the buffer pool alive in the
+      // log.
       proposal.fence === undefined ? entry : owned(entry),
       (outcome) => this.#settle(proposal, outcome),
       proposal.fence,

@@ -4,7 +4,7 @@ import { IDLE_MS, MAX_SESSIONS } from '../machine/limits.ts';
 import { Journal, TestCluster, type TestMember } from './cluster.test.support.ts';
 
 const PADDING = 'x'.repeat(100_000);
-/** Enough large answers to exceed the limit, at the check that follows them. */
+/** Enough large answers that the next check finds the memory limit exceeded. */
 const MANY = 600;
 
 /** Answers the command `large` with 100 kB. */
@@ -26,7 +26,7 @@ function times<Value>(count: number, call: (sequence: number) => Promise<Value>)
 }
 
 describe('a client with a session', () => {
-  it('frees the answers that it acknowledges, and no others', async () => {
+  it('frees exactly the answers that it has acknowledged', async () => {
     const { cluster, calls } = await start();
     const session = await cluster.run(calls.openSession());
     const [, second] = await cluster.run(times(2, (sequence) => calls.propose('a', { session, sequence })));
@@ -41,7 +41,7 @@ describe('a client with a session', () => {
     await expect(calls.propose('c', { acknowledged: 1 })).rejects.toThrow('session must be');
   });
 
-  it('can close the session on any member, once all members support that', async () => {
+  it('can close the session on any member, once all members support closing sessions', async () => {
     const cluster = await TestCluster.start({ format: 1 });
     const [{ calls }, other] = [cluster.at(0), cluster.at(1)];
     const session = await cluster.run(calls.openSession());

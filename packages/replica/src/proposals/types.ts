@@ -3,7 +3,7 @@ import type { RaftNode } from '@seaworthy/core';
 import type { ProposalId } from '../errors.ts';
 import type { Outcome } from '../machine/replicated-machine.ts';
 
-/** Bounds the wait of a call. */
+/** Options that limit how long a call waits. */
 export interface CallOptions {
   /** Default 10,000. `Infinity` waits until the replica stops. */
   readonly timeoutMs?: number;
@@ -11,17 +11,20 @@ export interface CallOptions {
 }
 
 /**
- * Without `session` and `sequence`, the replica gives the proposal an id itself. An `outcome_unknown` error has that id
- * as `retry`.
+ * Without `session` and `sequence`, the replica assigns an id to the proposal itself. An `outcome_unknown` error
+ * carries that id in its `retry` field.
  */
 export interface ProposeOptions extends CallOptions, Partial<ProposalId> {
-  /** With `session`: the client has the answers up to this sequence number, so the cluster may forget them. Default 0. */
+  /**
+   * Used with `session`. The client has received the answers up to this sequence number, so the cluster may forget
+   * them. Default 0.
+   */
   readonly acknowledged?: number;
-  /** The level that the command needs. It is refused until the cluster has reached it. Default 1. */
+  /** The level that the command needs. The command is refused until the cluster has reached this level. Default 1. */
   readonly level?: number;
 }
 
-/** The options of `propose`, checked. */
+/** The validated options of `propose`. */
 export interface Proposed {
   /** Null if the replica should choose the id. */
   readonly id: ProposalId | null;
@@ -29,10 +32,12 @@ export interface Proposed {
   readonly level: number;
 }
 
-/** What the calls need of the node, which must forward proposals. */
+/** The methods of the node that the calls use. The node must be configured to forward proposals. */
 export type CallNode = Pick<RaftNode<Outcome>, 'propose' | 'read' | 'status' | 'subscribe'>;
 
 /** Delay before the node is asked again after it has refused. */
 export const RETRY_MS = 25;
-/** The longest delay before proposing an entry again for which the sessions had no room. */
+/**
+ * The maximum delay before an entry is proposed again after it was refused because the sessions were at their limits.
+ */
 export const MAX_BACKOFF_MS = 400;

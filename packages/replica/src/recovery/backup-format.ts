@@ -24,7 +24,7 @@ export interface BackupHeader {
 
 const headerSchema: z.ZodType<BackupHeader> = z.object({ index: z.int().min(0) });
 
-/** A backup whose header is read. */
+/** A backup whose header has been read. */
 export interface OpenBackup {
   readonly header: BackupHeader;
   /** Throws `invalid_backup` if the backup is damaged. That may become clear only after the last chunk. */
@@ -44,8 +44,8 @@ export async function* encodeBackup(
     frame.set(data, FRAME_HEADER_BYTES);
     return frame;
   };
-  // Hold back the start of the backup until the first chunk is read. The snapshot is then open, and stays readable if
-  // it is pruned, however slow the reader is.
+  // Hold back the start of the backup until the first chunk has been read. From then on the snapshot is open, so it
+  // stays readable for a slow reader even if it is pruned.
   let start: Buffer | null = Buffer.concat([
     Buffer.from(FIRST_LINE),
     frameOf(Buffer.from(JSON.stringify(header))),
@@ -99,7 +99,7 @@ async function* framesOf(reader: ByteReader): AsyncGenerator<Buffer, void, undef
   if ((await reader.read(1)).length > 0) throw invalid('the backup has extra data after its end');
 }
 
-/** Covers the length at the start of `frame`, and the data. */
+/** Computes the checksum over the length field at the start of `frame` and over the data. */
 function checksumOf(frame: Buffer, data: Uint8Array, before: number): number {
   const ofLength = crc32(frame.subarray(0, 4), before);
   // zlib returns 0 for an empty buffer that has no backing memory.
@@ -123,7 +123,7 @@ class ByteReader {
     this.#chunks = chunks;
   }
 
-  /** A copy of the next bytes; fewer only at the end. */
+  /** Returns a copy of the next `length` bytes. It is shorter only at the end of the input. */
   async read(length: number): Promise<Buffer> {
     const bytes = Buffer.allocUnsafe(length);
     let filled = 0;

@@ -12,11 +12,16 @@ export interface Founder {
   readonly member: NodeId;
   /** Names that the configured list of members may still contain. */
   readonly names: readonly string[];
-  /** The id of the lost cluster, whose other survivors may then find out that they are not needed. */
+  /**
+   * The id of the lost cluster. It lets the other survivors of that cluster find out that they are no longer needed.
+   */
   readonly predecessor?: string | undefined;
 }
 
-/** A survivor as the founder of a new cluster. `otherNames` adds to the names that its data know. */
+/**
+ * Makes a survivor the founder of a new cluster. `otherNames` is added to the member names that are known from the
+ * survivor's data.
+ */
 export function founderOf(
   { name, member, members, place, identity, isHalfDone }: Survivor,
   otherNames: Iterable<string>,
@@ -29,10 +34,13 @@ export function founderOf(
 }
 
 /**
- * Gives the founder a new member id in a new cluster, whose first configuration the caller then stores at `since`.
- * After a crash between the two, the old cluster rejects the node as foreign, and the node cannot act alone because its
- * log does not make it a voter. In the opposite order, a member of the old cluster would hold an entry whose index and
- * term its peers may have used for a different entry, which breaks Raft's Log Matching property.
+ * Gives the founder a new member id in a new cluster. The caller then stores the new cluster's first configuration at
+ * the index `since`.
+ *
+ * The order of these two steps matters. After a crash between them, the old cluster rejects the node as foreign, and
+ * the node cannot act alone because its log does not make it a voter. In the opposite order, a crash would leave a
+ * member of the old cluster with an entry whose index and term its peers may have used for a different entry. That
+ * would break Raft's Log Matching property.
  */
 export async function recordFounder(
   note: Note,

@@ -17,11 +17,14 @@ export interface KeptLog {
   readonly entries: readonly Entry[];
   /** The last position in the snapshot or the entries. */
   readonly kept: LogPosition;
-  /** A term above any in which entries were lost to damage, so that the node does not wait for peers to repair them. */
+  /**
+   * A term that is higher than any term in which entries were lost to damage. In this term, the node does not wait for
+   * peers to repair those entries.
+   */
   readonly nextTerm: Term;
 }
 
-/** Loads the log of a node that has no peer left, with all that can be saved of a damaged one. */
+/** Loads the log of a node that has no peer left. If the log is damaged, it keeps everything that can be salvaged. */
 export async function keepLog({ logStore, snapshotStore }: Storage): Promise<KeptLog> {
   const snapshot = await snapshotStore.latest();
   const loaded = await logStore.load(snapshot?.index ?? logIndex(0));
@@ -53,8 +56,8 @@ function holds({ base, omitted, entries }: StoredLog, { index, term: ofTerm }: S
 }
 
 /**
- * The entries salvaged from beyond the damage that continue the log without a gap. They equal the original entries (see
- * `salvaged` in core).
+ * Returns the entries that were salvaged from beyond the damage and that continue the log without a gap. They are equal
+ * to the original entries (see `salvaged` in core).
  */
 function savedBehind(stored: StoredLog): readonly Entry[] {
   const { salvaged = [] } = stored;

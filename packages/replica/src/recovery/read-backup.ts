@@ -13,7 +13,7 @@ export async function* readBackup(
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const meta = await store.latest();
-  // The store sets a damaged snapshot aside, and offers the one before.
+  // If the newest snapshot is damaged, the store sets it aside and offers the previous snapshot, which may be too old.
   if (meta === null || meta.index < applied)
     throw new ReplicaError('snapshot_failed', 'the snapshot for the backup is damaged; check the disk');
   for await (const chunk of encodeBackup({ index: meta.index }, store.read(meta))) {

@@ -34,8 +34,9 @@ export async function inspectDirectory(options: DirectoryOptions): Promise<Survi
 }
 
 /**
- * Makes the member the only voter of a new cluster, with all that its log holds. Resolves with the directory as it was
- * before. The machine is made only once the directory is locked, since a running member may use the same files.
+ * Makes the member the only voter of a new cluster, which keeps everything in the member's log. Resolves with a
+ * description of the directory as it was before. The state machine is created only once the directory is locked, since
+ * a running member may be using the same files.
  */
 export async function recoverDirectory(
   makeMachine: () => ReplicatedMachine,
@@ -54,7 +55,7 @@ export async function recoverDirectory(
     await replay(machine, storage, log, await committedIn(storage));
     const founder = founderOf(survivor, options.members?.keys() ?? []);
     const meta = await succeed(storage, { founder, log, index }, chunksOf(machine.snapshot()), options);
-    // The old log may be the last copy of the data.
+    // Verify the snapshot before dropping the old log, which may be the last copy of the data.
     await verifySnapshot(() => machine, storage, meta, options).catch((cause: unknown) => {
       throw cause instanceof StorageError ? cause : cannotRestoreOwn(cause);
     });
@@ -82,11 +83,15 @@ async function replay(
   const commands = entries.filter(({ kind }) => kind === 'command');
   for (let at = 0; at < commands.length; at += REPLAY_ENTRIES)
     machine.apply(commands.slice(at, at + REPLAY_ENTRIES));
-  // The lost majority may have given the indexes of later entries to other commands, so no retry must get their results.
+  // Entries after `committed` may never have been committed, and the lost majority may have used their indexes for
+  // other commands. End their sessions, so that no retry gets their results.
   machine.endSessionsOf(commands.filter(({ index }) => index > committed));
 }
 
-/** A state machine that keeps its state on disk has applied the log before. Earlier releases stored no initial state. */
+/**
+ * Restores the stored initial state, because a state machine that keeps its state on disk has already applied the log.
+ * Directories of earlier releases have no stored initial state.
+ */
 async function resetToInitialState(machine: ReplicatedMachine, { initialState }: Storage): Promise<void> {
   const bytes = await initialState?.read().catch((cause: unknown) => {
     if (!(cause instanceof StorageError) || cause.code !== 'corrupt_note') throw cause;

@@ -64,7 +64,10 @@ async function bytesOf(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
   return Buffer.concat(parts);
 }
 
-/** A stopped member that has sold to x and y, and its backup from between the two. */
+/**
+ * Returns the disk of a stopped member that has sold tickets to x and then y, and a backup that was taken between the
+ * two sales.
+ */
 async function stoppedMember(): Promise<{ disk: SimulatedFileSystem; backup: Buffer; index: number }> {
   const disk = new SimulatedFileSystem();
   const replica = await start(optionsOn(disk));
@@ -75,7 +78,7 @@ async function stoppedMember(): Promise<{ disk: SimulatedFileSystem; backup: Buf
   return { disk, backup, index };
 }
 
-/** Starts a member alone, sells to z, and stops it. */
+/** Starts a member alone, sells a ticket to z, and stops the member. */
 async function sellOn(disk: SimulatedFileSystem): Promise<{ buyers: string[]; index: number; time: number }> {
   const replica = await start(optionsOn(disk));
   const { index, time } = await replica.propose('z', PATIENT);
@@ -98,7 +101,7 @@ async function untilThreeVoters(replica: Replica<Tickets>): Promise<void> {
   });
 }
 
-it('makes no second state machine for the directory of a running member, whose files it could destroy', async () => {
+it('neither startReplica nor recoverReplica creates a state machine for a directory in use, where it could destroy files', async () => {
   let made = 0;
   const options = optionsOn(new SimulatedFileSystem(), { stateMachine: () => (made++, new Tickets()) });
   await (await start(options)).propose('x', PATIENT);
@@ -108,7 +111,7 @@ it('makes no second state machine for the directory of a running member, whose f
 });
 
 describe('a restored cluster', () => {
-  it('reuses no index, term or session id, also when the backup is restored twice', async () => {
+  it('reuses no index, term or session id, even if the backup is restored twice', async () => {
     const cluster = await threeAddresses();
     const startAll = (disk: SimulatedFileSystem): Promise<Replica<Tickets>[]> =>
       Promise.all(Object.keys(cluster).map((id) => start(optionsOn(disk, { id, cluster }))));
@@ -143,7 +146,7 @@ describe('a restored cluster', () => {
     }
   });
 
-  it('starts on one member at most if the backup was restored on all', async () => {
+  it('starts on at most one member if the backup was restored on every member', async () => {
     const { backup } = await stoppedMember();
     const [cluster, disk] = [await threeAddresses(), new SimulatedFileSystem()];
     const all = Object.keys(cluster).map((id) => optionsOn(disk, { id, cluster }));
@@ -154,7 +157,7 @@ describe('a restored cluster', () => {
     for (const refusal of refusals) expect(refusal).toContain('different cluster');
   });
 
-  it('continues with one member if the backup was restored on all, and they meet only after their starts', async () => {
+  it('continues on only one member if the backup was restored on every member, and the members meet only after starting', async () => {
     const { backup } = await stoppedMember();
     const [cluster, real, disk] = [await threeAddresses(), await threeAddresses(), new SimulatedFileSystem()];
     const failures = new Map<string, string>();
@@ -275,14 +278,14 @@ describe('a cluster that begins empty', () => {
 });
 
 describe('a recovered cluster', () => {
-  it('gives a retry its answer only if the command is known to be committed', async () => {
+  it('answers a retry only if the command is known to have been committed', async () => {
     const disk = new SimulatedFileSystem();
     const old = await start(optionsOn(disk));
     const sure = { ...PATIENT, session: await old.openSession(PATIENT), sequence: 1 };
     const doubtful = { ...PATIENT, session: await old.openSession(PATIENT), sequence: 1 };
     const answer = await old.propose('x', sure);
     await old.stop();
-    // A member that is killed has not noted that its last entries were committed.
+    // Simulate a killed member, whose record does not yet show that its last entries were committed.
     const note = disk.contents('/a/note');
     const again = await start(optionsOn(disk));
     await again.propose('y', doubtful);

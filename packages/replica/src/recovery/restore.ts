@@ -15,8 +15,8 @@ import type { DirectoryOptions } from './types.ts';
 type MakeMachine = (() => ReplicatedMachine) | null;
 
 /**
- * Turns a directory without data into the only member of a new cluster that has the state of the backup. With
- * `makeMachine`, the backup is kept only if such a machine can restore it.
+ * Turns a directory without data into the only member of a new cluster that has the state of the backup. If
+ * `makeMachine` is given, the backup is kept only if a machine from that function can restore it.
  */
 export async function restoreDirectory(
   backup: AsyncIterable<unknown>,
@@ -42,7 +42,7 @@ async function restore(
   await assertNoData(directory, options);
   const storage = await openFiles(options, false);
   try {
-    // Before the lock was taken, a replica could have stored data.
+    // Check again, because a replica could have stored data before the lock was taken.
     await assertNoData(directory, options);
     try {
       const founder = { name: id, member: id, names: [...(members?.keys() ?? [id])] };

@@ -10,14 +10,15 @@ import type { KeptLog } from './keep-log.ts';
 import type { DirectoryOptions } from './types.ts';
 
 /*
- * The numbers that a replica issues, `context.index` and session ids, are indexes of its log. To avoid reusing them,
- * the log of a restored or recovered cluster begins at the floor (see util/floor.ts), with a snapshot of the old state.
- * That snapshot also holds the new configuration, so the new cluster exists as soon as the snapshot is stored.
+ * The numbers that a replica issues, which are `context.index` and the session ids, are indexes of its log. To avoid
+ * reusing them, the log of a restored or recovered cluster begins at a high index that is derived from the clock (see
+ * util/floor.ts). The log starts with a snapshot of the old state. That snapshot also holds the new configuration, so
+ * the new cluster exists as soon as the snapshot is stored.
  */
 
 /**
- * Terms are fencing tokens too, so they also jump ahead. They grow by 100 per second of the clock, which stays below
- * the limit of 2^40 that peers accept.
+ * Terms are fencing tokens too, so they also jump ahead. The new term grows by 100 for each second on the clock, which
+ * keeps it below the limit of 2^40 that peers accept.
  */
 const INDEXES_PER_TERM = 1_000;
 
@@ -25,7 +26,10 @@ const AHEAD_OF_CLOCK =
   'the new indexes are ahead of the clock, because the clock of this machine is behind, or the cluster has used more than 100,000 indexes a second. ' +
   'Until the clock has caught up, another restore or recovery of these data may repeat indexes, terms and session ids';
 
-/** The index at which the log of a new cluster begins, for data that reach `highest`. Throws `invalid_argument` for a wrong clock. */
+/**
+ * Returns the index at which the log of a new cluster begins, given the highest index in the old data. Throws
+ * `invalid_argument` if the clock is far ahead.
+ */
 export function firstIndexAfter(highest: number, { clock, onWarning }: MemberOptions): LogIndex {
   const now = clock.wallNow();
   const byClock = floorAt(now, highest);
@@ -52,7 +56,9 @@ export async function succeed(
   return meta;
 }
 
-/** Restores the snapshot of {@link succeed} into a machine, and removes it if that fails. */
+/**
+ * Checks that a machine can restore the snapshot that {@link succeed} stored. If it cannot, the snapshot is removed.
+ */
 export async function verifySnapshot(
   makeMachine: () => ReplicatedMachine,
   { snapshotStore }: Storage,
@@ -70,7 +76,8 @@ export async function verifySnapshot(
 }
 
 /**
- * Makes the log begin at the snapshot of {@link succeed}. If the process crashes before this, the next start does it.
+ * Makes the log begin at the snapshot that {@link succeed} stored. If the process crashes before this step, the next
+ * start completes it.
  */
 export async function dropOldLog({ logStore }: Storage, meta: SnapshotMeta): Promise<void> {
   await logStore.append({ hardState: { term: meta.term, votedFor: null }, entries: [] });

@@ -13,14 +13,14 @@ const SECRET = 'sixteen bytes long';
 
 const check = (changes: object) => checkOptions({ ...VALID, ...changes });
 
-it('reads the members from an object, a Map and a string', () => {
+it('checkOptions reads the members from an object, a Map or a string', () => {
   const { members, listenPeers } = check({});
   expect(listenPeers).toEqual({ host: '127.0.0.1', port: 1 });
   expect(check({ cluster: new Map(Object.entries(VALID.cluster)) }).members).toEqual(members);
   expect(check({ cluster: 'a=127.0.0.1:1, b=[::1]:2' }).members).toEqual(members);
 });
 
-it('names all mistakes at once', () => {
+it('checkOptions reports all mistakes at once', () => {
   const wrong = { dataDirectory: undefined, dataDir: 'data', heartbeatMs: '100', id: 'c' };
   expect(() => check(wrong)).toThrow(
     /dataDir: unknown option; did you mean dataDirectory\?\n.*dataDirectory: expected.*\n.*heartbeatMs: .*"100"\n.*list this member, c/,
@@ -45,7 +45,7 @@ it.each([
   [{ tls: { cert: 'x', key: 'y' } }, /tls: expected \{ directory \}/],
   [{ tls: { cert: 'x', key: 'y', ca: 'z' } }, /tls: cannot use the certificates/],
   [{ clock: {} }, /clock: expected a Clock/],
-])('refuses %j', (changes, message) => {
+])('checkOptions refuses %j', (changes, message) => {
   expect(() => check(changes)).toThrow(message);
 });
 

@@ -26,7 +26,7 @@ const REQUIRED: ReadonlySet<string> = new Set(['id', 'cluster', 'dataDirectory',
 const DEFAULT_HEARTBEAT_MS = 100;
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
-/** Two dots mark the id of a member that joined later. */
+/** A name must not contain two consecutive dots, because they mark the id of a member that joined later. */
 const isName = (value: unknown): boolean =>
   typeof value === 'string' && isNodeId(value) && !value.includes('..');
 const aFunction = z.custom((value) => typeof value === 'function');

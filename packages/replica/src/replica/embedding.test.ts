@@ -37,7 +37,7 @@ async function clusterOf(...ids: readonly string[]) {
     });
 }
 
-it('runs queries and the work of a leader in the contexts of their callers', async () => {
+it('a replica runs queries and leader work in the async contexts of their callers', async () => {
   await using replica = await (await clusterOf('a'))('a');
   const user = new AsyncLocalStorage<string>();
   onTestFinished(() => user.disable());

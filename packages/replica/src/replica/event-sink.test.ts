@@ -30,7 +30,7 @@ it('a failure is still reported if the listener throws', () => {
   expect(warningsOf(() => expect.unreachable())).toContain('replica a: has stopped: no disk');
 });
 
-it('survives an async listener that rejects', async () => {
+it('an async listener that rejects causes only a process warning', async () => {
   const warned = new Promise((resolve) => vi.spyOn(process, 'emitWarning').mockImplementation(resolve));
   const listener = (): unknown => Promise.reject(new Error('no mail'));
   new EventSink('a', listener).emit({ type: 'level', level: 2 });

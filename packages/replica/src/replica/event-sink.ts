@@ -40,7 +40,7 @@ export class EventSink {
     this.#held = null;
   }
 
-  /** Never throws: it runs within the node's steps. */
+  /** Never throws, because it is called from within the node's steps. */
   readonly emit = (event: ReplicaEvent): void => {
     if (this.#held === null) this.#deliver(event);
     else this.#held.push(event);

@@ -11,8 +11,8 @@ export function formatOf({ format = '1' }: PeerFacts): number {
 }
 
 /**
- * Announces in the handshake this library's format, and the format and level of the cluster. Rejects a peer that could not read the
- * cluster's format, and calls `onTooOld` if a member's facts show that this one is behind.
+ * Adds this library's format, and the cluster's format and level, to the handshake. Rejects a peer that could not read
+ * the cluster's format. Calls `onTooOld` if another member's facts show that this member's release is too old.
  */
 export function withFormat(
   hooks: PeerHooks,

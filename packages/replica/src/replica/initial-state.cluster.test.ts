@@ -11,7 +11,7 @@ import { startReplica } from './start-replica.ts';
 import type { Replica } from './types.ts';
 
 const PATIENT = { timeoutMs: 120_000 };
-/** More than one answer of a peer holds. */
+/** The initial state is too large to fit into a single answer from a peer. */
 const SEED = '.'.repeat(300_000);
 
 /** Appends its commands to a file, which outlives the replica. */
@@ -23,7 +23,7 @@ function inFile(path: string): BinaryStateMachine {
   };
 }
 
-it('a start resets a machine that keeps its state in a file, whatever happened to the data directory', async ({
+it('a start resets a file-backed machine to the initial state, whatever happened to the data directory', async ({
   onTestFinished,
 }) => {
   const root = mkdtempSync(join(tmpdir(), 'seaworthy-replica-'));

@@ -11,7 +11,7 @@ import type { PeerHooks } from '../membership/peers.ts';
 const REQUEST = 'initial-state';
 /** Small enough that a part in Base64 fits the transport's limit for an answer. */
 const PART_BYTES = 128 * 1024;
-/** How many times each peer is asked before a member goes on without an answer. */
+/** How many times each peer is asked before a member continues without an answer. */
 const ROUNDS = 3;
 
 const requestSchema = z.object({ ask: z.literal(REQUEST), identity: z.string(), offset: z.int().min(0) });
@@ -22,8 +22,9 @@ type Machine = Pick<StateMachine<unknown>, 'snapshot' | 'restore'>;
 
 /**
  * The snapshot of a cluster's state machine before the first command. A member without a later snapshot applies the log
- * from its beginning, but a machine that keeps its state in a file is not empty at a restart. So the founders store
- * this snapshot, members that join fetch it, and each start without a later snapshot resets the machine to it.
+ * from its beginning, but a machine that keeps its state in a file is not empty at a restart. The founders therefore
+ * store this snapshot, and members that join later fetch it. Each start without a later snapshot resets the machine to
+ * it.
  */
 export class InitialState {
   readonly #machine: Machine;
@@ -44,7 +45,10 @@ export class InitialState {
     this.#identity = identity.identity;
   }
 
-  /** Call before the node starts. Returns the state to which the log will be applied, unless that is a stored snapshot. */
+  /**
+   * Call before the node starts. Returns the state to which the log will be applied. Returns null if that state is a
+   * stored snapshot, or if the storage cannot keep an initial state.
+   */
   async reset(start: MemberStart): Promise<Uint8Array | null> {
     const { storage, identity, stored } = start;
     const note = storage.initialState;
@@ -63,7 +67,7 @@ export class InitialState {
     return initial;
   }
 
-  /** Adds the answer to a joining member's request. */
+  /** Adds the handler for a joining member's request to the peer hooks. */
   extend(hooks: PeerHooks): PeerHooks {
     return {
       ...hooks,
@@ -104,8 +108,8 @@ export class InitialState {
   }
 
   /**
-   * Only warns, because refusing to start would also stop the programs whose state is in memory, for which nothing is
-   * wrong.
+   * This is only a warning. Refusing to start would also stop programs that keep their state in memory, which do not
+   * need the initial state.
    */
   #warnOfUnknown(why: string): void {
     this.#warn(

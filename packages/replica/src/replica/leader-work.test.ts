@@ -15,7 +15,7 @@ function workOn({ clock }: TestCluster, { calls, node }: TestMember): LeaderWork
   return work;
 }
 
-/** Notes each start of the work on any member, with the state that it finds. */
+/** Records each start of the work on any member, together with the state at that time. */
 function watch(cluster: TestCluster): Start[] {
   const starts: Start[] = [];
   for (const member of cluster.members)
@@ -63,7 +63,7 @@ describe('the work of a leader', () => {
     expect(await cluster.items()).toEqual(['a', 'b', 'c']);
   });
 
-  it('is not forwarded by a node that learns of the next leader before it takes the command', async () => {
+  it('is not forwarded if the node learns of the next leader before it accepts the command', async () => {
     const cluster = await TestCluster.start();
     const first = await startNumber(cluster, watch(cluster), 1);
     await cluster.run(first.propose('a'));
@@ -82,7 +82,7 @@ describe('the work of a leader', () => {
     expect(await cluster.items()).toEqual(['a', 'b']);
   });
 
-  it('rejects whileLeader if it fails, unless its signal had already fired', async () => {
+  it('makes whileLeader reject if it fails, unless its signal had already fired', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const work = workOn(cluster, cluster.at(0));
     const signals: AbortSignal[] = [];

@@ -18,7 +18,9 @@ interface Task<Machine extends AnyStateMachine> {
   running: AbortController | null;
 }
 
-/** Runs a program's work in each term in which this member leads. `Replica.whileLeader` has the contract. */
+/**
+ * Runs a program's work in each term in which this member leads. The contract is documented at `Replica.whileLeader`.
+ */
 export class LeaderWork<Machine extends AnyStateMachine> {
   readonly #calls: Calls<Machine>;
   readonly #clock: Clock;
@@ -82,7 +84,10 @@ export class LeaderWork<Machine extends AnyStateMachine> {
     }
   }
 
-  /** A leader answers a read only once it has applied an entry of its own term, and so all earlier ones (thesis §6.4). */
+  /**
+   * Catches up by means of a read. A leader answers a read only once it has applied an entry of its own term, and thus
+   * all earlier entries (thesis §6.4).
+   */
   #catchUp(): void {
     const term = this.#term;
     if (term === null || this.#tasks.size === 0) return;
@@ -106,7 +111,7 @@ export class LeaderWork<Machine extends AnyStateMachine> {
     try {
       await task.work({ term, signal, propose: this.#proposeUntil(signal) });
     } catch (error) {
-      // Whatever the work was waiting for fails when its signal fires.
+      // An error after the signal has fired is expected, because the signal makes the work's pending calls fail.
       if (signal.aborted) return;
       this.#tasks.delete(task);
       controller.abort(error);

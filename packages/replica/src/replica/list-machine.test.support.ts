@@ -1,4 +1,4 @@
-/** A list of all commands, so that a lost or repeated one shows. */
+/** Keeps a list of all commands, so that a lost or repeated command is visible. */
 export class ListMachine {
   items: number[] = [];
 

@@ -45,10 +45,13 @@ import type { Leadership, Replica, ReplicaMember } from './types.ts';
 import { interceptUncaught } from './uncaught-errors.ts';
 import { isAdvancing, untilReplayed } from './until-replayed.ts';
 
-/** Time limits for the phases of a stop, in milliseconds. The last is long, so that the directory is free afterwards. */
+/**
+ * Time limits for the phases of a stop, in milliseconds. The limit for closing is long, so that the directory has been
+ * released by the time the stop resolves.
+ */
 const DRAIN_MS = 2_500;
 const CLOSE_MS = 30_000;
-/** A wait for the other members is worth a warning after this long. */
+/** If a wait for the other members lasts this long, the replica warns. */
 const LONG_WAIT_MS = 10_000;
 /** How long a postponed replay waits for a leader, in election timeouts. */
 const POSTPONED_ELECTIONS = 10;
@@ -68,10 +71,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #metrics: ReplicaMetrics;
   readonly #hold: StateHold;
   readonly #gate = new ReplayGate();
-  /** Null if the program says when the log is replayed. */
+  /** Null if the program has set the option `replay`. */
   readonly #check: ReplayCheck | null;
   readonly #postponed: PostponedReplay | null;
-  /** The state to which the log is applied, if no stored snapshot holds it. Kept for as long as the replay may be repeated. */
+  /**
+   * The state to which the log is applied, unless that state is a stored snapshot. It is kept for as long as the replay
+   * may have to be repeated.
+   */
   #initial: Uint8Array | null = null;
   #isOpen = false;
   #isClosing = false;
@@ -128,7 +134,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     });
     this.#leaderWork = new LeaderWork(this.#calls, clock);
     this.#metrics = new ReplicaMetrics(this.#member, this.#digests);
-    // The other members must not see a state that is in doubt. The monitor asks for another checkpoint in place of a skipped one.
+    // Skip the checkpoint while the state is in doubt, because the other members must not see such a state. The monitor
+    // later asks for a new checkpoint to replace the skipped one.
     machine.onDigest = (index) => void (this.#inDoubt() !== null || this.#digests.onCheckpoint(index));
     machine.onLevel = (level) => events.emit({ type: 'level', level });
     this.closed = new Promise((resolve, reject) => {
@@ -197,7 +204,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   async members(options?: CallOptions): Promise<readonly ReplicaMember[]> {
     checkCallOptions('members', options);
-    // Without a leader, this member's own list is better than none.
+    // Once the node runs, there is no wait for a leader. Without a leader, the result is this member's own list.
     if (this.node === null || this.#stopped !== null) await this.ready(options);
     const { members } = (await this.#change({ type: 'list' })) as MemberList;
     return members.map(({ id, name, role, leader, peerAddress, active }) => ({
@@ -231,7 +238,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     await this.stop();
   }
 
-  /** Opens everything, or closes again what was opened before something failed. */
+  /** Opens the replica. If a step fails, everything that was already opened is closed again. */
   async open(): Promise<void> {
     if (this.#postponed === null) this.#machine.claim();
     await this.#member.open().catch((error: unknown) => (this.#failure ??= error as Error));
@@ -244,7 +251,9 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
       this.#cancelWarning = this.#clock.schedule(LONG_WAIT_MS, () => this.#warnOfWait());
   }
 
-  /** Opens the replica, and resolves once what it knew to be committed is applied, or it has ended. */
+  /**
+   * Opens the replica. Resolves once the replica has applied the entries that it knew to be committed, or has stopped.
+   */
   async openAndReplay(): Promise<void> {
     this.#gate.open();
     await this.open();
@@ -252,9 +261,9 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   /**
-   * Applies what this member knew to be committed, before the program has received the replica. The program's listener
-   * may need the replica, so these events are delivered afterwards. If the replay must be repeated, the replica is
-   * closed without an event.
+   * Applies the entries that this member knew to be committed, before the program has received the replica. The
+   * program's listener may need the replica, so the events of this replay are delivered afterwards. If the replay must
+   * be repeated, the replica is closed without an event.
    */
   async replayNow(): Promise<DoubtfulReplay<Machine> | null> {
     const [check, initial] = [this.#check, this.#initial];
@@ -264,8 +273,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     const comparison = isBehind && (thrown ?? this.#failure) === null ? await check?.compare() : undefined;
     if (comparison === 'uncovered') this.#events.emit(UNVERIFIED_REPLAY);
     if (thrown === null && comparison !== 'differs') {
-      // The replay has already scheduled the release of the events, but that task may have run too early, on a test's
-      // clock or during the comparison.
+      // The replay has already scheduled the release of the events. However, that task may have run too early, either
+      // on a test's clock or during the comparison, so schedule it again.
       if (isBehind) this.#releaseEventsSoon();
       this.#gate.open();
       return null;
@@ -286,12 +295,14 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     };
   }
 
-  /** Null once the state may be stored and compared. */
+  /** Returns a promise while the state is in doubt, and null once the state may be stored and compared. */
   #inDoubt(): Promise<void> | null {
     return this.#postponed?.finished ?? this.#gate.opened;
   }
 
-  /** Returns the message of an error that the state machine has thrown. */
+  /**
+   * Replays the log while holding back events. Returns the message of an error that the state machine threw, or null.
+   */
   async #replayHeld(): Promise<string | null> {
     let why: string | null = null;
     this.#events.hold();
@@ -299,7 +310,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     if (await isAdvancing(this.#clock)) await this.#untilReplayed();
     // Once this has settled, the process has reported any unhandled rejections.
     const settled = new Promise<void>((resolve) => systemClock.defer(resolve));
-    // This task directly follows the one in which the program gets the replica, so the node answers no call before it.
+    // The events are released in the task directly after the task in which the program gets the replica, so the node
+    // answers no call before they are delivered.
     this.#releaseEventsSoon();
     await settled;
     stopIntercepting?.();
@@ -413,7 +425,10 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     if (message.includes(releaseTooOld(this.node?.id ?? this.#settings.nodeId))) this.#onTooOld();
   }
 
-  /** A member that was down when the level rose never receives that entry, because the others close its connections. */
+  /**
+   * Stops a member whose release is too old. A member that was down when the level rose never receives the entry that
+   * raised it, because the other members close its connections.
+   */
   #onTooOld(): void {
     if (this.#stopped !== null) return;
     const why = `the cluster's level is above ${this.#machine.newestLevel}, the level of this state machine, so the other members refuse this member. A level never goes back: start this member with the release that they run`;
@@ -453,7 +468,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   async #stop(): Promise<void> {
     this.#leaderWork.close();
-    // Calls that wait for a cluster have not begun, and are not waited for.
+    // If the node has no cluster yet, its calls have not begun, so the drain does not wait for them.
     await this.#calls.drain(this.node === null ? 0 : DRAIN_MS);
     await this.#member.handOver();
     await this.#close();
@@ -472,7 +487,10 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 }
 
-/** Starts a replica from settings that are not checked. The simulator uses it with its own ports. */
+/**
+ * Starts a replica without validating the settings. The simulator uses it to supply its own implementations of the
+ * ports.
+ */
 export async function openReplica<Machine extends AnyStateMachine>(
   settings: ReplicaSettings<Machine>,
 ): Promise<LocalReplica<Machine>> {

@@ -15,7 +15,10 @@ import type { ReplicaOptions } from './types.ts';
 
 /** What a data directory contributes to a new cluster. */
 export interface Recovery {
-  /** The term of its last entry. Of several survivors, the one with the highest term, then the highest index, is the latest. */
+  /**
+   * The term of its last entry. Among several survivors, the most up to date is the one with the highest term, or with
+   * the highest index if the terms are equal.
+   */
   readonly term: number;
   /** The index of its last entry. */
   readonly index: number;
@@ -24,10 +27,12 @@ export interface Recovery {
 }
 
 /**
- * Makes a new cluster of the bytes of `replica.backup()`. Call it on one member, with the options of its `startReplica`
- * and a directory without data. Then start that member, and the others with empty directories.
+ * Creates a new cluster from the bytes of `replica.backup()`. Call it on one member, with the same options as for
+ * `startReplica` and a directory without data. Then start that member, and start the other members with empty
+ * directories.
  *
- * Rejects with a `ReplicaError`, a `StorageError`, or what `backup` throws; the directory then has no data.
+ * Rejects with a `ReplicaError`, a `StorageError`, or the error that `backup` throws. After a failure, the directory
+ * has no data.
  */
 export async function restoreReplica<Machine extends AnyStateMachine>(
   options: ReplicaOptions<Machine>,
@@ -45,11 +50,12 @@ export async function restoreReplica<Machine extends AnyStateMachine>(
 }
 
 /**
- * Makes a new cluster of the data of one member, after a majority was lost for good. Call it on that member while it is
- * stopped, with the options of its `startReplica`. Then start it, and the others with empty directories. With `dryRun`,
- * it only reports what the directory holds.
+ * Creates a new cluster from the data of one member, after a majority has been lost permanently. Call it on that member
+ * while it is stopped, with the same options as for `startReplica`. Then start that member, and start the other members
+ * with empty directories. With `dryRun`, it only reports what the directory holds.
  *
- * Rejects with a `ReplicaError` or a `StorageError`; the data then stay, and the call can be repeated.
+ * Rejects with a `ReplicaError` or a `StorageError`. After a failure, the data are still there, and the call can be
+ * repeated.
  */
 export async function recoverReplica<Machine extends AnyStateMachine>(
   options: ReplicaOptions<Machine>,

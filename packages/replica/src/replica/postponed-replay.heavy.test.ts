@@ -16,7 +16,10 @@ import type { ReplicaEvent, ReplicaOptions } from './types.ts';
 
 const LONG = { timeoutMs: 60_000 };
 
-/** Calls `tell` in the middle of each command, and in `restore` if `tellsOfRestore`. */
+/**
+ * A list machine that calls `tell` in the middle of each command whose item is greater than 1. If `tellsOfRestore` is
+ * set, `restore` calls it too.
+ */
 const jsonList = (tell: () => void, tellsOfRestore = false) => ({
   items: [] as number[],
   apply(item: number): number {
@@ -95,7 +98,7 @@ it.each([
   { hasSnapshot: false, tellsOfRestore: false },
   { hasSnapshot: false, tellsOfRestore: true },
   { hasSnapshot: true, tellsOfRestore: false },
-])('applies each command once to a machine that uses the replica (%o)', async (variant) => {
+])('a restart applies each command once if the machine uses the replica during the replay (%o)', async (variant) => {
   const start = await withThreeItems(variant);
   const events: ReplicaEvent[] = [];
   const machine = jsonList(() => void replica.status(), variant.tellsOfRestore);
@@ -107,7 +110,7 @@ it.each([
 });
 
 it.each([false, true])(
-  'keeps a replay whose caught errors change nothing (snapshot: %s)',
+  'a restart keeps its first replay if the errors that the machine caught changed nothing (snapshot: %s)',
   async (hasSnapshot) => {
     const start = await withThreeItems({ hasSnapshot });
     const tell = (): void => {
@@ -126,7 +129,7 @@ it.each([false, true])(
 );
 
 it.each([{ hasSnapshot: true }, { hasSnapshot: false }])(
-  'a replica exposes the first replay of a machine whose results differ, and then repeats the replay (%o)',
+  "if the results of the first replay differ, a replica shows that replay's state and then repeats the replay (%o)",
   async (variant) => {
     const start = await withThreeItems(variant);
     const list = jsonList(quiet);
@@ -144,7 +147,7 @@ it.each([{ hasSnapshot: true }, { hasSnapshot: false }])(
   },
 );
 
-/** These return nothing, so their results differ from the stored ones. */
+/** The `apply` methods of these machines return nothing, so their results differ from the stored results. */
 const FORWARD_ONLY = {
   'merges the snapshot into its state': () => ({
     ...jsonList(quiet),
@@ -167,7 +170,7 @@ const FORWARD_ONLY = {
 
 for (const [habit, machine] of Object.entries(FORWARD_ONLY))
   it.each([false, true])(
-    `stores nothing of a second replay if restore ${habit} (snapshot: %s)`,
+    `a member stores nothing from a second replay if the machine's restore ${habit} (snapshot: %s)`,
     async (hasSnapshot) => {
       const start = await withThreeItems({ hasSnapshot });
       await using stopped = await start('a', machine(), { snapshotEveryEntries: 1 });
@@ -178,7 +181,7 @@ for (const [habit, machine] of Object.entries(FORWARD_ONLY))
     },
   );
 
-it('replays once if no digest covers the log, and warns only at that start', async () => {
+it('a member replays only once if no digest covers the log, and warns only at that start', async () => {
   const start = await withThreeItems({ hasDigest: false });
   const onEvent = vi.fn<(event: ReplicaEvent) => void>();
   for (const _ of [1, 2]) {
@@ -191,7 +194,7 @@ it('replays once if no digest covers the log, and warns only at that start', asy
   expect(warnings).toEqual([expect.stringMatching(/replay_unverified.*option replay/)]);
 });
 
-/** Its snapshot differs at each call. */
+/** A list machine whose snapshot contains the time, and so differs at each call. */
 const timedList = (list: Pick<ReturnType<typeof catchingList>, 'items' | 'apply' | 'restore'>) => ({
   apply: (item: number) => list.apply(item),
   snapshot: () => ({ items: list.items, savedAt: performance.now() }),
@@ -206,7 +209,7 @@ it('a snapshot that contains the current time is not treated as evidence of a wr
   expect(convert).toHaveBeenCalledTimes(3);
 });
 
-it('accepts a second replay although the snapshot holds the time', async () => {
+it('a member accepts a second replay even if the snapshot contains the current time', async () => {
   const start = await withThreeItems();
   const list = catchingList((item) => item * rates.unit);
   await using replica = await start('a', timedList(list));
@@ -214,7 +217,7 @@ it('accepts a second replay although the snapshot holds the time', async () => {
   expect(await replica.read(() => list.items, LONG)).toEqual([1, 2, 3]);
 });
 
-it("a member stops if no digest covers the log, and the second replay does not repeat the first replay's results", async () => {
+it('a member stops if no digest covers the log and its two replays give different results', async () => {
   const start = await withThreeItems({ hasDigest: false });
   let nextId = 1;
   const list = jsonList(() => void replica.status());
@@ -222,7 +225,7 @@ it("a member stops if no digest covers the log, and the second replay does not r
   await expect(replica.read(() => nextId, LONG)).rejects.toThrow('the results matched neither');
 });
 
-it('replays once if the member had committed more than it had applied', async () => {
+it('a member that had committed more than it had applied replays only once', async () => {
   const start = await withThreeItems();
   const captured = vi.spyOn(ReplayCheck.prototype, 'capture');
   onTestFinished(() => captured.mockRestore());
@@ -238,7 +241,7 @@ it('replays once if the member had committed more than it had applied', async ()
   expect(convert).toHaveBeenCalledTimes(4);
 });
 
-it('a member drops a digest that a start with the option replay has made outdated', async () => {
+it('a member discards a stored digest that became outdated while it ran with the replay option', async () => {
   const start = await withThreeItems();
   const declared = await start('a', jsonList(quiet), { replay: 'before' });
   await declared.propose(4, LONG);
@@ -250,7 +253,7 @@ it('a member drops a digest that a start with the option replay has made outdate
 it.each([
   ['before', [1, 2, 3]],
   ['after', []],
-] as const)('applies the log once, %s the start resolves, and patches nothing', async (replay, atStart) => {
+] as const)('with the replay option, a member applies the log once, %s startReplica resolves, and does not patch process.emit', async (replay, atStart) => {
   const start = await withThreeItems({ hasDigest: false });
   const emit: unknown = Reflect.get(process, 'emit');
   const seen: unknown[] = [];
@@ -264,7 +267,7 @@ it.each([
   expect(seen).toEqual([emit, emit]);
 });
 
-it('startReplica rejects if the machine throws in a replay that the program asked for', async () => {
+it('startReplica rejects if the machine throws during a replay that the replay option requested', async () => {
   const start = await withThreeItems();
   await expect(
     start(
@@ -275,7 +278,7 @@ it('startReplica rejects if the machine throws in a replay that the program aske
   ).rejects.toMatchObject({ code: 'apply_failed' });
 });
 
-it('resets a binary machine, and calls its factory once', async () => {
+it('a second replay resets a binary machine, without calling its factory again', async () => {
   const start = await clusterOf('a');
   const first = await start('a', binaryList(quiet));
   await Promise.all([1, 2, 3].map((item) => first.propose(Uint8Array.of(item), LONG)));
@@ -288,7 +291,7 @@ it('resets a binary machine, and calls its factory once', async () => {
 });
 
 it.each([{ snapshotEveryEntries: 1_000 }, { snapshotEveryEntries: 1 }])(
-  'loses no command of a machine that catches its use of a later constant (%o)',
+  'no command is lost if the machine catches the error from a constant that is not initialized yet (%o)',
   async (options) => {
     const start = await withThreeItems();
     const machine = catchingList((item) => item * rates.unit);
@@ -298,7 +301,7 @@ it.each([{ snapshotEveryEntries: 1_000 }, { snapshotEveryEntries: 1 }])(
   },
 );
 
-it('postpones only the replays that need it when several replicas start together', async () => {
+it('when several replicas start together, only those that need a second replay postpone it', async () => {
   const [one, two, three] = await Promise.all([withThreeItems(), withThreeItems(), withThreeItems()]);
   async function startLate(start: typeof one) {
     const replica = await start('a', () => catchingList((item) => item * rates.unit));
@@ -322,7 +325,7 @@ it.each<[string, (use: () => void) => void]>([
   ['a promise', (use) => void Promise.resolve().then(use)],
   ['a microtask', queueMicrotask],
   ['the next tick', (use) => process.nextTick(use)],
-])('the use of a not yet initialized constant in %s does not end the process', async (_, later) => {
+])('the process survives if a constant that is not initialized yet is used in %s', async (_, later) => {
   const start = await withThreeItems();
   const emit: unknown = Reflect.get(process, 'emit');
   const machine = jsonList(() => later(() => void told.push(machine.items.length)), true);
@@ -333,7 +336,7 @@ it.each<[string, (use: () => void) => void]>([
   await until('the reset and three commands', () => told.length === 4);
 });
 
-it('a reset is repeated if it may have hidden the use of a not yet initialized constant', async () => {
+it('a member repeats a reset if restore may have caught the error from a constant that is not initialized yet', async () => {
   const start = await withThreeItems();
   const machine = {
     ...jsonList(() => void replica.status()),
@@ -390,7 +393,7 @@ it('the events of the replay are delivered before any task that could answer a c
   await first.stop();
   const types: string[] = [];
   let hasReplica = false;
-  // Like a step of a busy node, one of these tasks is always queued.
+  // One of these tasks is always queued, just as a busy node always has a step queued.
   const atFirstTask = new Promise((resolve) => {
     const task = (): void => (hasReplica ? resolve([...types]) : systemClock.defer(task));
     task();
@@ -401,7 +404,7 @@ it('the events of the replay are delivered before any task that could answer a c
   expect(await atFirstTask).toContain('level');
 });
 
-it('starts on a clock that the test advances only afterwards', async () => {
+it('a replica starts on a virtual clock that the test advances only after the start', async () => {
   const start = await withThreeItems();
   const clock = new VirtualClock();
   const replica = await start('a', jsonList(quiet), { clock });
@@ -411,7 +414,7 @@ it('starts on a clock that the test advances only afterwards', async () => {
   await until('the stop', () => (clock.advance(10), isStopped));
 });
 
-it('computes no digest before the program has the replica if it says when to replay', async () => {
+it('with the replay option, a replica computes no digest before startReplica resolves', async () => {
   const start = await clusterOf('a', 'b');
   let digests = 0;
   const counting = () => ({ ...jsonList(quiet), digest: () => (digests++, 0) });

@@ -1,9 +1,11 @@
-// The second replay, for a first one that threw or differs from the stored digest (replay-check.ts). The machine is reset with
-// `restore`, and the log is applied again once the program has set itself up.
+// This file implements the second replay, which is needed if the first replay threw or differs from the stored digest
+// (see replay-check.ts). The machine is reset with `restore`, and the log is applied again once the program has set
+// itself up.
 //
-// A `restore` may keep part of the later state, such as a counter of ids or a set of seen requests. So the second replay counts only
-// if it repeats a known outcome: that which the member had stored, or that of the first replay, as after a deployment. Otherwise the
-// member stops. It stores no snapshot and no digest until that is decided, so its data stay intact.
+// A `restore` may keep part of the later state, such as a counter of ids or a set of seen requests. The second replay
+// is therefore accepted only if it reproduces a known outcome. That is either the outcome that the member had stored,
+// or the outcome of the first replay, which may legitimately differ after a deployment. Otherwise the member stops. It
+// stores no snapshot and no digest until this is decided, so its data stay intact.
 import type { Clock, Entry, RaftNode, SnapshotBytes, SnapshotStore, StateMachine } from '@seaworthy/core';
 
 import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.ts';
@@ -17,22 +19,22 @@ import { isRepeatable, stateDigestOf } from './state-digest.ts';
 
 const CHECK_MS = 5;
 
-/** What is left of a start whose replay must be repeated. */
+/** What a start hands over to the next start when its replay must be repeated. */
 export interface DoubtfulReplay<Machine extends AnyStateMachine = AnyStateMachine> {
   readonly why: string;
   readonly machine: ReplicatedMachine<Machine>;
   readonly hold: StateHold;
   /** The index of the last entry that the machine was given. */
   readonly through: number;
-  /** Null if the member has a snapshot on its disk. */
+  /** The state before the first command. Null if the member has a snapshot on its disk. */
   readonly initial: Uint8Array | null;
-  /** The digest of the state before that replay, if it was taken. */
+  /** The digest of the state before the first replay, if such a digest was taken. */
   readonly before: string | undefined;
-  /** Whether an error ended that replay, or escaped from work that it had begun. */
+  /** Whether the first replay ended with an error, or started asynchronous work that threw. */
   readonly hasThrown: boolean;
-  /** False if an error ended that replay. */
+  /** False if the first replay ended with an error. */
   readonly isComplete: boolean;
-  /** The checksum of that replay's results, up to the point where it ended. */
+  /** The checksum of the first replay's results, up to the point where that replay ended. */
   readonly results: number;
   readonly stored: StoredOutcome | undefined;
 }
@@ -45,13 +47,16 @@ export class PostponedReplay implements StateMachine<Outcome> {
   readonly #first: DoubtfulReplay;
   /** The index at which the second replay is judged. */
   readonly #end: number;
-  /** Reads the snapshot to which the log is applied. Null once another has replaced the first replay. */
+  /**
+   * Reads the snapshot to which the log is applied. Null once a different snapshot has replaced the state of the first
+   * replay.
+   */
   #base: (() => AsyncIterable<Uint8Array>) | null = null;
   #skipsRestore = false;
   #resetting: Promise<unknown> = Promise.resolve();
-  /** The digests of the state around the reset. Null if this machine's states cannot be compared. */
+  /** The digests of the state before and after the reset. Null if this machine's states cannot be compared. */
   #states: { readonly ofFirst: string | undefined; readonly afterReset: string } | null = null;
-  /** Whether the results have matched those of a first replay that ended early. */
+  /** Whether the results of the second replay have matched the results of a first replay that ended early. */
   #hasMatchedFirstPart = false;
   #resolve: () => void = () => undefined;
   #finished: Promise<void> | null = new Promise((resolve) => (this.#resolve = resolve));
@@ -62,7 +67,7 @@ export class PostponedReplay implements StateMachine<Outcome> {
     this.#end = first.stored?.index ?? first.through;
   }
 
-  /** Null once the second replay has been accepted. Until then, nothing may be stored of its state. */
+  /** Null once the second replay has been accepted. Until then, none of its state may be stored. */
   get finished(): Promise<void> | null {
     return this.#finished;
   }
@@ -118,7 +123,7 @@ export class PostponedReplay implements StateMachine<Outcome> {
   #replay(entries: readonly Entry[]): readonly Outcome[] {
     const { machine, results, isComplete, stored } = this.#first;
     if (isComplete || stored !== undefined) return this.#machine.apply(entries);
-    // The first replay ended at an unknown command, so the checksum is compared before each one.
+    // It is not known at which command the first replay ended, so the checksums are compared before each command.
     return entries.flatMap((entry) => {
       this.#hasMatchedFirstPart ||= machine.ownResults === results;
       return this.#machine.apply([entry]);
@@ -131,7 +136,7 @@ export class PostponedReplay implements StateMachine<Outcome> {
     return asFirst || machine.ownResults === stored?.results;
   }
 
-  /** Results alone do not show a failed reset, since `apply` may return nothing. */
+  /** Compares the states too, because `apply` may return nothing, and then the results cannot reveal a failed reset. */
   #hasKnownState(): boolean {
     if (this.#states === null) return true;
     const { machine, results, before, hasThrown, isComplete, stored } = this.#first;
@@ -150,8 +155,9 @@ export class PostponedReplay implements StateMachine<Outcome> {
 }
 
 /**
- * Resolves once a leader tells `node` what is committed, since a program must expect commands from then on. It also
- * resolves after `limitMs`, so that a member without a majority regains its state too, and when the node `hasEnded`.
+ * Resolves once a leader has told `node` which entries are committed, since a program must expect commands from then
+ * on. It also resolves after `limitMs`, so that a member without a majority regains its state too, and as soon as
+ * `hasEnded` returns true.
  */
 export async function untilLed(
   node: Pick<RaftNode<unknown>, 'status'>,

@@ -1,11 +1,14 @@
-// A restart applies the log to the user's state machine again. Without the option `replay`, that happens before `startReplica`
-// resolves. It goes wrong if `apply` uses something that the program sets up after that call, and `apply` may catch the error.
+// A restart applies the log to the user's state machine again. Without the option `replay`, that happens before
+// `startReplica` resolves. This goes wrong if `apply` uses something that the program sets up only after that call, and
+// it can go unnoticed if `apply` catches the error.
 //
-// So a running member stores a digest of what it has applied: always the checksum of the results, and the digest of the state
-// where that is cheap. This file takes those digests, and compares the first replay with the stored one.
+// A running member therefore stores a digest of what it has applied. The digest always includes the checksum of the
+// results, and also includes a digest of the state if that is cheap. This file takes these digests, and compares the
+// first replay with the stored digest.
 //
-// The remedy for a wrong replay is a second one (postponed-replay.ts). That asks `restore` to go back in time, which Raft itself never
-// does and many machines cannot do. It therefore needs evidence: an error, or a digest that differs. A missing digest is not evidence.
+// The remedy for a wrong replay is a second replay (postponed-replay.ts). A second replay asks `restore` to go back in
+// time, which Raft itself never does and many machines cannot do. It therefore needs evidence, which is either an error
+// or a digest that differs. A missing digest is not evidence.
 import type { Clock, Entry, LogPosition, SnapshotBytes, StateMachine } from '@seaworthy/core';
 
 import type { Answer } from '../machine/answer.ts';
@@ -14,12 +17,12 @@ import type { AppliedDigest } from '../membership/member-record.ts';
 import { isRepeatable, stateDigestOf } from './state-digest.ts';
 
 /**
- * A digest blocks the event loop. If the state is larger than this, or its digest was slower than this twice in a row,
- * the digest is taken only at a stop.
+ * The limits for a state that counts as small. Computing a digest blocks the event loop. If the state is larger than
+ * `bytes`, or its digest took longer than `ms` twice in a row, its digest is taken only when the member stops.
  */
 const SMALL = { bytes: 1_048_576, ms: 20 };
 
-/** What a member had when it stored an {@link AppliedDigest}. */
+/** The results and state that a member had when it stored an {@link AppliedDigest}. */
 export interface StoredOutcome {
   readonly index: number;
   /** The checksum of the results. */
@@ -35,7 +38,10 @@ export interface StoredOutcome {
 export class ReplayCheck implements StateMachine<Outcome> {
   /** The index of the last entry that the machine was given. */
   through = 0;
-  /** The digest of the state to which the replay was applied. Taken only if no stored digest of the state could judge a second replay. */
+  /**
+   * The digest of the state before the replay. It is taken only if there is no stored digest of the state against which
+   * a second replay could be checked.
+   */
   base: string | undefined;
   #needsBase = false;
   readonly #machine: ReplicatedMachine;
@@ -46,7 +52,7 @@ export class ReplayCheck implements StateMachine<Outcome> {
   #stored: StoredOutcome | undefined;
   /** Whether a command of the user has run since the start or the last restore. */
   #hasCommands = false;
-  /** Whether a command has returned anything. Otherwise, the checksum of the results confirms nothing. */
+  /** Whether any command has returned a value. If none has, the checksum of the results confirms nothing. */
   #hasResults = false;
   #isSmall = true;
   #lastCostMs = 0;
@@ -96,7 +102,10 @@ export class ReplayCheck implements StateMachine<Outcome> {
     this.#isSmall &&= bytes <= SMALL.bytes || this.#machine.user.digest !== undefined;
   }
 
-  /** The digest to store. It includes a large state only `atAnyCost`. Undefined if nothing is known to be applied. */
+  /**
+   * Returns the digest to store, or undefined if nothing is known to be applied. It covers a large state only if
+   * `atAnyCost` is set.
+   */
   capture(atAnyCost: boolean): AppliedDigest | undefined {
     const [applied, latest] = [this.#applied, this.#latest];
     if (applied === undefined) return undefined;
@@ -114,7 +123,8 @@ export class ReplayCheck implements StateMachine<Outcome> {
     if (!this.#hasCommands) return 'agrees';
     if (stored?.index !== this.through) return 'uncovered';
     if (machine.ownResults !== stored.results) return 'differs';
-    // A binary machine has no digest of its state at any start, and should not get the warning at every start.
+    // A binary machine without `digest()` never has a digest of its state, so it would get the warning at every start.
+    // It counts as agreeing instead.
     if (stored.state === undefined)
       return this.#hasResults || machine.kind === 'binary' ? 'agrees' : 'uncovered';
     const { state } = outcomeOf(this.capture(true) as AppliedDigest);
@@ -122,7 +132,7 @@ export class ReplayCheck implements StateMachine<Outcome> {
     return (await isRepeatable(state, machine)) ? 'differs' : 'agrees';
   }
 
-  /** The digest of the state. Notes whether the next one is affordable. */
+  /** Computes the digest of the state, and records whether the next digest will be cheap enough to take. */
   #timedDigest(atAnyCost: boolean): string | undefined {
     const start = this.#clock.monotonicNow();
     const state = stateDigestOf(this.#machine, atAnyCost ? Infinity : SMALL.bytes);

@@ -9,12 +9,12 @@ export class ReplayGate {
   #open: () => void = () => undefined;
   #opened: Promise<void> | null = new Promise((resolve) => (this.#open = resolve));
 
-  /** Null once it is open. */
+  /** Resolves when the gate opens. Null once the gate is open. */
   get opened(): Promise<void> | null {
     return this.#opened;
   }
 
-  /** Those of the entries that may be applied now. */
+  /** Returns the entries that may be applied now. */
   admit(entries: readonly Entry[]): readonly Entry[] {
     return this.#opened === null ? entries : entries.filter(({ index }) => index <= this.limit);
   }

@@ -14,7 +14,7 @@ export const CLUSTER_ID_PREFIX = 'replica:';
 export const DEFAULT_CLUSTER_ID = 'default';
 export const DEFAULT_ELECTION_TIMEOUT_MS = 500;
 
-/** The checked options of a replica, and what only the simulator sets. */
+/** The validated options of a replica, together with the settings that only the simulator uses. */
 export interface ReplicaSettings<Machine extends AnyStateMachine>
   extends
     Partial<Omit<MemberOptions, 'id' | 'dataDirectory' | 'onWarning'>>,
@@ -23,7 +23,7 @@ export interface ReplicaSettings<Machine extends AnyStateMachine>
       'dataDirectory' | 'stateMachine' | 'onEvent' | 'compareEveryMs' | 'replay'
     > {
   readonly nodeId: string;
-  /** Called when the replica cannot go on. */
+  /** Called when the replica cannot continue. */
   readonly onFailure?: (error: Error) => void;
 }
 

@@ -18,7 +18,10 @@ const PATIENT = { timeoutMs: 120_000 };
 const PROGRAM = programArgs(new URL('program.test.support.ts', import.meta.url));
 const hasOpenssl = spawnSync('openssl', ['version']).status === 0;
 
-/** Addresses and directories for the members a to d. Whatever is started ends with the test. */
+/**
+ * Provides addresses and directories for the members a to d. Every member that is started is stopped when the test
+ * ends.
+ */
 async function setUp({ onTestFinished }: TestContext, names = 'abc') {
   const root = mkdtempSync(join(tmpdir(), 'seaworthy-replica-'));
   const ports = await freePorts(4);
@@ -82,7 +85,7 @@ function filesOf(directory: string): Record<string, string> {
 }
 
 describe.concurrent('startReplica', () => {
-  it('takes a snapshot on request, reports metrics, and ends the work of the leader at its stop', async (context) => {
+  it('takes a snapshot on request, reports metrics, and ends the leader work when the replica stops', async (context) => {
     const { start } = await setUp(context, 'a');
     const stateMachine = new ListMachine();
     const a = await start('a', { stateMachine });
@@ -108,7 +111,7 @@ describe.concurrent('startReplica', () => {
     await expect(a.takeSnapshot()).rejects.toMatchObject({ code: 'stopped' });
   });
 
-  it('runs each command once although the leader is killed, and lets its process end', async (context) => {
+  it("runs each command once even if the leader is killed, and lets a stopped member's process exit", async (context) => {
     const { start, spawn } = await setUp(context);
     const [b, c] = [spawn('b'), spawn('c')];
     const a = await start('a');
@@ -128,7 +131,7 @@ describe.concurrent('startReplica', () => {
     expect(await itemsOf(await start('b'))).toEqual(written);
   });
 
-  it('stops a release that the members refuse as too old', async (context) => {
+  it('stops a member whose release the other members refuse as too old', async (context) => {
     const { start, wipe } = await setUp(context);
     const newer = (): Options => ({ stateMachine: Object.assign(new ListMachine(), { level: 2 }) });
     const [a, b, c] = [await start('a', newer()), await start('b', newer()), await start('c', newer())];
@@ -139,7 +142,7 @@ describe.concurrent('startReplica', () => {
     await expect(start('c').then(({ closed }) => closed)).rejects.toMatchObject({ code: 'release_too_old' });
   });
 
-  it('loses no acknowledged write to a member that returns with an empty disk', async (context) => {
+  it('loses no acknowledged write when a member returns with an empty disk', async (context) => {
     const { start, wipe } = await setUp(context);
     const [a, b, c] = [await start('a'), await start('b'), await start('c')];
     await c.propose(1, PATIENT);
@@ -147,7 +150,7 @@ describe.concurrent('startReplica', () => {
     await a.propose(2, PATIENT);
     await Promise.all([a.stop(), b.stop()]);
     wipe('b');
-    // These two are a majority, and neither has the second write.
+    // These two members would form a majority, and neither has the second write.
     const [emptied, late] = [await start('b'), await start('c')];
     await expect(late.read(() => null, { timeoutMs: 2_000 })).rejects.toMatchObject({ code: 'timeout' });
     expect(emptied.status()).toBeNull();
@@ -181,7 +184,7 @@ describe.concurrent('startReplica', () => {
     );
   });
 
-  it('grows from one member, but does not merge members that each ran alone into one cluster', async (context) => {
+  it('grows a cluster from one member, but does not merge members that each ran alone', async (context) => {
     const { start, listOf } = await setUp(context, 'ab');
     const [a, b] = await Promise.all(['a', 'b'].map((id) => start(id, { cluster: listOf(id) })));
     await a?.propose(1, PATIENT);
@@ -262,7 +265,7 @@ describe.concurrent('startReplica', () => {
     await expect(start('a', options)).rejects.toMatchObject(refusal);
   });
 
-  it('checks the options of the calls about members', async (context) => {
+  it('validates the options of members(), removeMember() and transferLeadership()', async (context) => {
     const a = await (await setUp(context)).start('a', { cluster: 'a=127.0.0.1:0' });
     await a.ready(PATIENT);
     const wrong = { timeout: 1 } as never;
@@ -281,7 +284,7 @@ describe.concurrent('startReplica', () => {
     );
   });
 
-  it('says that a member has another secret', async (context) => {
+  it('reports that another member has a different secret', async (context) => {
     const { start } = await setUp(context, 'ab');
     const secret = 'the secret of the cluster';
     const [a, stranger] = [

@@ -9,11 +9,11 @@ import { withRemedy } from './storage-remedies.ts';
 import type { Replica, ReplicaOptions } from './types.ts';
 
 /**
- * Starts one member of a replicated state machine. The same call serves the first start, a restart, joining a running
- * cluster, and the return after a lost disk.
+ * Starts one member of a replicated state machine. The same call is used for the first start, for a restart, for
+ * joining a running cluster, and for returning after the loss of a disk.
  *
- * Resolves once the directory is open and the member listens; the others may start later. Rejects with a `ReplicaError`,
- * `StorageError`, `TransportError` or `MembershipError`, and nothing stays open then.
+ * Resolves once the directory is open and the member is listening. The other members may start later. Rejects with a
+ * `ReplicaError`, `StorageError`, `TransportError` or `MembershipError`, in which case nothing is left open.
  */
 export async function startReplica<Machine extends AnyStateMachine>(
   options: ReplicaOptions<Machine>,
@@ -39,7 +39,10 @@ async function open<Machine extends AnyStateMachine>(
   return replica;
 }
 
-/** Locks the directory before the machine is made: a second start by mistake must not touch the files of a running one. */
+/**
+ * Locks the directory before the state machine is created, so that an accidental second start cannot touch the files of
+ * a running member.
+ */
 async function openLocked<Machine extends AnyStateMachine>(
   settings: ReplicaSettings<Machine>,
 ): Promise<LocalReplica<Machine>> {

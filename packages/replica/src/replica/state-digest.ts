@@ -10,10 +10,10 @@ import { pause } from '../util/pause.ts';
 const REPEAT_AFTER_MS = 5;
 
 /**
- * The digest by which a member compares its state with its own earlier one, computed at once.
+ * Computes, synchronously, the digest with which a member compares its state to its own earlier state.
  *
- * Undefined if the state is larger than `mostBytes`, or if the machine throws. Also undefined for a binary machine without
- * `digest()`, since equal states can have different bytes.
+ * Returns undefined if the state is larger than `mostBytes`, or if the machine throws. It also returns undefined for a
+ * binary machine without `digest()`, since equal states can have different bytes.
  */
 export function stateDigestOf({ user, kind }: ReplicatedMachine, mostBytes = Infinity): string | undefined {
   try {
@@ -30,9 +30,13 @@ export function stateDigestOf({ user, kind }: ReplicatedMachine, mostBytes = Inf
   }
 }
 
-/** Whether the unchanged state gives `digest` again a moment later. A snapshot that holds the time does not, so it proves nothing. */
+/**
+ * Whether the unchanged state has the same `digest` a moment later. A snapshot that contains the current time fails
+ * this test, so a difference in its digest proves nothing.
+ */
 export async function isRepeatable(digest: string, machine: ReplicatedMachine): Promise<boolean> {
-  // A user's snapshot reads the real time, also where a test gives the replica another clock.
+  // Wait in real time, because a user's snapshot reads the real time even if a test gives the replica a different
+  // clock.
   await pause(systemClock, REPEAT_AFTER_MS);
   return stateDigestOf(machine) === digest;
 }

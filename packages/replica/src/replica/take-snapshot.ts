@@ -2,7 +2,10 @@ import type { RaftNode } from '@seaworthy/core';
 
 import { ReplicaError } from '../errors.ts';
 
-/** Takes a snapshot, and turns the event that says why the node could not into an error. */
+/**
+ * Takes a snapshot. If the node cannot, it reports the reason in an event, and this function throws that reason as an
+ * error.
+ */
 export async function takeSnapshot(
   node: Pick<RaftNode<unknown>, 'takeSnapshot' | 'subscribe'>,
   isStopped: () => boolean,

@@ -7,8 +7,8 @@ import type { AnyStateMachine, CommandOf, ResultOf } from '../machine/types.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 
 /**
- * Mutual TLS between the members. A certificate needs the usages `serverAuth` and `clientAuth`. It must include its
- * member's host in `cluster`, or `name` if that is set.
+ * Mutual TLS between the members. A certificate needs the usages `serverAuth` and `clientAuth`. It must be valid for
+ * the host that `cluster` lists for its member. If `name` is set, it must be valid for that name instead.
  */
 export type ReplicaTls = (
   | {
@@ -28,8 +28,9 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   /** This member's name: 1 to 63 letters, digits, dots, underscores and hyphens. */
   readonly id: string;
   /**
-   * The members by name, with their addresses (`host:port`), this one included. A new cluster forms once all have been
-   * seen. A node that a running cluster does not know joins it. As a string: `a=host:port,b=host:port`.
+   * The addresses (`host:port`) of all members by name, including this member. As a string, the list is written
+   * `a=host:port,b=host:port`. A new cluster forms once all listed members have been seen. If the cluster is already
+   * running and does not know this node, the node joins it.
    */
   readonly cluster: Readonly<Record<string, string>> | ReadonlyMap<string, string> | string;
   /** The directory for this member's data, which is created if it is missing. No other member may use it. */
@@ -37,16 +38,20 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   /** A state machine in its initial state, or a function that creates one. */
   readonly stateMachine: Machine | (() => Machine);
   /**
-   * When a restart applies the log. Use `'before'`: the state is then complete when `startReplica` resolves. Use
-   * `'after'` only if `apply` needs something that the program sets up after that call. Without the option, the log is
-   * applied before the call resolves, and a second time afterwards if `apply` threw or a stored digest differs.
+   * When a restart applies the log. `'before'` is recommended, and means that the state is complete when `startReplica`
+   * resolves. Use `'after'` only if `apply` needs something that the program sets up after that call. Without this
+   * option, the log is applied before the call resolves. It is then applied a second time afterwards if `apply` threw,
+   * or if the outcome differs from a stored digest.
    */
   readonly replay?: 'before' | 'after' | undefined;
   /** Members and directories with another cluster id are refused. Default `default`. */
   readonly clusterId?: string | undefined;
   /** The address to bind (`host:port`), such as `0.0.0.0:7001`. Default: this member's address in `cluster`. */
   readonly listen?: string | undefined;
-  /** At least 16 bytes that all members share. It proves membership, and does not encrypt. */
+  /**
+   * A secret of at least 16 bytes that all members share. It authenticates the members, but does not encrypt the
+   * traffic.
+   */
   readonly secret?: string | undefined;
   readonly tls?: ReplicaTls | undefined;
   /** Allows an address other than loopback without `secret` or `tls`. */
@@ -54,8 +59,8 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   /** The interval between the leader's heartbeats. Default 100. */
   readonly heartbeatMs?: number;
   /**
-   * A member campaigns after it has heard no leader for a random time between this value and twice this value. Default
-   * 500.
+   * A member starts an election if it has not heard from a leader for a random time between this value and twice this
+   * value. Default 500.
    */
   readonly electionTimeoutMs?: number;
   /** A snapshot is taken after this many entries. Default 1,000,000. */
@@ -65,7 +70,7 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
    * last snapshot.
    */
   readonly snapshotEveryBytes?: number;
-  /** How many entries that a snapshot covers stay in the log, for members that lag a little. Default 1,000. */
+  /** How many entries stay in the log although a snapshot covers them, for members that lag a little. Default 1,000. */
   readonly keepEntries?: number;
   /** The size of a file of the log. Default 16 MiB. */
   readonly segmentBytes?: number;
@@ -77,7 +82,7 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   readonly random?: Random;
   /** For tests. Default: the files of this machine. */
   readonly fileSystem?: FileSystem;
-  /** The least time between two comparisons of the members' states; 0 for never. Default 1,000. */
+  /** The minimum time between two comparisons of the members' states. 0 turns comparisons off. Default 1,000. */
   readonly compareEveryMs?: number;
   /**
    * Receives every event, starting with the first. Without a listener, failures, divergence and serious warnings go to
@@ -88,19 +93,19 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
 
 export type { CallOptions, ProposalId, ProposeOptions };
 
-/** What happens on a replica, as it happens. */
+/** An event that a replica reports as it happens. */
 export type ReplicaEvent =
   | NodeEvent
   | DivergedEvent
   | ConvergedEvent
   /** All members know this level now. */
   | { readonly type: 'level'; readonly level: number }
-  /** Something that an operator should read, such as whom a new cluster waits for. */
+  /** A message that an operator should read, such as which members a new cluster is waiting for. */
   | { readonly type: 'warning'; readonly code: string; readonly message: string };
 
 /** A member as the leader sees it. */
 export interface ReplicaMember {
-  /** The name; for a member that joined later or lost its disk, the name with a suffix. */
+  /** The member's name. For a member that joined later or lost its disk, the name has a suffix. */
   readonly id: string;
   readonly name: string;
   /** A `learner` is catching up. A `leaving` member votes until its removal is over. */
@@ -114,11 +119,15 @@ export interface ReplicaMember {
 /** One term in which a member leads. Its fields may be destructured. */
 export interface Leadership<Machine extends AnyStateMachine> {
   readonly term: number;
-  /** Fires when this member learns that its term is over, or stops. Another member may lead a little earlier. */
+  /**
+   * Fires when this member learns that its term is over, or when it stops. Another member may have become the leader
+   * shortly before the signal fires.
+   */
   readonly signal: AbortSignal;
   /**
-   * As {@link Replica.propose}, but the command enters the log in this term or not at all, so it never runs after the work
-   * of a later term has started. It waits for as long as the term lasts, and its `outcome_unknown` has no `retry`.
+   * Like {@link Replica.propose}, but the command enters the log in this term or not at all. It therefore never runs
+   * after the work of a later term has started. The call waits for as long as the term lasts, and an `outcome_unknown`
+   * error from it has no `retry`.
    */
   readonly propose: (
     command: CommandOf<Machine>,
@@ -128,9 +137,12 @@ export interface Leadership<Machine extends AnyStateMachine> {
 
 /** One member of a replicated state machine. Every method works on any member. */
 export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposable {
-  /** The local state, which may be stale. Use {@link Replica.read} for a current one. Only `apply` may change it. */
+  /**
+   * The local state, which may be stale. Use {@link Replica.read} to read the current state. Only `apply` may change
+   * the state.
+   */
   readonly stateMachine: Machine;
-  /** The level of the cluster, as far as this member has applied the log. */
+  /** The level of the cluster, according to the entries that this member has applied. */
   readonly level: number;
   /**
    * Resolves with the command's result once it is committed and applied on this member. It retries automatically, and
@@ -141,7 +153,7 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value>;
   /** Opens a session for a client that retries through other members. */
   openSession(options?: CallOptions): Promise<number>;
-  /** Frees a session with its answers. Its commands are refused from then on. Safe to call twice. */
+  /** Closes a session and frees its answers. The session's commands are refused from then on. Safe to call twice. */
   closeSession(session: number, options?: CallOptions): Promise<void>;
   /** Resolves once this member belongs to a cluster that has a leader. */
   ready(options?: CallOptions): Promise<void>;
@@ -151,13 +163,16 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
    * is not called again.
    */
   whileLeader(work: (leadership: Leadership<Machine>) => unknown): Promise<void>;
-  /** Resolves once a snapshot of all that this member has applied is on its disk, which shortens its log. */
+  /**
+   * Takes a snapshot of everything that this member has applied, which lets the member shorten its log. Resolves once
+   * the snapshot is on disk.
+   */
   takeSnapshot(): Promise<void>;
   /** This member's metrics, in the text format of Prometheus. */
   metrics(): string;
   /**
-   * The bytes of a backup for `restoreReplica`, with everything that was acknowledged before the first chunk is asked for.
-   * `options` bound the wait for a leader.
+   * Streams a backup for `restoreReplica`. The backup includes everything that was acknowledged before its first chunk
+   * is requested. `options` limit the wait for a leader.
    */
   backup(options?: CallOptions): AsyncIterable<Uint8Array>;
   /** Null until this member belongs to a cluster. */
@@ -166,12 +181,18 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
    * Lists the members. Without a leader, the list is this member's own view, in which no other member counts as active.
    */
   members(options?: CallOptions): Promise<readonly ReplicaMember[]>;
-  /** Removes a member, by name or id, unless the others would have no majority. `options` bound the wait for a leader. */
+  /**
+   * Removes a member, by name or id, unless the remaining members would have no majority. `options` limit the wait for
+   * a leader.
+   */
   removeMember(member: string, options?: CallOptions): Promise<void>;
-  /** Makes `to` the leader, or else any other voter. `options` bound the wait for a leader. */
+  /** Makes `to` the leader. Without `to`, any other voter becomes the leader. `options` limit the wait for a leader. */
   transferLeadership(to?: string, options?: CallOptions): Promise<void>;
-  /** Settles when the replica has ended: resolves after `stop` or its removal, and rejects with the cause of a failure. */
+  /**
+   * Settles when the replica has ended. It resolves after `stop` or after this member's removal, and rejects with the
+   * cause if the replica fails.
+   */
   readonly closed: Promise<void>;
-  /** Lets the calls in flight end, hands leadership over, and closes disk and network. Safe to call twice. */
+  /** Waits for the calls in flight, hands over leadership, and closes the disk and the network. Safe to call twice. */
   stop(): Promise<void>;
 }

@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { interceptUncaught } from './uncaught-errors.ts';
 
-it('passes other errors on, and restores the process whichever interception ends first', () => {
+it('interceptUncaught intercepts only errors from uninitialized variables, and restores process.emit when the last interception ends', () => {
   const emit = vi.spyOn(process, 'emit').mockReturnValue(false as never);
   onTestFinished(() => emit.mockRestore());
   const [first, second] = [vi.fn(), vi.fn()];

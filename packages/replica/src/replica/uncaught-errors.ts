@@ -1,5 +1,6 @@
-// A state machine of 0.2.0 may begin asynchronous work that uses a variable which its program initializes after `startReplica`.
-// In a replay before that, the error would end the process.
+// A state machine that was written for release 0.2.0 may start asynchronous work that uses a variable which the program
+// initializes only after `startReplica`. If the log is replayed before that point, the resulting error would end the
+// process.
 import { types } from 'node:util';
 
 const UNINITIALIZED = /^ReferenceError: (Cannot access '.+' before initialization)/m;
@@ -36,7 +37,7 @@ function wrapEmit(): () => void {
   }
   target.emit = wrapper;
   return () => {
-    // Another library may have wrapped it in turn.
+    // Another library may have wrapped `emit` in the meantime. In that case, the wrapper is left in place.
     if (target.emit !== wrapper) return;
     if (isOwn) target.emit = emit;
     else Reflect.deleteProperty(target, 'emit');

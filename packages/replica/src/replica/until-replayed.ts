@@ -3,7 +3,7 @@ import { systemClock, type Clock, type RaftNode } from '@seaworthy/core';
 import { pause } from '../util/pause.ts';
 
 const CHECK_MS = 5;
-/** A clock that has run no deferred task after this much real time is taken to stand still. */
+/** If a clock has not run a deferred task after this much real time, it is assumed to be standing still. */
 const STANDSTILL_MS = 1_000;
 
 /**
@@ -12,7 +12,7 @@ const STANDSTILL_MS = 1_000;
  */
 export function isAdvancing(clock: Clock): Promise<boolean> {
   return new Promise((resolve) => {
-    // Deferred too, so that a blocked event loop runs the other task first.
+    // This result is deferred too. If the event loop was merely blocked, the task on `clock` then still runs first.
     const cancel = systemClock.schedule(STANDSTILL_MS, () => systemClock.defer(() => resolve(false)));
     clock.defer(() => {
       cancel();
@@ -21,7 +21,10 @@ export function isAdvancing(clock: Clock): Promise<boolean> {
   });
 }
 
-/** Resolves once a node that has just started has applied what it knew to be committed, up to `limit`, or once it `hasEnded`. */
+/**
+ * Resolves once a node that has just started has applied the entries that it knew to be committed, up to `limit`. It
+ * also resolves as soon as `hasEnded` returns true.
+ */
 export async function untilReplayed(
   node: Pick<RaftNode<unknown>, 'status'>,
   clock: Clock,

@@ -8,7 +8,10 @@ type Remembered = number | string;
 const bytesIn = (answer: Remembered): number => (typeof answer === 'number' ? 0 : answer.length);
 
 const far = fc.maxSafeNat().map((number) => number % 4e9);
-/** What a client may do: answer a number at some distance above the floor, or raise the floor by some amount. */
+/**
+ * The steps that a client may take: store an answer at some distance above the floor, or raise the floor by some
+ * amount.
+ */
 const steps = fc.array(
   fc.oneof(
     fc.record({ do: fc.constant('answer' as const), ahead: fc.oneof(fc.nat(12), far) }),
@@ -46,7 +49,7 @@ describe('the answers of a session', () => {
     );
   });
 
-  it('cannot be given twice, nor below the floor', () => {
+  it('cannot be added twice for one sequence number, or for a number below the floor', () => {
     const answers = new Answers(5, bytesIn);
     answers.add(7, 1);
     expect(() => answers.add(7, 2)).toThrow(RangeError);

@@ -1,10 +1,10 @@
 const MIN_SLOTS = 4;
-/** The ring grows only while at least about one in this many slots would be used. */
+/** The ring grows only if roughly one in this many slots, or more, would be in use. */
 const SPARSEST = 4;
 
 /**
- * A session's answers by sequence number, in the order in which they were given. The numbers are mostly
- * consecutive, so the answers live in a ring buffer: a `Map` would account for a third of the cost of a put.
+ * A session's answers by sequence number, in the order in which they were given. The sequence numbers are mostly
+ * consecutive, so the answers are kept in a ring buffer. A `Map` would account for a third of the cost of a put.
  */
 export class Answers<Remembered> {
   readonly #bytesIn: (answer: Remembered) => number;

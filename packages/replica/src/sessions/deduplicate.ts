@@ -1,7 +1,10 @@
 import type { Session } from './session.ts';
 import type { Sessions } from './sessions.ts';
 
-/** Names a command of a session. The answers below `floor` are no longer needed. */
+/**
+ * Identifies a command of a session. `floor` says that the client no longer needs the answers with lower sequence
+ * numbers.
+ */
 export interface SessionKey {
   readonly session: number;
   readonly sequence: number;

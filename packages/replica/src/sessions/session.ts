@@ -4,11 +4,14 @@ import { Answers } from './answers.ts';
 export interface AnswerFormat<Answer, Packed = unknown> {
   pack(answer: Answer): Packed;
   unpack(packed: Packed): Answer;
-  /** The bytes of its values. All replicas must count alike. */
+  /** The size in bytes of the values in an answer. All replicas must compute the same size. */
   bytesIn(this: void, packed: Packed): number;
 }
 
-/** The memory of an answer besides its values. All replicas must count alike, so it never changes within a feature level. */
+/**
+ * The memory that an answer takes in addition to its values. All replicas must compute the same sizes, so this number
+ * never changes within a feature level.
+ */
 const ANSWER_OVERHEAD_BYTES = 128;
 
 /** A client session: the answers that make retried writes exactly-once (thesis §6.3). */
@@ -37,7 +40,7 @@ export class Session<Answer> {
     this.#answers = new Answers(floor, format.bytesIn);
   }
 
-  /** The client has the answers to all of its sequence numbers below this one. */
+  /** The client has received the answers for all sequence numbers below this number. */
   get floor(): number {
     return this.#answers.floor;
   }
@@ -72,7 +75,7 @@ export class Session<Answer> {
     this.#own().add(sequence, this.#format.pack(answer));
   }
 
-  /** Forgets the answers below `floor`; a floor never goes back. */
+  /** Forgets the answers below `floor`. The floor never decreases. */
   raiseFloor(floor: number): void {
     if (floor > this.floor) this.#own().raiseFloor(floor);
   }
@@ -86,7 +89,7 @@ export class Session<Answer> {
     return copy;
   }
 
-  /** Returns the answers for changing them, after copying them if they are shared. */
+  /** Returns the answers in a form that may be changed. If they are shared, they are copied first. */
   #own(): Answers<unknown> {
     if (this.#isShared) {
       this.#answers = this.#answers.copy();

@@ -60,7 +60,7 @@ export class Sessions<Answer> {
     if (session === undefined) return undefined;
     session.lastUsed = now;
     if (session === this.#newest) return session;
-    // A `Map` iterates in order of insertion, which thereby is the order of use.
+    // Reinsert the session. A `Map` iterates in insertion order, so this keeps the sessions in order of use.
     this.#byId.delete(id);
     this.#byId.set(id, session);
     this.#olderBytes = this.answerMemoryBytes - memoryOf(session);
@@ -110,8 +110,8 @@ export class Sessions<Answer> {
   }
 
   /**
-   * Ends sessions, least recently used first, until all answers take at most `maxBytes`. A session that keeps less than
-   * the average is spared, because its client is not the cause.
+   * Ends sessions, least recently used first, until all answers take at most `maxBytes`. A session that uses less
+   * memory than the average is spared, because its client is not the cause of the shortage.
    */
   limitAnswers(maxBytes: number): void {
     while (this.answerMemoryBytes > maxBytes) {

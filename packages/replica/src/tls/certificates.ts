@@ -5,7 +5,7 @@ import type { Expiry } from './chain.ts';
 import { loadCredentials, type Credentials } from './credentials.ts';
 import { isBlank, type CertificateFiles } from './files.ts';
 
-/** TLS at the ports for clients. */
+/** The TLS settings of the ports for clients. */
 export interface ClientTls {
   /** Called every ten seconds; throws if the files are unavailable. */
   readonly read: () => CertificateFiles;
@@ -22,8 +22,8 @@ export interface ClientTls {
 export interface PeerTls {
   readonly read: () => CertificateFiles;
   /**
-   * A name that every node's certificate contains. Default: each must contain the address at which its node
-   * is dialled.
+   * A name that every node's certificate contains. By default, each certificate must contain the address at which its
+   * node is dialled.
    */
   readonly name?: string | undefined;
   /** Whether unencrypted connections are also accepted and opened. Default false. */
@@ -54,11 +54,14 @@ export class Certificates {
   readonly #cancel: Cancel;
   readonly #listeners: ((credentials: Credentials) => void)[] = [];
   #current: Credentials;
-  /** Why the files in use failed their trial. */
+  /** Why the files in use failed the trial handshake, or null if they passed. */
   #defect: string | null = null;
   /** Why the newest files are not in use. */
   #rejection: string | null = null;
-  /** The newest files loaded. They are tried again, because they may not be valid yet. */
+  /**
+   * The newest files that were loaded. They are tested again at each check, because their certificates may simply not
+   * be valid yet.
+   */
   #candidate: Credentials;
   #renewal: Promise<void> | null = null;
 
@@ -69,8 +72,8 @@ export class Certificates {
   }
 
   /**
-   * Rejects if the files cannot be loaded. Files that fail their trial are used with a warning, as a single
-   * node needs no peers.
+   * Rejects if the files cannot be loaded. Files that load but fail the trial handshake are used with a warning,
+   * because a single node can work without peers.
    */
   static async open(options: CertificatesOptions): Promise<Certificates> {
     const first = await loadCredentials(options.read(), options.clock);
@@ -101,8 +104,8 @@ export class Certificates {
   }
 
   /**
-   * When a revocation list expires, after which all certificates of its authority are refused; Infinity
-   * without one.
+   * When the first revocation list expires. From then on, all certificates of that list's authority are refused.
+   * Infinity if there is no list.
    */
   get revocationsEndAt(): number {
     return this.#current.revocationsEndAt;
@@ -119,7 +122,7 @@ export class Certificates {
     this.#listeners.push(listener);
   }
 
-  /** Reads the files, and uses them if they are new and pass their trial. Never rejects. */
+  /** Reads the files, and uses them if they are new and pass the trial handshake. Never rejects. */
   renew(): Promise<void> {
     this.#renewal ??= this.#renew()
       .then(
@@ -142,14 +145,15 @@ export class Certificates {
       if (this.#defect !== null && (await testHandshake(this.#current)) === null) this.#defect = null;
       return;
     }
-    // Without authorities of its own, Node trusts the public ones.
+    // If no authorities are configured, Node trusts the public authorities, so an empty `ca.crt` must not replace the
+    // old one.
     if (isBlank(files.ca) && !isBlank(before.ca)) throw new Error('ca.crt is missing or empty. Put it back');
     if (typeof files.crl === 'string' && isBlank(files.crl) && !isBlank(before.crl))
       throw new Error('ca.crl is empty. Put the list back, or remove the file');
     if (!areSame(files, this.#candidate.files)) this.#candidate = await loadCredentials(files, clock);
     const failure = await testHandshake(this.#candidate, this.#current);
-    // Accept new files that have the same defect as those the server started with. They are no worse, and the old files
-    // will expire.
+    // Accept new files if their defect is the same as that of the files in use. The new files are no worse, and the old
+    // files will expire.
     if (failure !== null && failure !== this.#defect) throw new Error(failure);
     this.#current = this.#candidate;
     this.#defect = failure;

@@ -23,21 +23,27 @@ export function certificatesIn(pem: string, file: string): readonly [X509Certifi
   return [first, ...others];
 }
 
-/** Whether a certificate may be used for a purpose; one that names none may be used for all. */
+/**
+ * Whether a certificate may be used for a purpose. A certificate that lists no purposes may be used for any purpose.
+ */
 export function allows(certificate: X509Certificate, usage: string): boolean {
   return (certificate.keyUsage as readonly string[] | undefined)?.includes(usage) ?? true;
 }
 
 /**
- * The authorities as PEM. OpenSSL ends a chain only at a root, or at a certificate that is marked as trusted, so an intermediate
- * authority without its root gets that mark. Node's servers do not hand `allowPartialTrustChain` on.
+ * Returns the authorities as PEM. OpenSSL ends a chain only at a root or at a certificate that is marked as trusted. An
+ * intermediate authority whose root is missing therefore gets that mark. `allowPartialTrustChain` cannot be used
+ * instead, because Node's servers do not pass that option on.
  */
 export function trustAnchors(authorities: readonly X509Certificate[]): string {
   const needsMark = (it: X509Certificate): boolean => it.ca && !authorities.some((by) => it.checkIssued(by));
   return authorities.map((it) => (needsMark(it) ? markedAsTrusted(it) : it.toString())).join('');
 }
 
-/** As `openssl x509 -addtrust` writes it: the certificate, then a sequence that holds the sequence of its usages. */
+/**
+ * Encodes a certificate as `openssl x509 -addtrust` does: the certificate, followed by a sequence that contains the
+ * sequence of its usages.
+ */
 function markedAsTrusted(certificate: X509Certificate): string {
   const usages = ENCODED_USAGES.filter(([usage]) => allows(certificate, usage)).map(([, hex]) => hex);
   const trust = Buffer.from(usages.join(''), 'hex');
@@ -48,7 +54,10 @@ function markedAsTrusted(certificate: X509Certificate): string {
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${text}-----END TRUSTED CERTIFICATE-----\n`;
 }
 
-/** Whether signatures lead from another party's certificate to one of `authorities`. Node links the chain by names alone. */
+/**
+ * Whether a chain of valid signatures leads from another party's certificate to one of `authorities`. The signatures
+ * must be checked here, because Node links the chain by names alone.
+ */
 export function leadsTo(chain: DetailedPeerCertificate, authorities: readonly X509Certificate[]): boolean {
   const links = new Set([chain]);
   let issued: X509Certificate | undefined;
@@ -74,8 +83,8 @@ export interface Expiry {
 }
 
 /**
- * Finds what expires first: this node's certificate, one of its issuers, or the last of the authorities. If an issuer
- * appears twice, as during its renewal, the later expiry counts.
+ * Finds which expires first: this node's certificate, one of its issuers, or the authority that expires last. If an
+ * issuer appears twice, as it does during its renewal, the later expiry counts.
  */
 export function firstExpiry(
   own: readonly [X509Certificate, ...X509Certificate[]],

@@ -19,17 +19,17 @@ export interface Credentials {
   readonly context: SecureContextOptions;
   readonly certificate: X509Certificate;
   readonly expiry: Expiry;
-  /** When the first list of revoked certificates expires; Infinity without one. */
+  /** When the first revocation list expires, or Infinity if there is no list. */
   readonly revocationsEndAt: number;
   /** Whether there are revocation lists, but none from an authority in the files. */
   readonly hasForeignLists: boolean;
-  /** Why a verified certificate of another party is refused; null if it is not. */
+  /** Returns the reason why another party's verified certificate is refused, or null if it is accepted. */
   whyRevoked(chain: DetailedPeerCertificate): string | null;
-  /** Whether a connection may stay open whose certificate was verified with earlier files. */
+  /** Whether a connection may stay open if its certificate was verified with earlier files. */
   stillTrusts(chain: DetailedPeerCertificate): boolean;
 }
 
-/** Rejects, naming the file, if one of them cannot be loaded. */
+/** Loads the certificate files. If a file cannot be loaded, rejects with an error that names the file. */
 export async function loadCredentials(
   files: CertificateFiles,
   clock: Pick<Clock, 'wallNow'>,
@@ -40,11 +40,13 @@ export async function loadCredentials(
   const revocations = await revocationsIn(files.crl ?? '');
   const whyRevoked = (chain: DetailedPeerCertificate): string | null =>
     revocations?.whyRefused(chain, clock.wallNow()) ?? null;
-  // Thousands of connections may share a certificate, and each check of a signature blocks the event loop.
+  // Cache the trusted certificates. Thousands of connections may share a certificate, and each check of a signature
+  // blocks the event loop.
   const trusted = new Set<string>();
   return {
     files,
-    // OpenSSL does not verify the certificate of a resumed session again, and keeps no chain by which the server could.
+    // Session tickets are turned off. OpenSSL does not verify the certificate again when a session is resumed, and does
+    // not keep the chain that the server would need to verify it.
     context: context.ca === undefined ? context : { ...context, secureOptions: constants.SSL_OP_NO_TICKET },
     certificate: own[0],
     expiry: firstExpiry(own, authorities),
@@ -66,8 +68,8 @@ async function revocationsIn(pem: string): Promise<Revocations | null> {
 }
 
 /**
- * TLS options for the peer transport. `name`: the name that all nodes' certificates contain, instead of their
- * addresses.
+ * Returns the TLS options for the peer transport. `name` is a name that all nodes' certificates contain instead of
+ * their addresses.
  */
 export function transportTls(
   credentials: Credentials,

@@ -38,7 +38,7 @@ export function readCertificates(directory: string): CertificateFiles {
   const files = {
     cert: read('tls.crt').toString(),
     key: read('tls.key').toString(),
-    // Issuers of public certificates leave the file empty.
+    // Issuers of public certificates leave `ca.crt` empty, so an empty file counts as missing.
     ca: isBlank(ca) ? null : ca,
     crl:
       crl?.[0] === DER_SEQUENCE
@@ -54,8 +54,9 @@ export function isBlank(text: string | null | undefined): boolean {
 }
 
 /**
- * The options for `node:tls`. Throws an error that names the file if one cannot be loaded, because Node.js treats an
- * empty string as no file, and then trusts the public authorities. Revocation lists are left to `Revocations`.
+ * Returns the options for `node:tls`. If a file cannot be loaded, throws an error that names the file. An empty file
+ * must be caught here, because Node.js treats an empty string as no file, and then trusts the public authorities.
+ * Revocation lists are handled by `Revocations`.
  */
 export function contextOf({ cert, key, ca, ciphers }: CertificateFiles): SecureContextOptions {
   certificatesIn(cert, 'tls.crt');

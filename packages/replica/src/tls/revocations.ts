@@ -11,7 +11,7 @@ import { Certificate, TBSCertList, type Name } from '@peculiar/asn1-x509';
 
 interface List {
   readonly serials: ReadonlySet<string>;
-  /** In milliseconds since 1970; Infinity where the list does not say. */
+  /** When the list expires, in milliseconds since 1970. Infinity if the list does not say. */
   readonly endsAt: number;
 }
 
@@ -48,7 +48,10 @@ export class Revocations {
     );
   }
 
-  /** Why a certificate or one of its issuers is refused at a time of day; null if none is. */
+  /**
+   * Returns the reason why a certificate or one of its issuers is refused at the wall-clock time `now`, or null if none
+   * is refused.
+   */
   whyRefused(chain: DetailedPeerCertificate, now: number): string | null {
     const links = new Set([chain]);
     for (const link of links) {
@@ -73,14 +76,14 @@ export class Revocations {
 }
 
 /**
- * Parses a list's header with the library, and its entries by hand. The library takes 0.2 ms and 12 KB per
- * entry; with tens of thousands, that would cost the node its leadership or its memory. Only an entry's first
- * field, the serial number, is needed.
+ * Parses a list's header with the library, and its entries by hand. The library takes 0.2 ms and 12 KB per entry. For
+ * tens of thousands of entries, that would cost the node its leadership or exhaust its memory. Only the first field of
+ * an entry, the serial number, is needed.
  */
 function parse(base64: string): { readonly header: TBSCertList; readonly serials: readonly string[] } {
   try {
     const fields = elementsIn(firstIn(firstIn(Buffer.from(base64, 'base64')).content).content);
-    // The signature's algorithm and the issuer are the sequences before the entries.
+    // The entries are the third sequence, after the signature algorithm and the issuer.
     const entries = fields.filter(({ whole }) => whole[0] === SEQUENCE)[2];
     const others = fields.filter((field) => field !== entries).map(({ whole }) => whole);
     const withoutEntries = Buffer.concat([Buffer.of(SEQUENCE, 0x80), ...others, Buffer.of(0, 0)]);
@@ -109,8 +112,8 @@ function elementsIn(der: Buffer): readonly Element[] {
 }
 
 /**
- * A tag, a length and the content (X.690 §8.1). A length of 128 or more has bytes of its own; the first one
- * says how many.
+ * Reads the first DER element, which consists of a tag, a length and the content (X.690 §8.1). A length of 128 or more
+ * takes additional bytes, and the first length byte gives their number.
  */
 function firstIn(der: Buffer): Element {
   const first = der.readUInt8(1);
@@ -120,7 +123,9 @@ function firstIn(der: Buffer): Element {
   return { whole: der.subarray(0, end), content: der.subarray(start, end) };
 }
 
-/** Names are equal whatever their case and their kinds of strings (RFC 5280 §7.1). */
+/**
+ * Normalizes a name for comparison. Names are equal regardless of their case and their string types (RFC 5280 §7.1).
+ */
 function textOf(name: Name): string {
   const parts = [...name].flatMap((part) =>
     [...part].map(({ type, value }) => `${type}=${value.toString()}`),

@@ -28,21 +28,21 @@ const CAUSES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Why clients could not connect to a server with these files; null if they can. `before`: the files that they
- * are to replace.
+ * Returns the reason why clients could not connect to a server with these files, or null if they can. `before` holds
+ * the files that would be replaced.
  */
 export async function tryForClients(next: Credentials, before?: Credentials): Promise<string | null> {
   // The server does not know which authorities and names its clients expect.
   const failure = await tryTrusting(next, next.certificate.toString());
   if (failure !== null || before?.context.ca === undefined) return failure;
-  // If ca.crt has vouched for the server so far, its clients probably rely on that.
+  // If the server's previous certificate could be verified with `ca.crt`, its clients probably rely on that file.
   if ((await tryTrusting(before, before.context.ca)) !== null) return null;
   const why = await tryTrusting(next, next.context.ca);
   if (why === null || (await tryTrusting(next, undefined)) === null) return null;
   return `${why}. If clients trust it as it is, restart the server`;
 }
 
-/** A handshake with a client that trusts `ca`, or else the public authorities. */
+/** Tries a handshake with a client that trusts `ca`. Without `ca`, the client trusts the public authorities. */
 function tryTrusting({ context }: Credentials, ca: ConnectionOptions['ca']): Promise<string | null> {
   const trust = { ca, allowPartialTrustChain: true };
   const client = { ...trust, ciphers: context.ciphers, checkServerIdentity: () => undefined };
@@ -50,8 +50,8 @@ function tryTrusting({ context }: Credentials, ca: ConnectionOptions['ca']): Pro
 }
 
 /**
- * Why two nodes with these files could not connect; null if they can. `host`: the name that the others
- * expect, where it is known.
+ * Returns the reason why two nodes with these files could not connect, or null if they can. `host` is the name that the
+ * other nodes expect, if it is known.
  */
 export async function tryForPeers(
   credentials: Credentials,
@@ -82,7 +82,10 @@ export async function tryForPeers(
   );
 }
 
-/** Resolves with the first failure of either side, or with what `judge` says of the server's side. */
+/**
+ * Runs a handshake in memory. Resolves with the first failure on either side, or else with the result of `judge` for
+ * the server's socket.
+ */
 async function handshake(
   server: TlsOptions,
   client: ConnectionOptions,

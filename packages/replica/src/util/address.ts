@@ -7,7 +7,9 @@ export interface Address {
 const ADDRESS = /^(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9._-]+)):(\d{1,5})$/;
 const MAX_PORT = 65_535;
 
-/** Reads `host:port`, an IPv6 address in brackets; undefined if it is neither. */
+/**
+ * Parses `host:port`, where an IPv6 host is written in brackets. Returns undefined if the text is not a valid address.
+ */
 export function parseAddress(text: string): Address | undefined {
   const [, v6, name, digits] = ADDRESS.exec(text) ?? [];
   const host = v6 ?? name;
@@ -24,7 +26,7 @@ export function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127(?:\.\d{1,3}){3}$/.test(host);
 }
 
-/** Whether the host means all interfaces, and so is no address that a peer could connect to. */
+/** Whether the host stands for all interfaces. A peer cannot connect to such an address. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }

@@ -1,8 +1,8 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
 /**
- * Calls `run` every `ms` milliseconds, first after `ms`, until the returned function is called, which `run`
- * may do too.
+ * Calls `run` every `ms` milliseconds, starting after `ms`. Calling the returned function stops it, and `run` itself
+ * may do so.
  */
 export function every(clock: Clock, ms: number, run: () => void): Cancel {
   const next = (): void => {
@@ -14,8 +14,8 @@ export function every(clock: Clock, ms: number, run: () => void): Cancel {
 }
 
 /**
- * A delay of about `ms` that ends at a multiple of `ms`. The periodic tasks of a process then share their wake-ups,
- * which cost an idle process more than the tasks do.
+ * Returns a delay of about `ms` that ends at a multiple of `ms`. The periodic tasks of a process then wake up together.
+ * For an idle process, waking up costs more than the tasks themselves.
  */
 export function alignedDelay(clock: Clock, ms: number): number {
   const now = Math.floor(clock.monotonicNow());

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { Poll } from './poll.ts';
 
-it('a poll runs its check while the check returns true and within a period of each wake, but not after it is stopped', () => {
+it('a poll repeats its check while the check returns true, runs it within a period of each wake, and never runs it after a stop', () => {
   const clock = new VirtualClock();
   const times: number[] = [];
   const poll = new Poll(clock, 100, () => times.push(clock.monotonicNow()) < 2);

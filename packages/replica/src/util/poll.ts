@@ -21,7 +21,10 @@ export class Poll {
     this.#schedule(periodMs);
   }
 
-  /** Wakes at the events of `node`. Those of type `progress` follow every write, so they count only on request. */
+  /**
+   * Wakes the poll at each event of `node`. Events of type `progress` follow every write, so they wake it only if the
+   * option `progress` is set.
+   */
   follow(node: Pick<RaftNode<unknown>, 'subscribe'>, { progress }: { progress?: boolean } = {}): this {
     this.#unsubscribe = node.subscribe(({ type }) => {
       if (progress === true || type !== 'progress') this.wake();
@@ -47,7 +50,7 @@ export class Poll {
 
   #poll(): void {
     this.#cancel = null;
-    // A check that throws has not finished its work.
+    // If the check throws, it has not finished its work, so it is scheduled again.
     let isNeeded = true;
     try {
       isNeeded = this.#check();

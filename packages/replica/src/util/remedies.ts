@@ -1,4 +1,7 @@
-/** The parts of refusals and warnings that name settings: flags for the server, options for `startReplica`. */
+/**
+ * The parts of error messages and warnings that name settings. The server's messages name flags, and those of
+ * `startReplica` name options.
+ */
 export interface Remedies {
   /** The setting for a node's name. */
   readonly nodeId: string;
@@ -23,7 +26,7 @@ export interface Remedies {
   readonly reachNode: string;
   readonly recover: string;
   readonly completeRecovery: string;
-  /** How to continue with the data of one directory instead of that of the majority. */
+  /** Advice on how to continue with the data in one directory instead of the majority's data. */
   readonly keepHistory: string;
 }
 

@@ -11,8 +11,8 @@ export interface SliceScheduler {
 }
 
 /**
- * Runs `work` to its end without blocking the event loop. `costMs` is the time that it ran, without the pauses. Once
- * `isCancelled`, it ends `work` and resolves with null.
+ * Runs `work` to its end without blocking the event loop. `costMs` is the time for which the work ran, excluding the
+ * pauses. Once `isCancelled` returns true, it ends `work` and resolves with null.
  */
 export async function runInSlices<Value>(
   work: Generator<void, Value, undefined>,

@@ -15,18 +15,21 @@ export interface DirectoryEntry {
  */
 export type OpenMode = 'read' | 'write' | 'create' | 'synced';
 
-/** The room on a disk, in bytes. */
+/** The space on a disk, in bytes. */
 export interface DiskSpace {
-  /** What this process may still use. */
+  /** The space that this process may still use. */
   readonly free: number;
   readonly total: number;
 }
 
 /** An open file. Every read and write gives its position, since there is no cursor. */
 export interface FileHandle {
-  /** Bytes. */
+  /** Resolves with the size of the file in bytes. */
   size(): Promise<number>;
-  /** Fills `target` from `position`; resolves with the bytes read, fewer than asked for only at the end of the file. */
+  /**
+   * Fills `target` with the bytes from `position` on, and resolves with the number of bytes read. That number is
+   * smaller than requested only at the end of the file.
+   */
   read(target: Uint8Array, position: number): Promise<number>;
   /** Writes all of `buffers`, one after the other, from `position`. The bytes must not change until it settles. */
   write(buffers: readonly Uint8Array[], position: number): Promise<void>;
@@ -43,7 +46,7 @@ export interface FileLock {
   release(): Promise<void>;
 }
 
-/** The lock is held. Its `code` is `ELOCKED`. */
+/** The error for a lock that is already held. Its `code` is `ELOCKED`. */
 export class LockHeldError extends Error {
   override readonly name = 'LockHeldError';
   readonly code = 'ELOCKED';
@@ -61,9 +64,9 @@ export class LockHeldError extends Error {
 }
 
 /**
- * The disk. Every path is absolute. A call rejects with an Error whose `code` is the POSIX name of the failure
- * (`ENOENT`, `ENOSPC`, `EIO`, …). Nothing is durable before it was synced: contents by {@link FileHandle.datasync},
- * names by {@link syncDirectory}.
+ * The interface to the disk. Every path is absolute. A call rejects with an Error whose `code` is the POSIX name of the
+ * failure (`ENOENT`, `ENOSPC`, `EIO`, …). Nothing is durable until it has been synced. Contents are synced with {@link
+ * FileHandle.datasync}, and names with {@link syncDirectory}.
  */
 export interface FileSystem {
   open(path: string, mode: OpenMode): Promise<FileHandle>;
@@ -71,7 +74,7 @@ export interface FileSystem {
   kind(path: string): Promise<FileKind | null>;
   /** The names in a directory, sorted. */
   list(path: string): Promise<readonly DirectoryEntry[]>;
-  /** Makes one directory in an existing one. */
+  /** Creates a directory. Its parent must exist. */
   makeDirectory(path: string): Promise<void>;
   /** Atomically renames `from` to `to`, replacing `to`. Both must be in the same directory. */
   rename(from: string, to: string): Promise<void>;
@@ -83,6 +86,8 @@ export interface FileSystem {
    * Takes the lock represented by the file `path`, and creates the file if needed. Rejects with {@link LockHeldError}.
    */
   lock(path: string): Promise<FileLock>;
-  /** The room on the disk that holds `path`. Missing where the file system cannot tell. */
+  /**
+   * Returns the space on the disk that holds `path`. The method is missing if the file system cannot report its space.
+   */
   space?(path: string): Promise<DiskSpace>;
 }

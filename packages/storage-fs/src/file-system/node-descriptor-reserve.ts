@@ -3,7 +3,10 @@ import os from 'node:os';
 
 import { isOutOfDescriptors } from '../errors.ts';
 
-/** As many as a store needs at once: for the next segment, a snapshot, the note, what peers read, and their directories. */
+/**
+ * The number of descriptors that a store needs at the same time. They are for the next segment, a snapshot, the note,
+ * the files that are read for peers, and the directories of these files.
+ */
 const DESCRIPTORS = 8;
 
 /**
@@ -54,7 +57,7 @@ export class DescriptorReserve {
     try {
       while (this.#spares.length < this.#size) this.#spares.push(openSync(os.devNull, 'r'));
     } catch {
-      // There are none now. The next file that is closed makes room for one.
+      // No descriptor is free now. The reserve is refilled when the next file is closed.
     }
   }
 }

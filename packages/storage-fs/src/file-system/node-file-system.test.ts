@@ -40,7 +40,7 @@ describe('NodeFileSystem', () => {
     await file.close();
   });
 
-  it('writes a synced file in its place, and cuts it', async () => {
+  it('overwrites and truncates a file that was opened in synced mode', async () => {
     const path = join(top, 'x');
     await writeFile(path, 'abcdef');
     const file = await fileSystem.open(path, 'synced');
@@ -53,7 +53,7 @@ describe('NodeFileSystem', () => {
     await file.close();
   });
 
-  it.runIf(process.platform === 'linux')('lets the writes of a synced file sync themselves', async () => {
+  it.runIf(process.platform === 'linux')('opens a file in synced mode with O_DSYNC', async () => {
     const path = join(top, 'x');
     await writeFile(path, '');
     const file = await fileSystem.open(path, 'synced');
@@ -69,12 +69,12 @@ describe('NodeFileSystem', () => {
   });
 
   it.runIf(process.platform === 'linux')(
-    'distinguishes a write that runs out of space from a sync that does',
+    'distinguishes a write that runs out of space from a sync that runs out of space',
     async () => {
       const full = await fileSystem.open('/dev/full', 'synced');
       await expect(full.write([Buffer.from('x')], 0)).rejects.toMatchObject({ code: 'ENOSPC' });
       await full.datasync();
-      // The file shows these bytes already, as one does whose sync has failed.
+      // Reading the file already returns these bytes, as it would after a write whose sync failed.
       await full.write([Buffer.alloc(9)], 0);
       await expect(full.datasync()).rejects.toMatchObject({ code: 'ENOSPC' });
       await full.close();

@@ -32,8 +32,9 @@ const RENAME_RETRY_MS = 20;
 const { O_RDWR, O_DSYNC } = fs.constants;
 
 /**
- * Whether a write can sync itself (open(2), O_DSYNC), which takes one trip to the disk's threads instead of two. Elsewhere
- * the flag is missing, or means less than a sync does: on macOS it leaves the data in the disk's cache.
+ * Whether a write can sync itself (O_DSYNC in open(2)), which takes one trip to the thread pool instead of two. On
+ * platforms other than Linux, the flag is missing or is weaker than a sync. On macOS, for example, it leaves the data
+ * in the disk's cache.
  */
 const WRITES_SYNC = process.platform === 'linux';
 
@@ -49,7 +50,7 @@ function kindOf(facts: { isFile(): boolean; isDirectory(): boolean }): FileKind 
   return facts.isDirectory() ? 'directory' : 'other';
 }
 
-/** The files of this machine, by `node:fs`. While it holds a lock, it keeps descriptors in reserve. */
+/** The real file system, accessed through `node:fs`. While it holds a lock, it keeps file descriptors in reserve. */
 export class NodeFileSystem implements FileSystem {
   readonly #reserve = new DescriptorReserve();
 

@@ -10,16 +10,25 @@ type Refusal = 'held' | 'unsupported';
 const FLOCK = ['flock', '-n', '-x', '3'];
 const PERL = ['perl', '-e', 'open(F, "+<&=3") or exit 2; exit(flock(F, 6) ? 0 : $!{EWOULDBLOCK} ? 1 : 2)'];
 
-/** Node.js has no names for these flags, but passes them on. The first is flock(2); the second denies all sharing. */
+/**
+ * Node.js has no names for these flags, but passes them on to the system. `O_EXLOCK` takes a flock(2) lock, and
+ * `UV_FS_O_EXLOCK` denies all sharing of the file.
+ */
 const O_EXLOCK = 0x20;
 const UV_FS_O_EXLOCK = 0x1000_0000;
 const BSD_PLATFORMS = ['darwin', 'freebsd', 'netbsd', 'openbsd'];
 
-/** On Windows, a virus scanner that reads the file looks like a holder for a moment. */
+/**
+ * On Windows, a virus scanner that is reading the file briefly looks like a holder of the lock, so a refusal is
+ * retried.
+ */
 const BUSY_RETRIES = 10;
 const BUSY_MS = 50;
 
-/** The lock belongs to the open file, so a program that inherits the descriptor can take it and exit. */
+/**
+ * Takes the lock by running a helper program. The lock belongs to the open file, so a program that inherits the
+ * descriptor can take the lock and exit, and the lock stays held.
+ */
 export function flock(
   fd: number,
   [program = '', ...args]: readonly string[] = FLOCK,

@@ -4,7 +4,10 @@ import { basename, dirname } from 'node:path';
 
 import { errno } from '../errors.ts';
 
-/** A socket in a directory. Any process that shares the directory on this machine, from whatever container, can tell whether it is open. */
+/**
+ * A socket in a directory. Any process on this machine that shares the directory can tell whether the socket is open,
+ * even from another container.
+ */
 export interface Door {
   /** The socket's name in the directory; empty if no socket could be opened. */
   readonly name: string;
@@ -15,7 +18,10 @@ const NONE: Door = { name: '', close: () => Promise.resolve() };
 
 let doors = 0;
 
-/** Opens a socket beside `path`. It closes with this process, however that ends, and does not keep it alive. */
+/**
+ * Opens a socket beside `path`. The socket closes when this process ends for any reason, and does not keep the process
+ * alive.
+ */
 export async function openDoor(path: string): Promise<Door> {
   // On other platforms, two containers on one machine cannot be distinguished from two machines.
   if (process.platform !== 'linux') return NONE;

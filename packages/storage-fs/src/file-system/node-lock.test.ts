@@ -15,7 +15,7 @@ let top: string;
 let path: string;
 beforeEach(async () => {
   top = await mkdtemp(join(tmpdir(), 'seaworthy-lock-'));
-  // A socket's address would have no room for all of this.
+  // This path is too long for a socket address.
   path = join(top, 'd'.repeat(120), 'lock');
   await mkdir(join(path, '..'));
 });
@@ -29,7 +29,7 @@ async function owner(): Promise<Fields> {
   return JSON.parse(await readFile(path, 'utf8')) as Fields;
 }
 
-/** What release 0fd5ceb wrote. */
+/** Reduces an owner to the fields that release 0fd5ceb wrote. */
 function asReleased({ pid, host, started, processes }: Fields): Fields {
   return { pid, host, started, processes };
 }
@@ -37,7 +37,7 @@ function asReleased({ pid, host, started, processes }: Fields): Fields {
 describe.each([
   ['flock', lockFile],
   ['a process id', lockByProcessId],
-])('a lock by %s', (_, lock) => {
+])('a lock based on %s', (_, lock) => {
   it('has one holder at a time, and is free after its release', async () => {
     const held = await lock(path);
     await expect(lock(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid, host: null });
@@ -48,11 +48,11 @@ describe.each([
     ).toEqual([]);
   });
 
-  it('goes to one of many starters that find a stale file', async () => {
+  it('goes to exactly one of many concurrent starters that find a stale lock file', async () => {
     for (let round = 0; round < 15; round++) {
       await writeFile(path, 'stale');
       const starters = Array.from({ length: 8 }, async (_, index) => {
-        // Each starter is one call of the file system behind the one before.
+        // Each starter is delayed by one more file system call than the previous starter.
         for (let call = 0; call < index; call++) await readdir(top);
         return await lock(path);
       });
@@ -71,7 +71,7 @@ describe.each([
       { ...mine, pid: 2 ** 22 + 1 },
       // The same process id, used again by a later process.
       { ...mine, started: '1' },
-      // Before this machine was started anew.
+      // A process from before the last reboot of this machine.
       { ...mine, boot: 'another' },
       asReleased({ ...mine, pid: 2 ** 22 + 1 }),
       asReleased({ ...mine, processes: 'pid:[1]' }),
@@ -84,8 +84,8 @@ describe.each([
   });
 });
 
-describe('a lock by a process id', () => {
-  it('is taken after a starter has died during a takeover', async () => {
+describe('a lock based on a process id', () => {
+  it('can be taken after another starter has died during a takeover', async () => {
     const held = await lockByProcessId(path);
     const dead = JSON.stringify({ ...(await owner()), pid: 2 ** 22 + 1 });
     await held.release();
@@ -94,7 +94,7 @@ describe('a lock by a process id', () => {
     expect(await readdir(join(path, '..'))).toEqual([]);
   });
 
-  it('is free after a reboot under another host name only on a local disk', async () => {
+  it('counts as free after a reboot that changed the host name, but only if the disk is local', async () => {
     const held = await lockByProcessId(path);
     const mine = await owner();
     await held.release();
@@ -104,7 +104,7 @@ describe('a lock by a process id', () => {
   });
 
   it.runIf(process.platform === 'linux')(
-    'is kept in another container as long as its owner lives',
+    'stays held as long as its owner is alive in another container',
     async () => {
       const held = await lockByProcessId(path);
       const elsewhere = JSON.stringify({ ...(await owner()), processes: 'pid:[1]' });
@@ -138,8 +138,8 @@ describe('a lock by a process id', () => {
   });
 });
 
-// Linux ignores the flag with which macOS locks, so there the guard needs Perl.
-describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))('a lock with a guard', () => {
+// Linux ignores the open flag that macOS uses for locking, so on Linux the guard needs Perl.
+describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))('a lock with a guard file', () => {
   const { platform } = process;
   let mine: Fields;
   beforeEach(async () => {
@@ -150,14 +150,14 @@ describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))('a l
   });
   afterEach(() => void Object.defineProperty(process, 'platform', { value: platform }));
 
-  it('is free although the process id is in use again and the host has another name', async () => {
+  it('counts as free once the guard is released, even if the process id was reused and the host was renamed', async () => {
     await writeFile(path, JSON.stringify({ ...mine, host: 'renamed' }));
     const held = await lockFile(path);
     await held.release();
     expect(held.weak).toBe(false);
   });
 
-  it("holds regardless of the lock file's contents, even against a starter that does not know the guard", async () => {
+  it("stays held regardless of the lock file's contents, and also excludes a starter that does not know about the guard", async () => {
     const held = await lockFile(path);
     await expect(lockByProcessId(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
     await writeFile(path, '');
@@ -193,7 +193,7 @@ class WithoutFlock extends NodeFileSystem {
 }
 
 it.runIf(process.platform === 'linux')(
-  'is taken on a full disk, and names its owner once there is room',
+  'a lock can be taken on a full disk, and its file names the owner once there is space again',
   async () => {
     const handle = await open(top);
     const append = vi.spyOn(Object.getPrototypeOf(handle) as FileHandle, 'appendFile');

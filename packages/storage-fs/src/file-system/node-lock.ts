@@ -37,7 +37,7 @@ export async function lockFile(path: string): Promise<FileLock> {
 }
 
 async function lockByGuard(path: string): Promise<FileLock> {
-  // The guard is never removed: two processes could then lock two files of one name.
+  // The guard file is never removed. If it were, two processes could lock two different files with the same name.
   const guard = await openLocked(`${path}.guard`);
   if (guard === 'unsupported')
     return await (process.platform === 'win32' ? lockByProcessId(path) : lockByFlock(path));
@@ -66,7 +66,8 @@ async function lockByFlock(path: string): Promise<FileLock> {
       await handle.close();
       throw new LockHeldError(path, parseOwner(await readText(path))?.pid ?? null);
     }
-    // Someone may have removed the file between our opening and our locking it; then we hold nothing that others see.
+    // Someone may have removed the file between opening and locking it. Other processes would not see a lock on the
+    // removed file, so try again in that case.
     if (await isStill(path, handle)) return keepLock(path, handle);
     await handle.close();
   }
@@ -89,7 +90,8 @@ async function keepLock(path: string, handle: FileHandle): Promise<FileLock> {
       await handle.close();
       throw error;
     }
-    // The kernel's lock holds without the text, and a node on a full disk must start to serve reads and to free space.
+    // The kernel's lock works without the owner's name in the file. Continue, because a node on a full disk must be
+    // able to start in order to serve reads and free space.
     retries = retry(nameOwner, released.signal);
   }
   const release = async (): Promise<void> => {
@@ -140,7 +142,7 @@ async function isStill(path: string, handle: FileHandle): Promise<boolean> {
   }
 }
 
-/** Exported for tests. `guard`: this platform, if the caller holds the guard. */
+/** Exported for tests. If the caller holds the guard, `guard` is the name of this platform. */
 export async function lockByProcessId(path: string, guard = ''): Promise<FileLock> {
   const door = await openDoor(path);
   try {
@@ -155,7 +157,7 @@ export async function lockByProcessId(path: string, guard = ''): Promise<FileLoc
   return { weak: true, release };
 }
 
-/** Creates the file with `text`, in place of one whose owner is gone. */
+/** Creates the lock file with `text`. An existing file is replaced if its owner is gone. */
 async function claim(path: string, text: string, guard: string): Promise<void> {
   while (!(await createOwned(path, text))) {
     const found = await readText(path);
@@ -164,8 +166,8 @@ async function claim(path: string, text: string, guard: string): Promise<void> {
     // and host name.
     const hasLostGuard = guard !== '' && owner?.more?.guard === guard;
     if (owner !== null && !hasLostGuard) await assertGone(path, owner);
-    // Only one starter at a time may remove a stale file. Otherwise a slow starter would remove the file that a quick
-    // one has just created.
+    // Only one starter at a time may remove a stale file. Otherwise a slow starter could remove the file that a faster
+    // starter has just created.
     const takeover = `${path}.takeover`;
     await claim(takeover, text, guard);
     try {
@@ -192,12 +194,18 @@ async function createOwned(path: string, text: string): Promise<boolean> {
   }
 }
 
-/** The name is random, because the servers of two containers have the same process id. */
+/**
+ * Returns a temporary name beside `path`. The name is random, because servers in two containers can have the same
+ * process id.
+ */
 function besides(path: string, purpose: string): string {
   return `${path}.${purpose}.${randomUUID()}`;
 }
 
-/** Moves the file aside before removing it, and looks again: an earlier release may have taken the lock meanwhile. */
+/**
+ * Moves the file aside and checks its contents again before removing it. A process of an earlier release may have taken
+ * the lock meanwhile, and in that case the file is moved back.
+ */
 async function removeStale(path: string, judged: string): Promise<void> {
   const aside = besides(path, 'stale');
   try {

@@ -3,7 +3,9 @@ import { readFileSync, readlinkSync, statfsSync } from 'node:fs';
 import os from 'node:os';
 import { dirname } from 'node:path';
 
-/** The types in statfs(2) of ext4, XFS, Btrfs, ZFS and F2FS, which only one kernel mounts at a time. */
+/**
+ * The statfs(2) type numbers of ext4, XFS, Btrfs, ZFS and F2FS. Only one kernel at a time mounts such a file system.
+ */
 const LOCAL_FILE_SYSTEMS = [0xef53, 0x58465342, 0x9123683e, 0x2fc12fc1, 0xf2f52010];
 /** Covers the rounding of `ps` and small corrections of the clock. */
 const START_TOLERANCE_MS = 2000;
@@ -11,7 +13,7 @@ const START_TOLERANCE_MS = 2000;
 /** Identifies a machine, and its current boot. */
 interface Machine {
   readonly host: string;
-  /** The id that was given to the system when it was installed; empty where there is none, as in many containers. */
+  /** The id that the system was given when it was installed. It is empty if there is none, as in many containers. */
   readonly machine: string;
   /** The kernel's boot id, which is the same in all containers; empty if the kernel has none. */
   readonly boot: string;
@@ -23,7 +25,7 @@ interface Machine {
 export interface Owner {
   readonly pid: number;
   readonly host: string;
-  /** When the process started, in the kernel's own ticks; empty where the kernel does not tell. */
+  /** When the process started, in the kernel's clock ticks. Empty if the kernel does not report it. */
   readonly started: string;
   /** The PID namespace that `pid` belongs to; empty if the system has only one. */
   readonly processes: string;
@@ -35,11 +37,17 @@ export interface Owner {
 
 /** How a lock is held. */
 export interface LockKind {
-  /** Whether this file is not locked by flock(2). */
+  /** True if this file is not locked with flock(2). */
   readonly weak: boolean;
-  /** A socket beside the lock file that answers as long as its owner lives; empty where there is none. */
+  /**
+   * The name of a socket beside the lock file that accepts connections as long as the owner is alive. Empty if there is
+   * no such socket.
+   */
   readonly door: string;
-  /** The platform whose kernel keeps the guard locked as long as the owner lives; empty where there is no guard. */
+  /**
+   * The platform on which the owner holds the guard file. That platform's kernel keeps the guard locked as long as the
+   * owner is alive. Empty if there is no guard.
+   */
   readonly guard: string;
 }
 
@@ -96,7 +104,8 @@ export function whereIs(path: string, { host, processes, more }: Owner): Whereab
     return processes === processNamespace() ? 'here' : 'before';
   }
   const isSameHost = host === here.host && more.machine === here.machine;
-  // A process without /proc knows no boot id, though it may run beside one that does.
+  // A process without /proc knows no boot id, even if it runs on the same machine as a process that knows one. The two
+  // boot ids cannot be compared in that case.
   if ((more.boot === '') !== (here.boot === '')) return 'elsewhere';
   if (more.boot !== here.boot)
     return isSameHost || (more.localDisk && here.localDisk) ? 'before' : 'elsewhere';
@@ -105,7 +114,7 @@ export function whereIs(path: string, { host, processes, more }: Owner): Whereab
   return more.door === '' ? 'elsewhere' : 'beside';
 }
 
-/** Whether a process is alive that {@link whereIs} has located `here`. */
+/** Whether a process that {@link whereIs} has located `here` is alive. */
 export function isAlive({ pid, started, sinceMs }: Owner): boolean {
   try {
     process.kill(pid, 0);
@@ -113,11 +122,14 @@ export function isAlive({ pid, started, sinceMs }: Owner): boolean {
     if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
   }
   if (started === '') return !hasStartedAfter(pid, sinceMs + START_TOLERANCE_MS);
-  // /proc may hide the processes of other users.
+  // /proc may hide the processes of other users, so an unknown start time counts as a match.
   return [started, ''].includes(startOf(pid));
 }
 
-/** False if that cannot be determined: Windows has no `ps`, and on Linux its times shift when the clock is set. */
+/**
+ * Whether the process started after this time. Returns false if that cannot be determined. Windows has no `ps`, and on
+ * Linux the times that `ps` reports shift when the clock is set.
+ */
 function hasStartedAfter(pid: number, timeMs: number): boolean {
   if (process.platform === 'win32' || process.platform === 'linux') return false;
   const options = { encoding: 'utf8', env: { LC_ALL: 'C', TZ: 'UTC' }, timeout: 10_000 } as const;
@@ -154,7 +166,8 @@ function firstLineOf(path: string): string {
 function startOf(pid: number): string {
   try {
     const line = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    // The second field, the program's name, may hold spaces and parentheses; field 22 counts from its end.
+    // The start time is field 22. The second field is the program's name, which may contain spaces and parentheses, so
+    // the fields are counted from the end of that name.
     return line.slice(line.lastIndexOf(')') + 2).split(' ')[19] ?? '';
   } catch {
     return '';

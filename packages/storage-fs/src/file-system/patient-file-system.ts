@@ -5,7 +5,7 @@ import { Shortage } from '../shortage.ts';
 import type { WarningListener } from '../warnings.ts';
 import type { DirectoryEntry, FileHandle, FileKind, FileLock, FileSystem, OpenMode } from './file-system.ts';
 
-/** The pause before descriptors are asked for again, in milliseconds. */
+/** The delay before a call that found no free descriptor is retried, in milliseconds. */
 const RETRY_MS = 100;
 
 /**
@@ -25,7 +25,7 @@ export class PatientFileSystem implements FileSystem {
     this.#shortage = new Shortage({ clock, onWarning, warning, isMissing, retryMs: RETRY_MS });
   }
 
-  /** Whether a call waits. */
+  /** Whether a call is waiting for a free descriptor. */
   get isWaiting(): boolean {
     return this.#shortage.isOn;
   }
@@ -59,7 +59,10 @@ export class PatientFileSystem implements FileSystem {
     return this.#inner.remove(path);
   }
 
-  /** Waits without a limit, because the state of a changed name is unknown until it is durable. */
+  /**
+   * Retries without a time limit, because until the directory is synced, it is unknown whether a changed name would
+   * survive a crash.
+   */
   syncDirectory(path: string): Promise<void> {
     return this.#shortage.overcome(path, () => this.#inner.syncDirectory(path));
   }

@@ -22,7 +22,7 @@ export async function withFile<Value>(
   }
 }
 
-/** All bytes of a small file; null where there is none. */
+/** Reads all bytes of a small file. Returns null if the file does not exist. */
 export async function readWhole(fileSystem: FileSystem, path: string): Promise<Buffer | null> {
   let file: FileHandle;
   try {
@@ -75,7 +75,7 @@ export async function setFileAside(fileSystem: FileSystem, path: string): Promis
   return aside;
 }
 
-/** Makes the names beside `path` durable. */
+/** Syncs the directory that contains `path`, which makes the names in that directory durable. */
 export async function syncParent(fileSystem: FileSystem, path: string): Promise<void> {
   const parent = dirname(path);
   await attempt('sync the directory', parent, () => fileSystem.syncDirectory(parent));

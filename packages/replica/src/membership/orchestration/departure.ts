@@ -15,7 +15,10 @@ export interface DepartureOptions {
   readonly orchestrator: Orchestrator | undefined;
 }
 
-/** A single survey can miss voters that are only slow. */
+/**
+ * How many consecutive surveys must find no majority before the node stops anyway. A single survey can miss voters that
+ * are merely slow.
+ */
 const SURVEYS_WITHOUT_MAJORITY = 3;
 
 /**
@@ -39,7 +42,10 @@ export class Departure {
       this.#surplus = surplusOf(membersOf(node.status().configuration), wanted, orchestrator);
   }
 
-  /** On the leader: the most advanced responsive voter that was not scaled away. */
+  /**
+   * On the leader: the voter to hand leadership to. It is the responsive voter with the most complete log among those
+   * that were not scaled away.
+   */
   get successor(): NodeId | undefined {
     const { peers, configuration } = this.#options.node.status();
     const candidates = peers

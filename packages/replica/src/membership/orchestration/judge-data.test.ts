@@ -36,7 +36,7 @@ describe('the data of a node without a leader', () => {
     expect(judgeData(SELF, [leader])).toEqual({ reason: 'removed', identity: 'old', member: 'kv-4' });
   });
 
-  it('are obsolete once a recovered cluster has their whole log', () => {
+  it("are obsolete once a recovered cluster contains the node's whole log", () => {
     for (const successor of [recovered(2, 20), recovered(3, 15)])
       expect(judgeData(SELF, [successor])).toMatchObject({ reason: 'recovered' });
   });
@@ -93,7 +93,7 @@ describe('a node without a majority', () => {
     expect(judgeData(SELF, lost)).toMatch(/Start kv-3 first.*Of the nodes that answer/);
   });
 
-  it('advises no recovery if the unresponsive voters would restore the majority by returning', () => {
+  it('does not advise a recovery if the return of the unresponsive voters would restore the majority', () => {
     expect(judgeData({ ...SELF, surplus: ['kv-3'] }, lost.slice(1))).toBe(
       'waits for a majority of the 5 voters; no answer from kv-0, kv-3. Scale up again: kv-3 stopped without being removed from the cluster',
     );

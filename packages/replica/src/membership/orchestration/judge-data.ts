@@ -20,7 +20,7 @@ export interface ObsoleteData {
 export interface Leaderless {
   readonly name: string;
   readonly member: Pick<MemberIdentity, 'id' | 'identity' | 'since' | 'removed'>;
-  /** The end of its log; undefined if some of it was lost to damage. */
+  /** The end of its log, or undefined if part of the log was lost to damage. */
   readonly log: Position | undefined;
   /** Empty if Raft does not run. */
   readonly voters: readonly string[];
@@ -88,7 +88,9 @@ function whyNoMajority(self: Leaderless, others: readonly PeerInfo[]): string | 
   ].join('. ');
 }
 
-/** Orders logs as Raft does (§5.4.1): the more up-to-date log has every committed entry of the other. */
+/**
+ * Orders logs as Raft does (§5.4.1). The more up-to-date of two logs has every committed entry that the other log has.
+ */
 function compare(a: Position, b: Position): number {
   return a.term - b.term || a.index - b.index;
 }

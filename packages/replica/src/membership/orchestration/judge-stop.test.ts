@@ -22,10 +22,10 @@ function verdictsIn(states: readonly State[]): string[] {
 const count = <Item>(items: readonly Item[], wanted: Item): number =>
   items.filter((it) => it === wanted).length;
 
-describe.each([3, 4, 5])('stopping voters in a cluster of %i', (size) => {
+describe.each([3, 4, 5])('when voters stop in a cluster of %i', (size) => {
   const majority = Math.floor(size / 2) + 1;
 
-  it('never costs a working majority, as long as some voter is not stopping', () => {
+  it('a working majority is never lost, as long as some voter is not stopping', () => {
     const broken = clustersOf(size).filter((states) => {
       const [ready, stopping] = [count(states, 'ready'), count(states, 'stopping')];
       return (
@@ -35,7 +35,7 @@ describe.each([3, 4, 5])('stopping voters in a cluster of %i', (size) => {
     expect(broken).toEqual([]);
   });
 
-  it('lets at least one voter stop if all voters work, so that they do not wait for each other', () => {
+  it('at least one voter may stop if all voters are working, so that they do not wait for each other', () => {
     const stuck = clustersOf(size).filter((states) => {
       const isWhole = states.every((state) => state === 'ready' || state === 'stopping');
       return isWhole && states.includes('stopping') && verdictsIn(states).every((it) => it === 'needed');

@@ -10,7 +10,7 @@ describe('the members that were scaled away', () => {
     expect(surplusOf(members, ['kv-0', 'kv-1'], orchestrator)).toEqual(['kv-2..k3f9x2ac']);
   });
 
-  it('are none if the orchestrator wants no nodes at all', () => {
+  it('are an empty list if the orchestrator wants no nodes at all', () => {
     expect(surplusOf(members, [], orchestrator)).toEqual([]);
   });
 });

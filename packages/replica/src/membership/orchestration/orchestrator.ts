@@ -3,15 +3,18 @@ import { isNamed, nameOf } from '../member-id.ts';
 /** The system that starts and stops the nodes, such as a StatefulSet of Kubernetes. */
 export interface Orchestrator {
   /**
-   * Whether the orchestrator manages the node of this name. Scaling down never removes a member that it does not
-   * manage.
+   * Whether the orchestrator manages the node with this name. Scaling down never removes a member that the orchestrator
+   * does not manage.
    */
   readonly manages: (name: string) => boolean;
   /** The names of the nodes that it wants to run now. Rejects if that cannot be found out. */
   readonly wanted: () => Promise<readonly string[]>;
 }
 
-/** The members whose nodes were scaled away. An orchestrator that wants no nodes has only stopped the cluster. */
+/**
+ * Returns the members whose nodes were scaled away. If the orchestrator wants no nodes at all, it has merely stopped
+ * the cluster, and no member counts as scaled away.
+ */
 export function surplusOf<Id extends string>(
   members: readonly Id[],
   wanted: readonly string[],

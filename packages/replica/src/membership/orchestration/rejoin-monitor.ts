@@ -13,7 +13,7 @@ export interface RejoinMonitorOptions {
   readonly node: () => Pick<RaftNode<unknown>, 'status'> | null;
   readonly network: Pick<PeerNetwork, 'ask'>;
   readonly orchestrator: Orchestrator;
-  /** The peer addresses of all nodes that run. */
+  /** Finds the peer addresses of all running nodes. */
   readonly find: () => Promise<readonly string[]>;
   readonly clock: Clock;
   /** Called once. */

@@ -40,7 +40,8 @@ export class ScaleDownMonitor {
     this.#isChecking = true;
     try {
       const wanted = await orchestrator.wanted();
-      // Remove only one member per answer, because by the next removal the orchestrator may want that node again.
+      // Remove only one member for each answer from the orchestrator. By the time of a second removal, the orchestrator
+      // may want that node again.
       const [id] = surplusOf(this.#unresponsive(), wanted, orchestrator);
       if (id !== undefined) {
         await execute({ type: 'remove', id });

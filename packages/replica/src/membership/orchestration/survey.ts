@@ -1,7 +1,7 @@
 import { parsePeerInfo, unlessRefused, type PeerInfo } from '../peer-requests.ts';
 import type { PeerNetwork } from '../peers.ts';
 
-/** What the nodes at these addresses say of themselves. Those that do not answer are left out. */
+/** Asks the nodes at these addresses to describe themselves. Nodes that do not answer are left out. */
 export async function survey(
   network: Pick<PeerNetwork, 'ask'>,
   addresses: readonly string[],
